@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
 import { int, onEachMessage, text } from './framed.ts';
-import { heldBytes } from './testing/held-bytes.ts';
+import { heldBytes } from '../test/support/held-bytes.ts';
 
 function aReader() {
   const socket = new Socket();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { heldBytes } from '../testing/held-bytes.ts';
+import { heldBytes } from '../../test/support/held-bytes.ts';
 import { int } from '../framed.ts';
 import { aRelay } from '../testing/a-relay.ts';
 import type { World } from './event.ts';
