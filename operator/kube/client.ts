@@ -49,6 +49,7 @@ export type List<T> = {
 const FIELD_MANAGER = 'fleet-reload';
 const PATCHES = {
   merge: 'application/merge-patch+json',
+  strategic: 'application/strategic-merge-patch+json',
   json: 'application/json-patch+json',
   apply: 'application/apply-patch+yaml',
 } as const;

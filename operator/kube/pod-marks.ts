@@ -49,12 +49,16 @@ export const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
 export const LONGEST_NAME = 253;
 /** Of the reasons that the webhook writes into annotations. */
 export const LONGEST_REASON = 2_048;
-/** Containers, of each kind. */
+/** The app's containers. */
 export const MOST_CONTAINERS = 64;
-const LABELS_MAX = 4_096;
-/** Of 64 sources with names of 100 characters. */
-const REFERENCES_MAX = 8_192;
-const VARIABLES_MAX = 8_192;
+/** Our sidecars, and the user's own native sidecars: so many of each. */
+export const MOST_SIDECARS = 16;
+
+/** The bound of a list. Each item takes memory, however short it is: 2,000 labels with 4,000 characters in all took 100 KB. */
+type Room = { readonly items: number; readonly bytes: number };
+const LABELS: Room = { items: 100, bytes: 4_096 };
+/** 64 sources with names of 100 characters fit. */
+const REFERENCES: Room = { items: 256, bytes: 8_192 };
 
 type Owner = { readonly apiVersion?: string; readonly kind: string; readonly name: string; readonly controller?: boolean };
 
@@ -71,48 +75,45 @@ export function controllerUid(
   return owners.find(({ controller, uid = '' }) => controller === true && uid.length <= LONGEST_NAME)?.uid;
 }
 
-/** All labels as a rule. Where they are too long together, the shortest ones: those that selectors ask for. */
+/** All labels as a rule. Where they are too many or too long, the shortest ones: those that selectors ask for. */
 export function boundLabels(labels: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
-  let size = 0;
-  for (const key in labels) size += key.length + (labels[key] ?? '').length;
-  if (size <= LABELS_MAX) return labels;
+  const entries = Object.entries(labels);
   const sizeOf = ([key, value]: readonly [string, string]) => key.length + value.length;
-  return Object.fromEntries(
-    takeFitting(
-      Object.entries(labels).toSorted((a, b) => sizeOf(a) - sizeOf(b)),
-      sizeOf,
-      LABELS_MAX,
-    ),
-  );
+  if (fitsAll(entries, sizeOf, LABELS)) return labels;
+  const shortestFirst = entries.toSorted((a, b) => sizeOf(a) - sizeOf(b));
+  return Object.fromEntries(takeFitting(shortestFirst, sizeOf, LABELS));
 }
 
 /** `references`: `ConfigMap/web`. Secrets come first where not all fit: a pod that has one is quoted nowhere. */
 export function boundReferences(references: readonly string[]): readonly string[] {
-  if (sizeOfAll(references) <= REFERENCES_MAX) return references;
-  const [secrets, others] = [true, false].map((isSecret) => references.filter((it) => it.startsWith('Secret/') === isSecret)) as [
-    string[],
-    string[],
-  ];
-  return takeFitting([...secrets, ...others], (it) => it.length, REFERENCES_MAX);
+  if (fitsAll(references, sizeOfText, REFERENCES)) return references;
+  const { secrets = [], others = [] } = Object.groupBy(references, (it) => (it.startsWith('Secret/') ? 'secrets' : 'others'));
+  return takeFitting([...secrets, ...others], sizeOfText, REFERENCES);
 }
 
 /** `variables`: `ConfigMap/web/LEVEL`. Where they are too many, all keys of these objects are meant: `ConfigMap/web/*`. */
 export function boundVariables(variables: readonly string[]): readonly string[] {
-  if (sizeOfAll(variables) <= VARIABLES_MAX) return variables;
+  if (fitsAll(variables, sizeOfText, REFERENCES)) return variables;
   const objects = new Set(variables.map((it) => `${it.slice(0, it.lastIndexOf('/'))}/*`));
-  return takeFitting([...objects], (it) => it.length, VARIABLES_MAX);
+  return takeFitting([...objects], sizeOfText, REFERENCES);
 }
 
-function sizeOfAll(texts: readonly string[]): number {
-  return texts.reduce((sum, { length }) => sum + length, 0);
+/** A text with a character that is not Latin-1 takes two bytes for each character. */
+export function sizeOfText(text: string): number {
+  return /[\u0100-\uffff]/.test(text) ? 2 * text.length : text.length;
+}
+
+function fitsAll<T>(items: readonly T[], sizeOf: (item: T) => number, room: Room): boolean {
+  return items.length <= room.items && items.reduce((sum, item) => sum + sizeOf(item), 0) <= room.bytes;
 }
 
 /** What is too long by itself is left out, and does not keep out what comes after it. */
-function takeFitting<T>(items: readonly T[], sizeOf: (item: T) => number, max: number): readonly T[] {
-  let left = max;
-  return items.filter((item) => {
+function takeFitting<T>(items: readonly T[], sizeOf: (item: T) => number, room: Room): readonly T[] {
+  let left = room.bytes;
+  const fitting = items.filter((item) => {
     const isFitting = sizeOf(item) <= left;
     if (isFitting) left -= sizeOf(item);
     return isFitting;
   });
+  return fitting.slice(0, room.items);
 }

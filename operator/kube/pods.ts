@@ -9,11 +9,13 @@ import {
   LONGEST_NAME,
   LONGEST_REASON,
   MOST_CONTAINERS,
+  MOST_SIDECARS,
   PLACE_ANNOTATION,
   RELEASED,
   RENEWED_ANNOTATION,
   SAFE_TO_EVICT,
   SIDECAR_CONTAINER,
+  sizeOfText,
   TEMPLATE_HASH,
   UNPINNABLE_ANNOTATION,
   WAVE_GATE,
@@ -31,7 +33,7 @@ import {
 } from './containers.ts';
 import type { KubeObject } from './watch-events.ts';
 
-/** What the operator keeps of a pod: about half a kilobyte, and 30 KB at most (pod-bounds.ts). */
+/** What the operator keeps of a pod: about half a kilobyte, and at most what pod-marks.ts allows. */
 export type Pod = {
   readonly uid: string;
   readonly name: string;
@@ -85,8 +87,6 @@ export type Pod = {
   readonly isOrphan?: true;
   /** It waits for the first pod of its release, and no node has it yet. */
   readonly isHeld?: true;
-  /** Others for whom it waits, too. Absent where there are none, or where it does not wait for us. */
-  readonly otherGates?: readonly string[];
   /** Its maker says whether a cluster autoscaler may evict it. */
   readonly saysEviction?: true;
   /** It has an activeDeadlineSeconds, which can be set once. */
@@ -172,7 +172,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     node: spec?.nodeName ?? null,
     ip: status?.podIP ?? null,
     ...ownerOf(metadata),
-    ...gatesIn(spec),
+    ...(spec?.schedulingGates?.some(({ name }) => name === WAVE_GATE) && { isHeld: true }),
     ...sidecars,
     containers: (status?.containerStatuses ?? [])
       .filter(({ name }) => !isSidecar(name))
@@ -197,16 +197,10 @@ function deletionOf({ deletionTimestamp, deletionGracePeriodSeconds = 0 }: RawPo
   return deletionTimestamp === undefined ? {} : { deletedAt: Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000 };
 }
 
-function gatesIn({ schedulingGates = [] }: NonNullable<RawPod['spec']> = {}): Pick<Pod, 'isHeld' | 'otherGates'> {
-  const others = schedulingGates.map(({ name }) => name).filter((name) => name !== WAVE_GATE);
-  if (others.length === schedulingGates.length) return {};
-  return { isHeld: true, ...(others.length > 0 && { otherGates: others.slice(0, MOST_CONTAINERS) }) };
-}
-
 function sidecarsIn({ initContainers = [], containers = [] }: NonNullable<RawPod['spec']> = {}): Pick<Pod, 'managed' | 'sidecars'> {
   const names = [...initContainers, ...containers].flatMap(({ name }) => (isSidecar(name) ? name : []));
   const sidecars = names.filter((name) => name !== SIDECAR_CONTAINER);
-  return { managed: names.length > sidecars.length, ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MOST_CONTAINERS) }) };
+  return { managed: names.length > sidecars.length, ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MOST_SIDECARS) }) };
 }
 
 /** Of most pods the spec says it, or that they are root: nothing is kept of these. */
@@ -244,8 +238,8 @@ function configOf(
   | 'endsItself'
 > {
   const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec ?? {}));
-  const startsOn = before?.startsOn ?? boundReferences(readOnceIn(spec ?? {}));
-  const optional = before?.optional ?? boundReferences(optionalIn(spec ?? {}));
+  const startsOn = before?.startsOn ?? sharedWith(refersTo, readOnceIn(spec ?? {}));
+  const optional = before?.optional ?? sharedWith(refersTo, optionalIn(spec ?? {}));
   const startupMs = startupMsIn(spec);
   const variables = before?.variables ?? (managed || sidecars.length > 0 ? boundVariables(variablesIn(spec ?? {})) : []);
   const {
@@ -263,7 +257,7 @@ function configOf(
     ...(startupMs > 0 && { startupMs }),
     ...(variables.length > 0 && { variables }),
     ...(place !== undefined && { place }),
-    ...(renewed !== undefined && renewed.length <= RENEWED_MAX && { renewed }),
+    ...(renewed !== undefined && sizeOfText(renewed) <= RENEWED_MAX && { renewed }),
     ...(unpinnable !== undefined && place === undefined && { unpinnable: cut(unpinnable, LONGEST_REASON) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, LONGEST_REASON) }),
     // Once a pod is released, the annotation may be ours.
@@ -271,6 +265,12 @@ function configOf(
     ...(isJob(spec) && { isJob: true }),
     ...(spec?.activeDeadlineSeconds !== undefined && { endsItself: true }),
   };
+}
+
+/** The references of `some` that are kept. The result has the strings of `kept`, so they take no memory again. */
+function sharedWith(kept: readonly string[], some: readonly string[]): readonly string[] {
+  const wanted = new Set(some);
+  return kept.filter((reference) => wanted.has(reference));
 }
 
 /** The longest time that a startup probe allows, with the defaults of Kubernetes. Native sidecars start one after another. */
@@ -310,7 +310,7 @@ function healthOf(status: RawPod['status'], before?: Pod): Pick<Pod, 'readySince
 function nativeSidecarsOf(spec: RawPod['spec'], status: RawPod['status'], before?: readonly Container[]): Pick<Pod, 'nativeSidecars'> {
   const stay = (spec?.initContainers ?? [])
     .filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name))
-    .slice(0, MOST_CONTAINERS);
+    .slice(0, MOST_SIDECARS);
   if (stay.length === 0) return {};
   const statuses = byName(status?.initContainerStatuses);
   const known = byName(before);

@@ -32,7 +32,6 @@ for (const [policies, starts, why] of CASES)
       owner: 'Deployment web',
       templateHash: 'b',
       isHeld: true,
-      otherGates: ['example.com/quota'],
     };
     const world = {
       pods: { list: () => [pod], get: () => pod },
@@ -46,7 +45,7 @@ for (const [policies, starts, why] of CASES)
     await clock.pass(10_000);
     const freed = {
       metadata: { uid: 'a', labels: { 'fleetreload.dev/held': null } },
-      spec: { schedulingGates: [{ name: 'example.com/quota' }] },
+      spec: { schedulingGates: [{ name: 'fleetreload.dev/wave', $patch: 'delete' }] },
     };
     assert.deepEqual(patches, starts ? [freed] : []);
   });

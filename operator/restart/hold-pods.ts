@@ -1,6 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { provingPolicy } from '../inject/claim.ts';
-import { HELD_LABEL } from '../kube/pod-marks.ts';
+import { HELD_LABEL, WAVE_GATE } from '../kube/pod-marks.ts';
 import { pathOf } from '../kube/paths.ts';
 import type { Pod } from '../kube/pods.ts';
 import { openQueue, type Time } from '../kube/queue.ts';
@@ -42,12 +42,12 @@ export async function holdPods(
 }
 
 /** Takes our gate away, and no other. */
-async function letStart({ namespace, name, uid, otherGates = [] }: Pod, { kube }: Pick<World, 'kube'>): Promise<void> {
-  const schedulingGates = otherGates.map((gate) => ({ name: gate }));
+export async function letStart({ namespace, name, uid }: Pod, { kube }: Pick<World, 'kube'>): Promise<void> {
+  const schedulingGates = [{ name: WAVE_GATE, $patch: 'delete' }];
   await kube.patch(
     pathOf(PODS, { namespace, name }),
     { metadata: { uid, labels: { [HELD_LABEL]: null } }, spec: { schedulingGates } },
-    'merge',
+    'strategic',
   );
 }
 

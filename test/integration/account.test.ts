@@ -7,10 +7,12 @@ import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { connect, connectAs, type Kube } from '../../operator/kube/client.ts';
 import { findCredentials } from '../../operator/kube/credentials.ts';
 import { elect } from '../../operator/kube/lease.ts';
+import { type RawPod, stripPod } from '../../operator/kube/pods.ts';
 import { bundlePatch, type WebhookConfiguration } from '../../operator/leader/webhook-keys.ts';
 import { keepAuthority, publishCa } from '../../operator/link/authority.ts';
 import { openCheck } from '../../operator/preflight/checker-job.ts';
 import { checkedFor } from '../../operator/preflight/preflight.ts';
+import { letStart } from '../../operator/restart/hold-pods.ts';
 import { digestKeyOf } from '../../operator/sources/content.ts';
 import { openRevisions } from '../../operator/sources/revisions.ts';
 import { openStables } from '../../operator/sources/stable.ts';
@@ -147,6 +149,15 @@ test('the operator releases a pod from its ReplicaSet, gives it back, and says w
     'merge',
   );
   await dry({ spec: { schedulingGates: [{ name: 'example.com/other' }] } });
+});
+
+test('the operator takes its scheduling gate from a pod, and leaves all hundred gates of others', async () => {
+  const others = Array.from({ length: 100 }, (_, i) => ({ name: `example.com/gate-${i}` }));
+  const { metadata, spec } = aPod('gated');
+  const schedulingGates = [...others, { name: 'fleetreload.dev/wave' }];
+  const held = await admin.create<RawPod>(at('pods'), { metadata, spec: { ...spec, schedulingGates } });
+  await letStart(stripPod(held), { kube: operator });
+  assert.deepEqual((await admin.get<RawPod>(`${at('pods')}/gated`))?.spec?.schedulingGates, others);
 });
 
 test('the operator does not take a pod away from a controller that is no ReplicaSet', async () => {
