@@ -305,3 +305,20 @@ function fakeTime() {
   };
   return { time, pass };
 }
+
+test('work that waits for nothing lets timers and sockets have their turn between two keys', async () => {
+  const order: string[] = [];
+  const done = Promise.withResolvers<void>();
+  const queue = openQueue({
+    workers: 1,
+    work: async (key) => {
+      order.push(key);
+      if (key === 'a') setImmediate(() => order.push('a socket'));
+      else done.resolve();
+    },
+    onError: () => {},
+  });
+  for (const key of ['a', 'b']) queue.add(key);
+  await done.promise;
+  assert.deepEqual(order, ['a', 'a socket', 'b']);
+});

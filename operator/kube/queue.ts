@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { type Allowance, openAllowances, openLines } from './queue-groups.ts';
 import { backoffMs, KubeError } from './errors.ts';
 
@@ -31,6 +32,8 @@ export type Time = {
   readonly wall: () => number;
   /** Returns how to cancel it. */
   readonly after: (ms: number, run: () => void) => () => void;
+  /** Resolves when timers and sockets have had their turn. Default: at once. */
+  readonly letOthersRun?: () => Promise<void>;
 };
 
 /** A queue of keys. A key waits only once, however often it is added, and is never worked on twice at the same time. */
@@ -114,7 +117,8 @@ export function openQueue(options: QueueOptions): Queue {
       const { key, since } = next;
       running.set(
         key,
-        Promise.resolve().then(() => {
+        // Work that waits for nothing would else run key after key, and the Lease could not be renewed meanwhile.
+        (time.letOthersRun?.() ?? Promise.resolve()).then(() => {
           onStart(time.now() - since);
           return once(key);
         }),
@@ -182,6 +186,7 @@ export function openQueue(options: QueueOptions): Queue {
 const REAL_TIME: Time = {
   now: () => performance.now(),
   wall: Date.now,
+  letOthersRun: () => setImmediate(),
   after: (ms, run) => {
     const timer = setTimeout(run, ms);
     return () => clearTimeout(timer);
