@@ -44,7 +44,9 @@ export function fleetInRollout({ owners, fleet, now }: Situation, progress: Prog
   const affected = members.filter((member) => !isUnaffected(member, progress));
   // If the candidate changes nothing for any pod, all pods are on it already.
   const taking = affected.length > 0 ? affected : members;
-  const takesPart = ({ name }: Owner) => taking.some(({ pin }) => pin?.owner === name) || !members.some(({ pin }) => pin?.owner === name);
+  const ownersOf = (pods: readonly Member[]) => new Set(pods.map(({ pin }) => pin?.owner));
+  const [withTaking, withMembers] = [ownersOf(taking), ownersOf(members)];
+  const takesPart = ({ name }: Owner) => withTaking.has(name) || !withMembers.has(name);
   return [...taking, ...missingPods(owners.filter(takesPart), now)];
 }
 

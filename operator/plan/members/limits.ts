@@ -107,14 +107,16 @@ function isMidReload({ policy, now }: Situation | Snapshot, { asked }: Member): 
  * waits for that config.
  */
 export function limitReplacements(
-  snapshot: Snapshot,
+  whole: Snapshot,
   pods: readonly Pod[],
   isEarly: (pod: Pod) => boolean = () => false,
 ): readonly Replacement[] {
-  const { owners = [], budgets } = snapshot;
-  const replaceable = pods.filter(({ pin }) => pin.pendingRelease === null);
+  const { owners = [], budgets } = whole;
+  const replaceableOf = byOwner(pods.filter(({ pin }) => pin.pendingRelease === null));
+  const membersOf = byOwner(whole.fleet);
   return owners.flatMap((owner) => {
-    const own = replaceable.filter(({ pin }) => pin.owner === owner.name);
+    const own = replaceableOf(owner);
+    const snapshot = { ...whole, fleet: membersOf(owner) };
     const early = own.filter((pod) => !isServing(pod) && !hasStopped(pod) && isEarly(pod));
     const ill = own.filter((pod) => !isServing(pod) && !early.includes(pod) && isLost(snapshot, pod));
     const others = nextIll(snapshot, owner, ill, own);
@@ -127,6 +129,12 @@ export function limitReplacements(
         .map(({ uid, name: member }): Replacement => ({ uid, member, way: owner.surge > 0 ? 'release' : 'evict' })),
     ];
   });
+}
+
+/** Finds the members of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
+export function byOwner<T extends Member>(members: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
+  const groups = Map.groupBy(members, ({ pin }) => pin?.owner);
+  return ({ name }) => groups.get(name) ?? [];
 }
 
 /** The ill pods that may go now. */
@@ -192,12 +200,14 @@ function countBroken(snapshot: Snapshot, { wanted, released }: Owner, unready: r
 }
 
 /** Released pods that may go, the oldest first: their successors serve, or there are more of them than the surge, and the workload lets so many pods be away. */
-export function releasedToDelete(snapshot: Snapshot, owner: Owner): readonly Uid[] {
-  const { name, wanted, released, surge } = owner;
-  const serving = snapshot.fleet.filter(({ pin, ready }) => pin?.owner === name && ready).length;
-  const spare = serving + released.length - wanted;
-  const beyondSurge = Math.min(released.length - surge, spare + allowedAway(snapshot, owner));
-  return released.slice(0, Math.max(0, Math.min(released.length, spare), beyondSurge));
+export function releasedToDelete(snapshot: Snapshot): readonly Uid[] {
+  const membersOf = byOwner(snapshot.fleet);
+  return (snapshot.owners ?? []).flatMap((owner) => {
+    const { wanted, released, surge } = owner;
+    const spare = membersOf(owner).filter(({ ready }) => ready).length + released.length - wanted;
+    const beyondSurge = Math.min(released.length - surge, spare + allowedAway(snapshot, owner));
+    return released.slice(0, Math.max(0, Math.min(released.length, spare), beyondSurge));
+  });
 }
 
 /** The pod was not Ready before the rollout, and is not just starting: a standby, or a broken one. The rollout does not make it unavailable. */
@@ -231,9 +241,10 @@ export function stuckOn(
           `${name} is not replaced, since it would come back on ${pin.pendingRelease}: ${pin.owner} has a release that is yet to be rolled out`,
         ],
   );
-  const isReplacedFirst = ({ pin }: Member) => owners.some(({ name, surge }) => name === pin?.owner && surge === 0);
-  const waiting = next.filter(isReplacedFirst).filter(({ ready }) => ready);
-  const ill = fleet.filter((member) => hasFailed(member, { policy, now }) && waiting.some(({ pin }) => pin?.owner === member.pin?.owner));
+  const withoutSurge = new Set(owners.flatMap(({ name, surge }) => (surge === 0 ? [name] : [])));
+  const isReplacedFirst = ({ pin }: Member) => pin !== undefined && withoutSurge.has(pin.owner);
+  const waiting = new Set(next.filter((member) => isReplacedFirst(member) && member.ready).map(({ pin }) => pin?.owner));
+  const ill = fleet.filter((member) => hasFailed(member, { policy, now }) && waiting.has(member.pin?.owner));
   const behind = ill.map(
     ({ name, pin }) => `the next pod of ${pin?.owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.because}` : ''}`,
   );

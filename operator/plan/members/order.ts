@@ -17,8 +17,9 @@ export function templateRule({ newest, now, progress }: Pick<Snapshot, 'newest' 
   const { candidate, templates, waves } = progress;
   const released = candidate === null ? [] : templates.filter(({ revision }) => revision === candidate);
   const owners = new Set(released.map(({ owner }) => owner));
-  const replacing = candidate === null ? [] : newest.filter(({ owner, until }) => !owners.has(owner) && now < until);
-  if (released.length + replacing.length === 0) return () => 'waves';
+  const underWay = candidate === null ? [] : newest.filter(({ owner, until }) => !owners.has(owner) && now < until);
+  const replacing = new Map(underWay.map(({ owner, spec }) => [owner, spec]));
+  if (released.length + replacing.size === 0) return () => 'waves';
   return (template) => {
     if (template === undefined) return 'waves';
     const isIt = ({ owner, spec }: Pick<Newest, 'owner' | 'spec'>) => owner === template.owner && spec === template.spec;
@@ -27,7 +28,7 @@ export function templateRule({ newest, now, progress }: Pick<Snapshot, 'newest' 
       if (released.some(isIt)) return waves.length > 0 ? 'candidate' : 'stable';
       return templates.some((it) => it.isOvertaken && isIt(it)) ? 'keeps' : 'stable';
     }
-    return replacing.some(isIt) ? 'stable' : 'waves';
+    return replacing.get(template.owner) === template.spec ? 'stable' : 'waves';
   };
 }
 

@@ -47,7 +47,8 @@ function sayFailure({ name, pin }: Member): string {
 /** The pods that read what machines renew, and the workloads that make them. */
 export function readersOf(snapshot: Snapshot): Snapshot {
   const fleet = snapshot.fleet.filter(({ managed, pin }) => managed && pin?.renewed !== undefined);
-  const owners = (snapshot.owners ?? []).filter(({ name }) => fleet.some(({ pin }) => pin?.owner === name));
+  const reading = new Set(fleet.map(({ pin }) => pin?.owner));
+  const owners = (snapshot.owners ?? []).filter(({ name }) => reading.has(name));
   return { ...snapshot, fleet, owners };
 }
 

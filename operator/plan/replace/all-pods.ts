@@ -37,7 +37,7 @@ export function replaceAllLeaving(snapshot: Snapshot): Plan {
   );
 
   function planOf(progress: Progress, replace: readonly Replacement[] = [], wakeAt: Millis | null = null): Plan {
-    const leave = owners.flatMap((owner) => releasedToDelete(snapshot, owner));
+    const leave = releasedToDelete(snapshot);
     return { progress, assignments: [], answer: null, measure: null, gates: [], restarts: { places: 0, replace, leave }, wakeAt };
   }
 }
@@ -95,8 +95,8 @@ export function nextInWaves(
   const bakedAt = isBetweenWaves ? Math.max(0, ...done.map(({ pin }) => (pin?.readyAt ?? now) + passed.bakeMs)) : 0;
   if (bakedAt > now) return { next: [], wakeAt: bakedAt };
   const size = reach(policy.waves[open]?.upTo ?? '100%', wanted);
-  const isReplaceable = (member: Member): member is Pod =>
-    owners.some(({ name, hasSidecar }) => name === member.pin?.owner && hasSidecar !== true);
+  const plain = new Set(owners.flatMap(({ name, hasSidecar }) => (hasSidecar ? [] : [name])));
+  const isReplaceable = (member: Member): member is Pod => member.pin !== undefined && plain.has(member.pin.owner);
   const able = staying.filter(isReplaceable).toSorted((a, b) => (b.pin.ordinal ?? 0) - (a.pin.ordinal ?? 0) || (a.name < b.name ? -1 : 1));
   return { next: able.slice(0, Math.max(0, size - done.length)), wakeAt: null };
 }
@@ -106,7 +106,8 @@ function strandedPods(staying: readonly Member[], owners: readonly Owner[]): rea
   const templates = owners.flatMap(({ name, hasSidecar }) =>
     hasSidecar ? [`${name} has the sidecar in its own template: take it out there`] : [],
   );
-  const alone = staying.filter(({ pin }) => !owners.some(({ name }) => name === pin?.owner));
+  const names = new Set(owners.map(({ name }) => name));
+  const alone = staying.filter(({ pin }) => pin === undefined || !names.has(pin.owner));
   return [...templates, ...alone.map(({ name }) => `no controller recreates pod ${name}: delete the pod yourself`)];
 }
 

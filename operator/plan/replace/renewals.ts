@@ -59,7 +59,8 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
   const { now } = snapshot;
   const last = lastRenewal(progress) ?? 0;
   // Where successors come first, an ill pod holds up no other, and may be ill for ever. Else it goes first: it serves nobody, and holds up all others.
-  const isFirst = (member: Member) => hasFailed(member, snapshot) !== hasSurge(snapshot, member);
+  const withSurge = new Set((snapshot.owners ?? []).flatMap(({ name, surge }) => (surge > 0 ? [name] : [])));
+  const isFirst = (member: Member) => hasFailed(member, snapshot) !== withSurge.has(member.pin?.owner ?? '');
   const first = due.filter(isFirst);
   const behind = new Set(due);
   const { next, wakeAt } = nextInWaves(readersOf(snapshot), first.length > 0 ? first : due, (member) => !behind.has(member));
@@ -97,10 +98,6 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
       ...[startsAt, last + snapshot.policy.trigger.renewalIntervalMs].filter((time) => time > now),
     ]),
   };
-}
-
-function hasSurge({ owners = [] }: Snapshot, { pin }: Member): boolean {
-  return owners.some(({ name, surge }) => name === pin?.owner && surge > 0);
 }
 
 /** Members get another revision now. Pods that are back on stable, and not well, may need the renewal. */

@@ -1,22 +1,10 @@
 /** Pods that read their config only as they start: another pod, on another revision, takes their place. */
 
-import { limitReplacements, releasedToDelete } from '../members/limits.ts';
+import { byOwner, limitReplacements, releasedToDelete } from '../members/limits.ts';
 import { hasPlace, waveSize } from '../members/order.ts';
 import { graceEndsAt, hasFailed, hasStopped, isServing, isSince, nextAttempt } from '../members/state.ts';
 import { failedUnpinned, podToTry, unpinnedSince } from '../members/unpinned.ts';
-import type {
-  Assignment,
-  Member,
-  Millis,
-  Owner,
-  Pod,
-  Progress,
-  Replacement,
-  Restarts,
-  Revision,
-  Situation,
-  Snapshot,
-} from '../situation.ts';
+import type { Assignment, Member, Millis, Pod, Progress, Replacement, Restarts, Revision, Situation, Snapshot } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import type { View } from '../view.ts';
 import { earliest } from '../words.ts';
@@ -31,7 +19,7 @@ const YOUNG_MS: Millis = 60_000;
 export function replacePods(view: View, assignments: readonly Assignment[]): Restarts | null {
   const { owners, now, progress, fleet, reached, ruleFor, trial } = view;
   if (owners === undefined) return null;
-  const leave = owners.flatMap((owner) => releasedToDelete(view, owner));
+  const leave = releasedToDelete(view);
   if (now < replacesFrom(view)) return { places: 0, replace: [], leave };
   const { candidate } = progress;
   const places = placesLeft(view);
@@ -55,9 +43,9 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
     // Pods that are yet to be made may take places, too.
     ...next.filter((pod) => !cameWithCandidate(pod)).slice(0, Math.max(0, places - missing)),
   ];
-  const abandoned = owners.flatMap((owner) => abandonedPod(view, owner) ?? []);
-  const others = replaced.filter((pod) => !abandoned.includes(pod));
-  const deleted = abandoned.map(({ uid, name: member }): Replacement => ({ uid, member, way: 'delete' }));
+  const abandoned = new Set(abandonedPods(view));
+  const others = replaced.filter((pod) => !abandoned.has(pod));
+  const deleted = [...abandoned].map(({ uid, name: member }): Replacement => ({ uid, member, way: 'delete' }));
   return {
     places: isSettled(view) || missing <= places ? places : 0,
     replace: [...deleted, ...limitReplacements(view, others, cameWithCandidate)],
@@ -127,14 +115,18 @@ export function replacesNow({ startOf, progress, running, hasReleased }: Revisio
  * A StatefulSet went back to another template, and a pod of the template that it left does not get Ready. The controller waits for the first pod that is not Ready, and so
  * never replaces this one (kubernetes#67250). A pod that was Ready may be so again in a moment.
  */
-function abandonedPod(view: View, { name, firstOrdinal }: Owner): Member | null {
-  if (firstOrdinal === null) return null;
-  const pods = view.fleet.filter(({ pin }) => pin?.owner === name).toSorted((a, b) => (a.pin?.ordinal ?? 0) - (b.pin?.ordinal ?? 0));
-  const at = pods.findIndex((pod) => !isServing(pod));
-  const first = pods[at];
-  if (first?.pin?.ordinal !== firstOrdinal + at || (hasStopped(first) && !hasFailed(first, view))) return null;
-  const { template } = first;
-  return view.newest.some(({ owner, spec, isBack }) => isBack && owner === template?.owner && spec !== template.spec) ? first : null;
+function abandonedPods(view: View): readonly Member[] {
+  const membersOf = byOwner(view.fleet);
+  const backTo = new Map(view.newest.filter(({ isBack }) => isBack).map(({ owner, spec }) => [owner, spec]));
+  return (view.owners ?? []).flatMap((owner) => {
+    if (owner.firstOrdinal === null) return [];
+    const pods = membersOf(owner).toSorted((a, b) => (a.pin?.ordinal ?? 0) - (b.pin?.ordinal ?? 0));
+    const at = pods.findIndex((pod) => !isServing(pod));
+    const first = pods[at];
+    if (first?.pin?.ordinal !== owner.firstOrdinal + at || (hasStopped(first) && !hasFailed(first, view))) return [];
+    const { template } = first;
+    return template !== undefined && (backTo.get(template.owner) ?? template.spec) !== template.spec ? [first] : [];
+  });
 }
 
 function isYoung({ now, progress }: View, { bornAt }: Pod): boolean {

@@ -5,7 +5,7 @@ import { hasFailed, isSince } from '../members/state.ts';
 import { unpinnedSince } from '../members/unpinned.ts';
 import { nextTemplateUntil } from '../new-templates.ts';
 import { isQuarantined, isRelease } from '../progress.ts';
-import type { Member, Millis, Progress, Reason, Situation, Snapshot } from '../situation.ts';
+import type { Millis, Progress, Reason, Situation, Snapshot } from '../situation.ts';
 import { timeOf } from '../words.ts';
 import { recallFailure } from './roll-back.ts';
 
@@ -119,8 +119,9 @@ function holdByUnpinnedPods({ fleet, progress, now }: Snapshot): Hold | null {
   const { startedAt, candidate } = progress;
   if (candidate === null || startedAt === null) return null;
   // If no pod of its owner takes part, the new pod is no successor of one.
-  const isSuccessor = ({ pin }: Member) => fleet.some((other) => other.managed && other.pin?.owner === pin?.owner);
-  const refused = fleet.find((member) => member.pin?.unpinnable != null && isSince(member.bornAt, startedAt) && isSuccessor(member));
+  const unpinnable = fleet.filter(({ pin, bornAt }) => pin?.unpinnable != null && isSince(bornAt, startedAt));
+  const takingPart = new Set(unpinnable.length === 0 ? [] : fleet.filter(({ managed }) => managed).map(({ pin }) => pin?.owner));
+  const refused = unpinnable.find(({ pin }) => takingPart.has(pin?.owner));
   if (refused !== undefined)
     return paused({ reason: 'PodUnpinnable', text: `${refused.name} reads the live objects: ${refused.pin?.unpinnable}` });
   const came = unpinnedSince(fleet, startedAt);
