@@ -3,7 +3,8 @@ import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf, type Pod } from '../kube/pods.ts';
 import { matches } from '../kube/selector.ts';
 import { SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
-import { isStableOf, stableName, stableNameFor } from '../sources/revisions.ts';
+import { indexReferences } from '../sources/index-references.ts';
+import { stableName, stableNameFor } from '../sources/revisions.ts';
 
 /** The policies that select a pod of these labels, the oldest first. */
 export function claimsOf(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
@@ -70,12 +71,14 @@ export function isOlder({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPo
   return bornA < bornB || (bornA === bornB && a.name < b.name);
 }
 
+/** The sources of all older policies, such as `ConfigMap/web`. */
+export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPolicy[]): ReadonlySet<string> {
+  const older = policies.filter((other) => other.metadata.deletionTimestamp === undefined && isOlder(other, policy));
+  return new Set(older.flatMap(sourcesOfPolicy).map(({ kind, name }) => `${kind}/${name}`));
+}
+
 /** Whether an older policy has the source too. */
-export function isSecondOn(
-  { kind, name }: Pick<Source, 'kind' | 'name'>,
-  policy: ReloadPolicy,
-  policies: readonly ReloadPolicy[],
-): boolean {
+function isSecondOn({ kind, name }: Pick<Source, 'kind' | 'name'>, policy: ReloadPolicy, policies: readonly ReloadPolicy[]): boolean {
   return policies.some(
     (other) =>
       other.metadata.deletionTimestamp === undefined &&
@@ -91,11 +94,6 @@ export function isSecondOn(
 export function startsOn(source: Pick<Source, 'kind' | 'name'>, policy: ReloadPolicy, policies: readonly ReloadPolicy[]): string {
   const hasOwn = policy.status?.stableRevision !== undefined && isSecondOn(source, policy, policies);
   return hasOwn ? stableNameFor(source.name, policy.metadata.name) : stableName(source.name);
-}
-
-/** Whether the object `ref`, such as `ConfigMap/web-stable`, is one that pods start on in place of the source. */
-export function standsFor({ kind, name }: Pick<Source, 'kind' | 'name'>, ref: string): boolean {
-  return ref.startsWith(`${kind}/`) && isStableOf(name, ref.slice(kind.length + 1));
 }
 
 /** The name of the policy's sidecar container in a pod; null where it has none there. */
@@ -120,6 +118,6 @@ export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 's
     if (!managed) return null;
     const stables = refersTo.filter((ref) => ref.endsWith('-stable'));
     // A sidecar that was written by hand may have no source to start on.
-    return stables.length === 0 || stables.some((ref) => sources.some((source) => standsFor(source, ref))) ? SIDECAR_CONTAINER : null;
+    return stables.length === 0 || sources.some(indexReferences(stables).hasStable) ? SIDECAR_CONTAINER : null;
   };
 }

@@ -29,14 +29,19 @@ const REST_MS_A_MEMBER = 0.1;
 const RETURN_MS = 60_000;
 
 /** Level-triggered: whatever happened, the policy is looked at as a whole, once however often it was touched meanwhile. */
-export function openLoop(world: World): Loop {
+export function openLoop(world: World, forgetPolicy: (key: string, uid: string) => void): Loop {
   const { log, metrics, now } = world;
+  const uidOf = (key: string) => {
+    const entry = world.policies.get(key);
+    return entry?.kind === 'policy' ? entry.policy.metadata.uid : null;
+  };
   const queue: Queue = openQueue({
     workers: WORKERS,
     groups: { of: (key) => key.slice(0, key.indexOf('/')), most: WORKERS_A_NAMESPACE, allowance: ALLOWANCE },
     onStart: metrics.waited,
     work: async (key) => {
       const startedAt = performance.now();
+      const uid = uidOf(key);
       try {
         const wakeAt = await reconcile(key, world);
         metrics.passed('done', performance.now() - startedAt);
@@ -44,6 +49,9 @@ export function openLoop(world: World): Loop {
       } catch (error) {
         metrics.passed('failed', performance.now() - startedAt);
         throw error;
+      } finally {
+        // If the policy was deleted during the pass, the pass has stored things that nothing else would remove.
+        if (uid !== null && uid !== uidOf(key)) forgetPolicy(key, uid);
       }
     },
     restMs: (key) => {

@@ -17,6 +17,7 @@ import type { Stage } from '../traces/rollout-spans.ts';
  */
 export type Recall = {
   readonly content: (policyUid: string, revision: string) => RevisionContent | undefined;
+  readonly contentsOf: (policyUid: string) => readonly RevisionContent[];
   /** Of all policies. */
   readonly contents: () => readonly RevisionContent[];
   /** Replaces what was kept of the policy: two revisions alive, and the one that the sources say. */
@@ -87,6 +88,7 @@ export function openRecall(): Recall {
   };
   return {
     content: (uid, revision) => contents.get(uid)?.get(revision),
+    contentsOf: (uid) => [...(contents.get(uid)?.values() ?? [])],
     contents: () => [...contents.values()].flatMap((ofPolicy) => [...ofPolicy.values()]),
     keep: (uid, revisions) => contents.set(uid, new Map(revisions.map((revision) => [revision.name, revision]))),
     newest: (watched) => {

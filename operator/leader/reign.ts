@@ -113,7 +113,7 @@ export function openReign(options: ReignOptions): Reign {
     isLabelled: watches.isLabelled,
     scales: openScales(kube),
     refusals: openRefusals(kube),
-    discovery: openDiscovery(kube, watches.versionOf, watches.sees),
+    discovery: openDiscovery(kube, watches.versionOf, watches.sees, openTurns),
     places,
     gates,
     checks,
@@ -138,7 +138,7 @@ export function openReign(options: ReignOptions): Reign {
   };
   // The sidecars hear of this epoch before the first pass tells them anything.
   link.lead(options.transitions);
-  const loop = openLoop(world);
+  const loop = openLoop(world, forgetPolicy);
   const claims = openClaims();
   const collector = openCollector(world);
   const released = openReleased(world);
@@ -159,11 +159,7 @@ export function openReign(options: ReignOptions): Reign {
     },
     touchAll,
     reclaim: claims.add,
-    forgetPolicy: (key, uid) => {
-      for (const memory of [recall, places, gates, checks]) memory.forget(uid);
-      sources.forget(key);
-      collector.touch();
-    },
+    forgetPolicy,
     forgetPod: (pod) => {
       for (const { address } of sidecarsIn(pod)) link.forget(address);
     },
@@ -198,9 +194,23 @@ export function openReign(options: ReignOptions): Reign {
       epoch.stop();
       link.follow();
       gates.stop();
+      const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
       await Promise.all([loop, claims, collector, released, held, checks, webhookPods, messenger].map((part) => part.stop()));
+      // A replica that does not lead would not hear that a policy is deleted.
+      for (const key of keys) forgetSources(key);
     },
   };
+
+  function forgetPolicy(key: string, uid: string): void {
+    for (const memory of [recall, places, gates, checks]) memory.forget(uid);
+    forgetSources(key);
+    collector.touch();
+  }
+
+  function forgetSources(key: string): void {
+    sources.forget(key);
+    options.revisions.forgetStable(key);
+  }
 
   function trace(key: string, pod: Pod, ack: Ack, askedAt: number | undefined): void {
     const entry = watches.policies.get(key);
@@ -232,16 +242,20 @@ export function openReign(options: ReignOptions): Reign {
   async function forgetUnclaimed(namespace: string): Promise<void> {
     const turn = openTurns();
     for (const pod of watches.pods.list(namespace)) {
-      for (const { container, address } of sidecarsIn(pod)) if (policyOfSidecar(pod, container) === undefined) link.forget(address);
+      const claimed = new Set(watches.policiesOf(pod).map((key) => sidecarIn(pod, key)));
+      for (const { container, address } of sidecarsIn(pod)) if (!claimed.has(container)) link.forget(address);
       await turn();
     }
   }
 
   /** The `namespace/name` of the policy that the sidecar in that container serves. */
   function policyOfSidecar(pod: Pod, container: string): string | undefined {
-    return watches.policiesOf(pod).find((key) => {
-      const entry = watches.policies.get(key);
-      return entry?.kind === 'policy' && sidecarOf(entry.policy)(pod) === container;
-    });
+    return watches.policiesOf(pod).find((key) => sidecarIn(pod, key) === container);
+  }
+
+  /** The container of the policy's sidecar in the pod. Null where it has none there. */
+  function sidecarIn(pod: Pod, key: string): string | null {
+    const entry = watches.policies.get(key);
+    return entry?.kind === 'policy' ? sidecarOf(entry.policy)(pod) : null;
   }
 }

@@ -1,9 +1,10 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../kube/pods.ts';
-import { isOlder, isReplacing, replacesPods, sidecarOf, standsFor, takesNoPods } from '../inject/claim.ts';
+import { isOlder, isReplacing, replacesPods, sidecarOf, takesNoPods } from '../inject/claim.ts';
 import { matches } from '../kube/selector.ts';
 import type { World } from '../pass/world.ts';
+import { indexReferences } from '../sources/index-references.ts';
 
 /**
  * Several policies may select one pod, each with its own volumes. Where two claim the same, the older one has it, and the other one sends nothing at all.
@@ -43,7 +44,7 @@ export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: re
     const container = isReplacing(policy) ? null : ofPolicy(pod);
     const isOne = container !== null && !isReplacing(older) && container === ofOlder(pod);
     // With a sidecar of its own it has volumes of its own.
-    const source = container === null || isOne ? both.find((it) => isShown(it, pod)) : undefined;
+    const source = container === null || isOne ? both.find(isShownIn(pod)) : undefined;
     if (source !== undefined)
       return because(pod, `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${metadata.name}`);
     if (isOne) return because(pod, `has one sidecar, and it belongs to the older policy ${metadata.name}: recreate the pod`);
@@ -51,9 +52,10 @@ export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: re
   return null;
 }
 
-/** The pod reads it, or has a sidecar that fills a volume with it. */
-function isShown(source: Source, { refersTo = [] }: Pod): boolean {
-  return refersTo.some((ref) => ref === `${source.kind}/${source.name}` || standsFor(source, ref));
+/** The pod reads the source, or has a sidecar that fills a volume with it. */
+function isShownIn({ refersTo = [] }: Pod): (source: Source) => boolean {
+  const { isLive, hasStable } = indexReferences(refersTo);
+  return (source) => isLive(source) || hasStable(source);
 }
 
 /** The sources of younger policies that would replace these pods, too. A pod is made with one revision, so the oldest policy rolls out the sources of all. */

@@ -1,15 +1,17 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
-import { isSecondOn } from '../inject/claim.ts';
+import { sourcesOfOlder } from '../inject/claim.ts';
 import type { Request, Revision } from '../plan/situation.ts';
 import { type RevisionContent, revisionOf } from '../sources/content.ts';
 import type { Reading } from '../sources/read.ts';
-import { digestIn, isPinOf, type SourceRef } from '../sources/revisions.ts';
+import { indexReferences } from '../sources/index-references.ts';
+import { digestIn, type SourceRef } from '../sources/revisions.ts';
 import type { Owner } from '../sources/stable.ts';
 import type { World } from '../pass/world.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { Workloads } from './observe-fleet.ts';
 import { grouped } from './regroup.ts';
+import { hasRoom, NO_ROOM } from './revision-room.ts';
 import { addressesIn, isThere, selectedPods } from './selected-pods.ts';
 import { knownStatus } from '../leader/recall.ts';
 import { keptRevisions } from '../reloads/policy-reloads.ts';
@@ -77,6 +79,7 @@ async function loadRevision(
   // What status names we named ourselves; a history may be made up.
   if (recorded === undefined && content.name !== name)
     return `revision ${name} is not what it says: its content is that of ${content.name}`;
+  if (recorded === undefined && !hasRoom(metadata.namespace, content, world)) return NO_ROOM;
   // The same object, where it can be: several policies have it.
   return content.name === name ? content : { ...content, name };
 }
@@ -97,9 +100,9 @@ async function pinnedEarlier(policy: ReloadPolicy, read: Reading, world: World):
   const pods = selectedPods(policy, world.pods.list(namespace)).filter(isThere);
   const serving = pods.filter(({ readySince }) => readySince !== undefined);
   const refs = (serving.length > 0 ? serving : pods).toSorted((a, b) => a.bornAt - b.bornAt).flatMap(({ refersTo = [] }) => refersTo);
+  const { pinsOf } = indexReferences(refs);
   const pins = read.revision.sources.flatMap(({ kind, name }): readonly SourceRef[] => {
-    const copies = refs.filter((ref) => ref.startsWith(`${kind}/`) && isPinOf(name, ref.slice(kind.length + 1)));
-    const [most] = [...Map.groupBy(copies, (ref) => ref).values()].toSorted((a, b) => b.length - a.length);
+    const [most] = [...Map.groupBy(pinsOf({ kind, name }), (ref) => ref).values()].toSorted((a, b) => b.length - a.length);
     return most?.[0] === undefined ? [] : [{ kind, name, digest: digestIn(most[0]) }];
   });
   if (pins.length === 0) return null;
@@ -114,7 +117,9 @@ export function ownerOf(policy: ReloadPolicy, { policies }: Pick<World, 'policie
   const { namespace, name } = policy.metadata;
   const others = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
   const isGone = (its: string) => !others.some(({ metadata }) => metadata.name === its);
-  return { namespace, policy: name, isSecondOn: (source) => isSecondOn(source, policy, others), isGone };
+  let ofOlder: ReadonlySet<string> | undefined;
+  const isSecondOn: Owner['isSecondOn'] = (source) => (ofOlder ??= sourcesOfOlder(policy, others)).has(`${source.kind}/${source.name}`);
+  return { namespace, policy: name, isSecondOn, isGone };
 }
 
 /** Equal bytes are an equal revision, whatever names them: an optional source may be there and empty, or not there. */

@@ -18,9 +18,12 @@ export function templatesIn(templates: readonly Template[]): TemplateOf {
   };
 }
 
-/** The name of the owner's newest template. */
-export function newestTemplate(owner: string, templates: readonly Template[]): string | undefined {
-  return templates.filter((template) => template.owner === owner).toSorted((a, b) => b.number - a.number)[0]?.name;
+/** By owner: its template with the highest number. */
+export function newestTemplates(templates: readonly Template[]): ReadonlyMap<string, Template> {
+  const newest = new Map<string, Template>();
+  for (const template of templates)
+    if (template.number > (newest.get(template.owner)?.number ?? Number.NEGATIVE_INFINITY)) newest.set(template.owner, template);
+  return newest;
 }
 
 /** The newest template of each owner whose pods got another spec. `pods`: all that the selector selects, also those on their way out. */
@@ -41,9 +44,9 @@ export function newestOf(pods: readonly Pod[], templates: readonly Template[], p
       if (changed === -1) return [];
       const changedAt = (older[changed - 1] ?? newest).since;
       const present = new Set(its.map((pod) => templateOf(pod)?.spec));
-      const before = older
-        .filter((it, i) => it.spec !== spec && present.has(it.spec) && older.findIndex((other) => other.spec === it.spec) === i)
-        .map((it) => ({ template: it.name, spec: it.spec }));
+      present.delete(spec);
+      // A spec leaves the set when it is found, so only its newest template is named.
+      const before = older.filter((it) => present.delete(it.spec)).map((it) => ({ template: it.name, spec: it.spec }));
       const ranOn = progress?.templates.find((it) => it.owner === owner && it.spec === spec)?.revision ?? null;
       return [{ owner, template, spec, isBack, changedAt, before, ranOn, until: before.length === 0 ? 0 : replacesUntil(its, changedAt) }];
     });

@@ -11,7 +11,7 @@ import { leavingMember, type Looking, ownersOf, reloadedMember, restartingMember
 import { isReplacedNow } from '../restart/start-keys.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import type { Reading } from '../sources/read.ts';
-import { newestOf, newestTemplate, templatesIn } from './newest-templates.ts';
+import { newestOf, newestTemplates, templatesIn } from './newest-templates.ts';
 import {
   addressesIn,
   budgetsOver,
@@ -109,6 +109,7 @@ export function observeFleet({ policy, planned, progress, workloads, reading, co
 
   const spreads = spreadsOf(planned.waves);
   const topologyIn = (pod: Pod) => topologyOf(pod, spreads, world.nodes.get);
+  const newest = newestTemplates(templates);
   const looking: Looking = {
     contents,
     isLabelled: isRestarting && world.isLabelled(namespace),
@@ -116,7 +117,7 @@ export function observeFleet({ policy, planned, progress, workloads, reading, co
     editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
     ...(reading.renewed !== undefined && { renewed: reading.renewed }),
     workloadOf,
-    newestTemplateOf: (owner) => newestTemplate(owner, templates),
+    newestTemplateOf: (owner) => newest.get(owner)?.name,
     topologyOf: topologyIn,
     unreplaced: world.recall.unreplaced.get(uid) ?? new Map<string, string>(),
     now,

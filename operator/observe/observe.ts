@@ -19,6 +19,7 @@ import { observeFleet, observeWorkloads } from './observe-fleet.ts';
 import { planned } from './planned-policy.ts';
 import { releasesUnderWay } from './releases-under-way.ts';
 import { renewalFirst } from './renewal-first.ts';
+import { heldWithoutRoom } from './revision-room.ts';
 import { isMember, selectedPods } from './selected-pods.ts';
 import { regroup } from './regroup.ts';
 import { heldBy, heldByPreflight, sourceOf, unread, withSources } from './source-state.ts';
@@ -68,7 +69,8 @@ export async function observe(key: string, world: World): Promise<Observed | nul
   // Their config was applied before them. The watch of the sources may be later than that of the templates.
   const isFresh = before !== null && unknownTemplates({ newest: workloads.newest, progress: before, now: world.now() }).length > 0;
   const how = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh };
-  const read = unserved === null ? await world.sources.read(key, sourcesOf(policy.spec.sources), how) : unread(unserved, policy);
+  const said = unserved === null ? await world.sources.read(key, sourcesOf(policy.spec.sources), how) : unread(unserved, policy);
+  const read = heldWithoutRoom(policy, said, world);
   const reloads = world.reloads.list(namespace);
   const { requests, wanted } = wishesOf(policy, reloads, world);
   const kept = keptFor(policy, workloads, reloads, world);
@@ -100,7 +102,9 @@ export async function observe(key: string, world: World): Promise<Observed | nul
   const known = { policy, planned: spec, progress, workloads, reading, contents, hasConflict, now };
   const { addresses, isReplacing, situation } = world.recall.cpuCosts.count(uid, () => observeFleet(known, world));
   const { restart, restartOn } = policy.spec.handle;
-  const releases = hasConflict ? undefined : releasesUnderWay(policy, workloads, { contents, stable: progress?.stable ?? null });
+  const releases = hasConflict
+    ? undefined
+    : world.recall.cpuCosts.count(uid, () => releasesUnderWay(policy, workloads, { contents, stable: progress?.stable ?? null }));
   const isKept = (revision: string | null) => contents.some((it) => it.name === revision);
   return {
     policy,

@@ -18,10 +18,12 @@ export function releasesUnderWay(
   const unproved = (policy.status?.releases ?? []).filter(({ state }) => state !== 'Passed');
   const isUnproved = (pod: Pod) => unproved.some((it) => it.owner === pod.owner && it.spec === templateOf(pod)?.spec);
   const unfitBy = new Map([...new Set(present.map(({ owner }) => owner))].flatMap((owner) => unfitness(owner, workloadOf)));
+  const podsOf = Map.groupBy(present, ({ owner }) => owner);
   const underWay = newest.map(({ owner, template, spec, changedAt, isBack }): Release => {
     const isNew = (pod: Pod) => templateOf(pod)?.spec === spec;
-    const own = present.filter((pod) => pod.owner === owner && isNew(pod));
-    const others = present.filter((pod) => pod.owner === owner && !isNew(pod) && pod.isHeld !== true);
+    const pods = podsOf.get(owner) ?? [];
+    const own = pods.filter(isNew);
+    const others = pods.filter((pod) => !isNew(pod) && pod.isHeld !== true);
     const proved = others.filter((pod) => !isUnproved(pod));
     // If one release follows another, there may be no other pods that serve.
     const older = proved.length > 0 ? proved : others.filter(({ readySince }) => readySince !== undefined);

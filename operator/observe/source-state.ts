@@ -41,6 +41,14 @@ export async function withSources(policy: ReloadPolicy, world: World): Promise<W
   const { pods: selected } = await withOtherWorkloads(selectedPods(policy, world.pods.list(metadata.namespace)), world.scales);
   const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
   const expected = new Set(world.places.expected(metadata.uid));
+  const found = referencesOf(pods, expected);
+  const crowdedBy = (count: string): WithSources => ({
+    // The policy keeps the sources that it had: the API server refuses a status with more.
+    policy: having(sourcesOfPolicy(policy)),
+    found,
+    crowded: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
+  });
+  if (found.size > MOST_REFERENCES) return crowdedBy(`more than ${MOST_REFERENCES}`);
   const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap(
     (owner) => world.workloadOf(metadata.namespace, owner) ?? [],
   );
@@ -48,11 +56,20 @@ export async function withSources(policy: ReloadPolicy, world: World): Promise<W
   const referred = await world.discovery.sourcesFor(policy, pods, expected, makers);
   const reloaded = await reloadedIn(pods, metadata.namespace, world);
   const sources = referred.filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`));
-  const found = new Set([...expected, ...pods.flatMap(({ refersTo = [] }) => refersTo)]);
-  if (sources.length <= SOURCES_MAX) return { policy: having(sources), found, crowded: null };
-  // The policy keeps the sources that it had: the API server refuses a status with more.
-  const crowded = `its pods refer to ${sources.length} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`;
-  return { policy: having(sourcesOfPolicy(policy)), found, crowded };
+  return sources.length <= SOURCES_MAX ? { policy: having(sources), found, crowded: null } : crowdedBy(`${sources.length}`);
+}
+
+/** Each of 10,000 pods may have a certificate of its own, which is no source. Among more references than this, no sources are looked for. */
+const MOST_REFERENCES = 20_000;
+
+/** What the pods refer to. The search stops soon after MOST_REFERENCES. */
+function referencesOf(pods: readonly Pod[], expected: ReadonlySet<string>): ReadonlySet<string> {
+  const references = new Set(expected);
+  for (const { refersTo = [] } of pods) {
+    if (references.size > MOST_REFERENCES) break;
+    for (const reference of refersTo) references.add(reference);
+  }
+  return references;
 }
 
 /** The sources were not read, so that nothing is known to have changed. */

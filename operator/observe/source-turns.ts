@@ -62,8 +62,10 @@ function standingOf(
     const isRecent = now < Date.parse(waves[0]?.openedAt ?? '') + KEEPS_TURN_MS;
     return hasPods && (phase === 'Progressing' || isRecent) ? 'begun' : 'away';
   }
+  if (quarantined.length === 0) return 'away';
+  const history = kept();
   const failed = quarantined.filter(
-    ({ reason, revision }) => reason !== 'Undone' && reason !== 'ReleaseUndone' && has(kept().get(revision)),
+    ({ reason, revision }) => reason !== 'Undone' && reason !== 'ReleaseUndone' && has(history.get(revision)),
   );
   if (failed.some(({ reason }) => reason !== 'Undecided')) return 'refused';
   return failed.some(({ at }) => now < Date.parse(at) + KEEPS_TURN_MS) ? 'begun' : 'away';

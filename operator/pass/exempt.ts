@@ -6,7 +6,7 @@ import { INJECT_LABEL } from '../kube/pod-marks.ts';
 import type { Pod } from '../kube/pods.ts';
 import { isShort, LOOK_AGAIN_MS } from '../kube/refusals.ts';
 import { templateName, type Workload } from '../kube/workloads.ts';
-import { newestTemplate } from '../observe/newest-templates.ts';
+import { newestTemplates } from '../observe/newest-templates.ts';
 import type { Observed } from '../observe/observe.ts';
 import { decideExemptions, type Exempting, type Starter, type Starting } from '../plan/exemptions.ts';
 import type { Plan } from '../plan/situation.ts';
@@ -35,11 +35,11 @@ export function exemptionsOf(
     ({ phase, terminating, isJob, isHeld }) => phase !== 'ended' && !terminating && isJob !== true && isHeld !== true,
   );
   const looks: number[] = [];
-  const workloads = [...new Set(templates.map(({ owner }) => owner))].flatMap((owner): readonly Starting[] => {
-    const template = newestTemplate(owner, templates);
-    const label = templates.find(({ name }) => name === template)?.labels[INJECT_LABEL];
-    if (owner === '' || template === undefined || !(label === 'true' || (isLabelled && label !== 'false'))) return [];
-    const own = present.filter((pod) => pod.owner === owner);
+  const podsOf = Map.groupBy(present, ({ owner }) => owner);
+  const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly Starting[] => {
+    const label = labels[INJECT_LABEL];
+    if (owner === '' || !(label === 'true' || (isLabelled && label !== 'false'))) return [];
+    const own = podsOf.get(owner) ?? [];
     // The sidecar depends on the template. A pin is the same for all.
     const pods = isPinning ? own : own.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isReleased);
     const workload = workloadOf(owner);

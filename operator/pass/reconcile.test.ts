@@ -7,7 +7,8 @@ import { reconcile } from './reconcile.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../watches/rights.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import { contentOf } from '../sources/testing/a-store.ts';
-import { openTurns } from '../leader/loop.ts';
+import { type Pod, stripPod } from '../kube/pods.ts';
+import { openLoop, openTurns } from '../leader/loop.ts';
 import type { World } from './world.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
@@ -108,6 +109,85 @@ test('pods that refer to more objects than a policy may have as sources hold it,
   const { phase, reasons, observedSources } = status() ?? {};
   assert.deepEqual([phase, reasons?.[0]?.reason, observedSources], ['Paused', 'SourceTooLarge', []]);
   assert.match(reasons?.[0]?.text ?? '', /refer to 65 ConfigMaps and Secrets, and a policy has at most 64 sources: name those that matter/);
+});
+
+test('among a quarter of a million references no sources are looked for, and the policy says so', async () => {
+  const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
+  const pods = aFleet(1_000, 1).map((pod, i) => ({ ...pod, refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`) }));
+  const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+    places: { expected: () => new Set(), offer() {} },
+    discovery: { sourcesFor: () => assert.fail('sources were looked for') },
+    pods: { list: () => pods },
+    workloadOf: () => undefined,
+  });
+  await pass();
+  assert.match(status()?.reasons?.[0]?.text ?? '', /refer to more than 20000 ConfigMaps and Secrets/);
+});
+
+for (const [what, more] of [
+  ['rolls back', {}],
+  ['proves releases', { releases: 'Canary' }],
+  ['pins its pods', { pin: true }],
+  ['leaves', { leave: true }],
+] as const)
+  test(`a policy that ${what} with 1,000 workloads does not look at all pods for each workload`, async () => {
+    const pods = aFleet(1_000, 1_000);
+    const steps = await countSteps(async () => {
+      const policy = ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, handle: { restart: {} }, ...more } });
+      const workload = { wanted: 1, surge: 0, unavailable: 1, firstOrdinal: 0, minReadyMs: 0, stuck: null };
+      const templates = pods.flatMap(({ owner, labels }, i) =>
+        [1, 2].map((number) => ({ name: `web-${i}-${number}`, owner, labels, number, spec: `v${number}`, isBack: false, since: NOW })),
+      );
+      const { pass } = open(policy, {
+        places: { offer() {}, hold() {} },
+        pods: { list: () => pods },
+        workloadOf: (_: string, owner: string) => ({ ...workload, owner }),
+        templatesOf: () => templates,
+      });
+      for (let i = 0; i < 3; i++) await pass();
+    });
+    assert.ok(steps < 500 * pods.length, `${steps} steps`);
+  });
+
+/** Ready pods of so many StatefulSets. Each has a place, so that the policy counts it as its own. */
+function aFleet(pods: number, workloads: number): readonly Pod[] {
+  return Array.from({ length: pods }, (_, i) => {
+    const labels = { app: 'web', 'fleetreload.dev/inject': 'true' };
+    const pod = stripPod({ metadata: { name: `web-${i}-0`, namespace: 'shop', uid: `${i}`, resourceVersion: '1', labels } });
+    return {
+      ...pod,
+      owner: `StatefulSet web-${i % workloads}`,
+      templateHash: `web-${i}-1`,
+      place: `${i}`,
+      readySince: 1,
+      refersTo: ['ConfigMap/web'],
+    };
+  });
+}
+
+/** How many items the searches in lists look at while `run` runs. */
+async function countSteps(run: () => Promise<void>): Promise<number> {
+  let steps = 0;
+  const searches = (['filter', 'find', 'some'] as const).map((name) => [name, Array.prototype[name]] as const);
+  for (const [name, search] of searches)
+    Reflect.set(Array.prototype, name, function (this: unknown[], test: (...args: unknown[]) => boolean) {
+      return Reflect.apply(search, this, [(...args: unknown[]) => (steps++, test(...args))]);
+    });
+  try {
+    await run();
+  } finally {
+    for (const [name, search] of searches) Reflect.set(Array.prototype, name, search);
+  }
+  return steps;
+}
+
+test('a policy that is deleted during its pass is forgotten again when the pass ends', async () => {
+  const { world, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { passed() {}, waited() {}, queue() {} } });
+  const forgotten = Promise.withResolvers<readonly string[]>();
+  const loop = openLoop(world, (...policy) => forgotten.resolve(policy));
+  loop.touch('shop/web');
+  assert.deepEqual(await forgotten.promise, ['shop/web', 'u']);
+  await loop.stop();
 });
 
 test('where a policy has gained a source, nobody else says what pods start on in its place', async () => {
@@ -265,6 +345,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     ...more,
   };
   return {
+    world: world as unknown as World,
     counted,
     events,
     raised,

@@ -35,7 +35,7 @@ export async function reconcile(key: string, world: World): Promise<Millis | nul
   const observed = await withAppLogs(seen, world);
   const planned = withCpuCost(observed, await planAndKeep(observed, world), world);
   const hasLeft = isLeft(planned);
-  const exempting = exemptionsOf(observed, planned, world);
+  const exempting = world.recall.cpuCosts.count(observed.policy.metadata.uid, () => exemptionsOf(observed, planned, world));
 
   // This process may have been frozen since the pass began. If another replica took the Lease, the next step is for that one.
   if (!world.lead.holds()) return null;

@@ -75,8 +75,8 @@ export function keptRevisions(policy: ReloadPolicy, reloads: readonly Reload[]):
       ...(sources ? [[revision, sources] as const] : []),
       ...(from && fromSources ? [[from, fromSources] as const] : []),
     ]);
-  const own = sourcesOfPolicy(policy);
-  const isOwn = ({ kind, name }: SourceRef) => own.some((source) => source.kind === kind && source.name === name);
+  const own = new Set(sourcesOfPolicy(policy).map(({ kind, name }) => `${kind}/${name}`));
+  const isOwn = ({ kind, name }: SourceRef) => own.has(`${kind}/${name}`);
   const alive = (policy.status?.revisions ?? []).map(({ name, sources }) => [name, sources] as const);
   const isKept = (name: Revision, sources: Sources) => sources.length > 0 && sources.every(isOwn) && revisionName(sources) === name;
   return new Map([...alive, ...recorded.filter(([name, sources]) => isKept(name, sources))]);

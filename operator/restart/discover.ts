@@ -2,12 +2,13 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Kube } from '../kube/client.ts';
 import { pathOf } from '../kube/paths.ts';
-import { controllerUid } from '../kube/pod-marks.ts';
+import { controllerUid, LONGEST_NAME } from '../kube/pod-marks.ts';
 import type { Pod } from '../kube/pods.ts';
 import { openExpiring } from '../link/rate-limits.ts';
 import type { Sees } from '../watches/rights.ts';
 import { kinds } from '../sources/source-kinds.ts';
-import { absentIn, isPin, isPinOf, KEPT_LABEL, SOURCE_ANNOTATION } from '../sources/revisions.ts';
+import { pinPrefixOf } from '../sources/index-references.ts';
+import { absentIn, isPin, isPinOf, KEPT_LABEL, SOURCE_ANNOTATION, withoutDigest } from '../sources/revisions.ts';
 import { isRenewed, type Marked } from '../sources/writers.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
@@ -54,6 +55,7 @@ export function openDiscovery(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   sees: Pick<Sees, 'secrets'>,
+  turns: () => () => Promise<void>,
   now: () => number = Date.now,
 ): Discovery {
   /** By kind, namespace and name. */
@@ -65,16 +67,28 @@ export function openDiscovery(
     sourcesFor: async (policy, pods, expected, makers = new Set()) => {
       const { namespace } = policy.metadata;
       const before = sourcesOfPolicy(policy);
-      const refersTo = new Set([...expected, ...pods.flatMap((pod) => pod.refersTo ?? [])]);
-      const pinned = [...before, ...(await pinnedEarlier(namespace, refersTo, before))];
-      const refs = new Set([...refersTo].map((ref) => sourceIn(ref, pinned)));
+      // A thousand pods may have 256 references each, so every loop lets other work go first.
+      const turn = turns();
+      const pinned = new Map(before.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
+      for (const references of [expected, ...new Set(pods.map(({ refersTo = [] }) => refersTo))]) {
+        await addPinnedEarlier(pinned, namespace, references);
+        await turn();
+      }
+      /** The source behind a reference: a pinned pod refers to a copy with another name. */
+      const sourceIn = (ref: string) => (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref;
+      const required = new Set([...expected].map(sourceIn));
+      const [refs, once] = [new Set(required), new Set<string>()];
+      for (const { refersTo = [], startsOn = [], optional = [] } of pods) {
+        for (const ref of refersTo) refs.add(sourceIn(ref));
+        for (const ref of startsOn) once.add(sourceIn(ref));
+        for (const ref of new Set(refersTo).difference(new Set(optional))) required.add(sourceIn(ref));
+        await turn();
+      }
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0) for (const { kind, name } of before) refs.add(`${kind}/${name}`);
-      const once = new Set(pods.flatMap((pod) => pod.startsOn ?? []).map((ref) => sourceIn(ref, pinned)));
-      const requires = ({ refersTo: its = [], optional = [] }: Pod) => its.filter((ref) => !optional.includes(ref));
-      const required = new Set([...expected, ...pods.flatMap(requires)].map((ref) => sourceIn(ref, pinned)));
       const sources: Source[] = [];
       for (const ref of [...refs].toSorted()) {
+        await turn();
         const [kind, name] = ref.split('/') as [Source['kind'], string];
         if (CLUSTERS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
         const last = before.find((it) => it.kind === kind && it.name === name);
@@ -90,16 +104,17 @@ export function openDiscovery(
     },
   };
 
-  /** Sources to whose copies an earlier policy pinned the pods: it was deleted, or had another name, or other pods. */
-  async function pinnedEarlier(namespace: string, refs: ReadonlySet<string>, before: readonly Source[]): Promise<readonly Source[]> {
-    const found: Source[] = [];
+  /**
+   * Adds the sources to whose copies an earlier policy pinned the pods: that policy was deleted, or had another name, or other pods.
+   * `pinned`: sources such as `ConfigMap/web`, by the prefix of their copies.
+   */
+  async function addPinnedEarlier(pinned: Map<string, string>, namespace: string, refs: Iterable<string>): Promise<void> {
     for (const ref of refs) {
       const [kind, pin] = ref.split('/') as [Source['kind'], string];
-      if (!isPin(pin) || sourceIn(ref, [...before, ...found]) !== ref || (kind === 'Secret' && !sees.secrets(namespace))) continue;
+      if (!isPin(pin) || pinned.has(withoutDigest(ref)) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
       const name = absentIn(pin) ?? (await copiedIn(kind, namespace, pin));
-      if (name !== null && isPinOf(name, pin)) found.push({ kind, name, keys: null, optional: true });
+      if (name !== null && isPinOf(name, pin)) pinned.set(withoutDigest(ref), `${kind}/${name}`);
     }
-    return found;
   }
 
   /** The source of which the object is a copy. Null where it is none. */
@@ -110,7 +125,8 @@ export function openDiscovery(
     if (versionOf(kind, namespace, pin) === null) return null;
     const object = await kube.get<Found>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: pin }));
     const { labels = {}, annotations = {} } = object?.metadata ?? {};
-    const name = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
+    const said = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
+    const name = said.length <= LONGEST_NAME ? said : '';
     copies.set(place, name, now() + KNOWN.forMs);
     return name || null;
   }
@@ -131,13 +147,6 @@ export function openDiscovery(
     known.set(place, found, now() + KNOWN.forMs);
     return judge(found);
   }
-}
-
-/** The source behind a reference: a pinned pod refers to a copy with another name. */
-function sourceIn(ref: string, sources: readonly Source[]): string {
-  const [kind, name = ''] = ref.split('/');
-  const source = sources.find((it) => it.kind === kind && isPinOf(it.name, name));
-  return source === undefined ? ref : `${source.kind}/${source.name}`;
 }
 
 function natureOf({ type = '', metadata }: Found): Nature {

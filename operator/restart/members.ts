@@ -5,9 +5,10 @@ import { hasSecret } from '../kube/references.ts';
 import { templateName, type Workload } from '../kube/workloads.ts';
 import { isSince } from '../plan/members/state.ts';
 import type { Member, Millis, Owner, Pin, Revision } from '../plan/situation.ts';
-import type { RevisionContent } from '../sources/content.ts';
+import type { RevisionContent, SourceKind } from '../sources/content.ts';
 import type { Renewed } from '../sources/read.ts';
-import { digestIn, isPinOf, pinnedName, type SourceRef } from '../sources/revisions.ts';
+import { indexReferences } from '../sources/index-references.ts';
+import { digestIn, pinnedName, type SourceRef } from '../sources/revisions.ts';
 import { INJECT_LABEL } from '../kube/pod-marks.ts';
 
 export type Looking = {
@@ -114,12 +115,14 @@ function wordsOf({ cause, because, words }: NonNullable<Pod['trouble']>, pod: Po
  * the object over.
  */
 function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = [] }: Looking): Partial<Pick<Pin, 'renewed'>> {
-  const entries = written.split(',');
+  if (renewed.length === 0) return {};
+  const digests = new Map(written.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]));
+  const { isLive, pinsOf } = indexReferences(refersTo);
   const read = renewed.flatMap(({ source }) => {
-    const [kind = '', name = ''] = source.split('/');
-    const ref = refersTo.find((it) => it === source || (it.startsWith(`${kind}/`) && isPinOf(name, it.slice(kind.length + 1))));
+    const [kind, name] = source.split('/') as [SourceKind, string];
+    const ref = isLive({ kind, name }) ? source : pinsOf({ kind, name })[0];
     if (ref === undefined) return [];
-    const digest = entries.find((entry) => entry.startsWith(`${source}=`))?.slice(source.length + 1) ?? null;
+    const digest = digests.get(source) ?? null;
     return [{ source, digest: ref === source ? digest : (digestIn(ref) ?? 'absent') }];
   });
   return read.length === 0 ? {} : { renewed: read };
@@ -132,15 +135,13 @@ export function revisionsOf(
 ): readonly Revision[] | null {
   const live = contents.find(({ name }) => name === stable)?.sources ?? [];
   if (place === undefined && live.length === 0) return null;
-  const isOn = ({ kind, name, digest }: SourceRef) =>
-    refersTo.every((ref) => {
-      if (ref === `${kind}/${name}`) {
-        const source = live.find((it) => it.kind === kind && it.name === name);
-        // What stable knows nothing of, it read as it is.
-        return source === undefined || source.digest === digest;
-      }
-      return !ref.startsWith(`${kind}/`) || !isPinOf(name, ref.slice(kind.length + 1)) || ref === `${kind}/${pinnedName(name, digest)}`;
-    });
+  const { isLive, pinsOf } = indexReferences(refersTo);
+  const isOn = (source: SourceRef) => {
+    const { kind, name, digest } = source;
+    // What stable knows nothing of, the pod read as it is.
+    const read = isLive(source) ? live.find((it) => it.kind === kind && it.name === name) : undefined;
+    return (read === undefined || read.digest === digest) && pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`);
+  };
   return contents.filter(({ sources }) => sources.every(isOn)).map(({ name }) => name);
 }
 
@@ -153,10 +154,9 @@ function isOlderThanEdit({ refersTo = [], begunAt, place }: Pod, { editedAt, ren
 
 /** Who makes the pods. `selected`: also those on their way out, and those that were let go. */
 export function ownersOf(selected: readonly Pod[], { workloadOf, now }: Pick<Looking, 'workloadOf' | 'now'>): readonly Owner[] {
-  const present = selected.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
-  return [...Map.groupBy(selected, ({ owner }) => owner)].flatMap(([name]): readonly Owner[] => {
+  return [...Map.groupBy(selected, ({ owner }) => owner)].flatMap(([name, pods]): readonly Owner[] => {
     if (name === null) return [];
-    const its = present.filter(({ owner }) => owner === name);
+    const its = pods.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
     const released = its.filter(({ isReleased }) => isReleased).toSorted((a, b) => a.bornAt - b.bornAt);
     const { wanted, surge, unavailable, firstOrdinal, stuck, hasSidecar } = workloadOf(name) ?? GONE;
     return [
@@ -169,7 +169,7 @@ export function ownersOf(selected: readonly Pod[], { workloadOf, now }: Pick<Loo
         firstOrdinal: name.startsWith('StatefulSet ') ? firstOrdinal : null,
         released: released.map(({ uid }) => uid),
         releasedReady: released.filter(({ readySince }) => readySince !== undefined).length,
-        stuck: stuck ?? waitsForEnd(name, selected, now),
+        stuck: stuck ?? waitsForEnd(name, pods, now),
         ...(hasSidecar && { hasSidecar }),
       },
     ];
@@ -180,9 +180,9 @@ export function ownersOf(selected: readonly Pod[], { workloadOf, now }: Pick<Loo
 const ENDING_MS: Millis = 60_000;
 
 /** A StatefulSet makes no pod while one of that name is there, nor a DaemonSet while the node has one. If the node is away, the old pod stays until a person deletes either. */
-function waitsForEnd(owner: string, selected: readonly Pod[], now: Millis): string | null {
+function waitsForEnd(owner: string, pods: readonly Pod[], now: Millis): string | null {
   if (!/^(StatefulSet|DaemonSet) /.test(owner)) return null;
-  const pod = selected.find((it) => it.owner === owner && it.terminating && now >= (it.deletedAt ?? now) + ENDING_MS);
+  const pod = pods.find((it) => it.terminating && now >= (it.deletedAt ?? now) + ENDING_MS);
   return pod === undefined ? null : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;
 }
 

@@ -197,6 +197,8 @@ type Home = {
   readonly objects: Map<string, ReadObject>;
   /** By policy: the sources that it names. */
   readonly named: Map<string, readonly string[]>;
+  /** By kind and name: how many policies name the source. */
+  readonly readers: Map<string, number>;
 };
 
 /** ConfigMaps and Secrets that policies name: kept once however many name them, and no longer than one of them does. */
@@ -210,18 +212,23 @@ export function openObjects(
   return {
     read: async (policy, sources, isFresh) => {
       const namespace = namespaceOf(policy);
-      const home: Home = homes.get(namespace) ?? { objects: new Map(), named: new Map() };
+      const home: Home = homes.get(namespace) ?? { objects: new Map(), named: new Map(), readers: new Map() };
       homes.set(namespace, home);
       const places = sources.map(placeOf);
       const before = home.named.get(policy) ?? [];
       home.named.set(policy, places);
+      countReaders(home, places, 1);
+      countReaders(home, before, -1);
       if (before.some((place) => !places.includes(place))) tidy(home);
       return await Promise.all(sources.map((source) => readOnce(namespace, home, source, isFresh)));
     },
     forget: (policy) => {
       const namespace = namespaceOf(policy);
       const home = homes.get(namespace);
-      if (home?.named.delete(policy) !== true) return;
+      const places = home?.named.get(policy);
+      if (home === undefined || places === undefined) return;
+      home.named.delete(policy);
+      countReaders(home, places, -1);
       if (home.named.size === 0) homes.delete(namespace);
       else tidy(home);
     },
@@ -268,10 +275,17 @@ export function openObjects(
   }
 }
 
+function countReaders({ readers }: Home, places: readonly string[], change: 1 | -1): void {
+  for (const place of places) {
+    const count = (readers.get(place) ?? 0) + change;
+    if (count > 0) readers.set(place, count);
+    else readers.delete(place);
+  }
+}
+
 /** What no policy names any more goes, and what was left out has another chance. */
-function tidy({ objects, named }: Home): void {
-  const wanted = new Set([...named.values()].flat());
-  for (const [place, { isLeftOut }] of objects) if (isLeftOut || !wanted.has(place)) objects.delete(place);
+function tidy({ objects, readers }: Home): void {
+  for (const [place, { isLeftOut }] of objects) if (isLeftOut || !readers.has(place)) objects.delete(place);
 }
 
 /** Who edited last, as the API server has it. */
@@ -288,7 +302,8 @@ function bytesOf(files: readonly SourceFile[]): number {
   return Math.max(values, files.length * KEY_BYTES);
 }
 
-const KEY_BYTES = 512;
+/** The memory that a key takes besides its value. */
+export const KEY_BYTES = 512;
 
 function placeOf({ kind, name }: Pick<Source, 'kind' | 'name'>): string {
   return `${kind}/${name}`;

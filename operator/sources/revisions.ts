@@ -52,7 +52,8 @@ export function isStableOf(source: string, object: string): boolean {
   return object.endsWith('-stable') && (object === stableName(source) || object.startsWith(`${source.slice(0, 200)}${FOR}`));
 }
 
-const FOR = '-for-';
+/** Between the source and the policy in the name of such an object. */
+export const FOR = '-for-';
 
 /** `isMarked` is what the watch knows, which may be a moment late: the object is there, and has our mark. */
 export function openRevisions(

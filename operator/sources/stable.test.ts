@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { heldBytes } from '../../test/support/held-bytes.ts';
 import { KubeError } from '../kube/errors.ts';
 import { digestOf, type RevisionContent, revisionOf, type SourceKind } from './content.ts';
 import { openStables, type Owner } from './stable.ts';
@@ -115,6 +117,32 @@ test('a required source that has none makes it none, an optional one is empty', 
   const loaded = await loadStable(owner('a'), [web, { ...tls, optional: true }]);
   assert.equal(loaded?.content, contentOf('good').content);
   assert.equal(await loadStable(owner('a'), [{ ...tls, optional: true }]), null, 'nothing at all is no stable');
+});
+
+test("a tenant's large objects that are named like ours are not kept, and only the first one is read", async () => {
+  let reads = 0;
+  const get = async () =>
+    (reads++, { metadata: { name: 'a', resourceVersion: '1' }, data: { a: randomBytes(500_000).toString('hex') } }) as never;
+  const { loadStable } = openStables({ ...aStore(), get }, key, () => '1');
+  const before = heldBytes();
+  for (let policy = 0; policy < 20; policy++) {
+    const sources = Array.from({ length: 4 }, (_, i) => ({ ...web, name: `web-${policy}-${i}` }));
+    assert.equal(await loadStable(owner(`p${policy}`), sources), null);
+  }
+  const keptMb = (heldBytes() - before) / 1e6;
+  assert.ok(keptMb < 5, `${keptMb} MB are kept`);
+  assert.equal(reads, 20);
+});
+
+test('of a policy that is gone, neither what it read nor what it wrote is remembered', async () => {
+  const store = aStore();
+  const { writeStable, loadStable, isStableWritten, forgetStable } = openStables(store, key, versionsOf(store));
+  await writeStable(owner('a'), contentOf('good'));
+  const loaded = await loadStable(owner('a'), [web]);
+  assert.equal(await loadStable(owner('a'), [web]), loaded);
+  forgetStable(`${owner('a').namespace}/a`);
+  assert.notEqual(await loadStable(owner('a'), [web]), loaded);
+  assert.equal(isStableWritten(owner('a'), contentOf('good')), false);
 });
 
 test("another policy's, or a user's, is not this one's stable", async () => {

@@ -21,7 +21,12 @@ export type Stables = {
   readonly writeStable: (owner: Owner, revision: RevisionContent) => Promise<string | null>;
   /** Null where a source that is required has none, or they are not the policy's, or not of one revision. */
   readonly loadStable: (owner: Owner, sources: readonly Source[]) => Promise<RevisionContent | null>;
+  /** The policy of that key, `NAMESPACE/NAME`, is gone: nothing is remembered for it any more. */
+  readonly forgetStable: (policy: string) => void;
 };
+
+/** One revision that the operator wrote for pods to start on, and the policy for which it wrote it. */
+type Found = { readonly policy: string; readonly content: RevisionContent };
 
 export type Owner = {
   readonly namespace: string;
@@ -38,24 +43,26 @@ export function openStables(
   digestKey: Buffer,
   versionOf: (kind: SourceKind, namespace: string, name: string) => string | null,
 ): Stables {
-  const kept = new Map<string, SourceData>();
-  /** Each as we wrote it, or found it as we would write it: for which policy, and its resourceVersion. */
-  const written = new Map<string, { readonly policy: string; readonly version: string }>();
+  /** By the policy's key: what was found, and for which objects and versions. Of objects that are no revision, nothing is kept. */
+  const loaded = new Map<string, { readonly asked: string; readonly found: Found | null }>();
+  /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
+  const written = new Map<string, Map<string, string>>();
 
   return {
     isStableWritten: (owner, { sources }) =>
       sources.every((source) =>
         namesFor(owner, source).every((stable) => {
-          const { kind } = source;
-          const version = versionOf(kind, owner.namespace, stable);
-          if (version === null) return false;
-          const last = written.get(placeOf(kind, owner.namespace, stable));
+          const version = versionOf(source.kind, owner.namespace, stable);
+          const last = written.get(keyOf(owner))?.get(`${source.kind}/${stable}`);
           // The watch may still tell of the one before.
-          return last?.policy === owner.policy && BigInt(version) <= BigInt(last.version);
+          return version !== null && last !== undefined && BigInt(version) <= BigInt(last);
         }),
       ),
     writeStable: async (owner, { sources }) => {
       const together = togetherOf(owner, sources, digestKey);
+      // A policy that writes its stable knows it, and does not read it again.
+      loaded.delete(keyOf(owner));
+      written.set(keyOf(owner), new Map());
       let refused: string | null = null;
       // A refusal for one source does not stop the others.
       for (const source of sources)
@@ -63,17 +70,22 @@ export function openStables(
       return refused;
     },
     loadStable: async (owner, sources) => {
-      const { namespace, isGone = () => false } = owner;
-      const objects = await Promise.all(sources.map((source) => read(namespace, source, namesFor(owner, source)[0])));
-      const present = objects.filter((object) => object !== null);
-      const contents = sources.map(({ kind, name }, i) => contentOf(kind, name, objects[i] ?? null));
-      if (sources.some(({ optional }, i) => contents[i]?.digest === null && !optional)) return null;
-      const policy = present[0]?.metadata.labels?.[POLICY_LABEL] ?? '';
-      if (policy !== owner.policy && !isGone(policy)) return null;
-      if (!present.every((object) => isOurs(object) && object.metadata.labels?.[POLICY_LABEL] === policy)) return null;
-      const together = togetherOf({ namespace, policy }, contents, digestKey);
-      const isOneRevision = present.length > 0 && present.every(({ metadata }) => metadata.annotations?.[TOGETHER_ANNOTATION] === together);
-      return isOneRevision ? revisionOf(contents) : null;
+      const stables = sources.map((source) => {
+        const [stable] = namesFor(owner, source);
+        return { source, stable, version: versionOf(source.kind, owner.namespace, stable) };
+      });
+      if (stables.some(({ source, version }) => version === null && !source.optional)) return null;
+      const asked = JSON.stringify(
+        stables.map(({ source, stable, version }) => [source.kind, source.name, source.optional, stable, version]),
+      );
+      const last = loaded.get(keyOf(owner));
+      const found = last?.asked === asked ? last.found : await find(owner.namespace, stables);
+      loaded.set(keyOf(owner), { asked, found });
+      return found !== null && (found.policy === owner.policy || owner.isGone?.(found.policy) === true) ? found.content : null;
+    },
+    forgetStable: (policy) => {
+      loaded.delete(policy);
+      written.delete(policy);
     },
   };
 
@@ -100,16 +112,15 @@ export function openStables(
     together: string,
   ): Promise<string | null> {
     const { plural, bodyOf, filesOf } = kinds[kind];
-    // Who writes it knows its stable, and does not read it again.
-    const place = placeOf(kind, namespace, stable);
-    kept.delete(place);
+    const wrote = ({ metadata }: SourceData) =>
+      written.get(keyOf({ namespace, policy }))?.set(`${kind}/${stable}`, metadata.resourceVersion);
     const at = pathOf({ apiVersion: 'v1', plural }, { namespace, name: stable });
     const present = await kube.get<SourceData>(at);
     const { labels } = metadataOf(stable, 'stable');
     const annotations = { [TOGETHER_ANNOTATION]: together, ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }) };
     const body = { ...bodyOf(files), metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations } };
     if (present === null) {
-      wrote(place, policy, await kube.create<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace }), body));
+      wrote(await kube.create<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace }), body));
       return null;
     }
     if (!isOurs(present)) return `${kind} ${stable} is not ours, and pods may start on it: delete it`;
@@ -120,29 +131,32 @@ export function openStables(
       isAbsent(present) === (digest === null) &&
       digestOf(filesOf(present), digestKey) === digestOf(files, digestKey);
     const { resourceVersion } = present.metadata;
-    wrote(
-      place,
-      policy,
-      isWritten ? present : await kube.replace<SourceData>(at, { ...body, metadata: { ...body.metadata, resourceVersion } }),
-    );
+    wrote(isWritten ? present : await kube.replace<SourceData>(at, { ...body, metadata: { ...body.metadata, resourceVersion } }));
     return null;
   }
 
-  function wrote(place: string, policy: string, { metadata }: SourceData): void {
-    written.set(place, { policy, version: metadata.resourceVersion });
-  }
-
-  /** Read once for each resourceVersion that the watch tells of. */
-  async function read(namespace: string, { kind }: Source, stable: string): Promise<SourceData | null> {
-    const place = placeOf(kind, namespace, stable);
-    const version = versionOf(kind, namespace, stable);
-    const last = kept.get(place);
-    if (last !== undefined && last.metadata.resourceVersion === version) return last;
-    kept.delete(place);
-    if (version === null) return null;
-    const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: stable }));
-    if (object !== null) kept.set(place, object);
-    return object;
+  /** Reads the objects one after another, and stops at the first one that is not part of the same revision: a tenant may have made 64 large ones. */
+  async function find(
+    namespace: string,
+    stables: readonly { readonly source: Source; readonly stable: string; readonly version: string | null }[],
+  ): Promise<Found | null> {
+    const contents: SourceContent[] = [];
+    let first: { readonly policy: string; readonly together: string | undefined } | undefined;
+    for (const { source, stable, version } of stables) {
+      const at = pathOf({ apiVersion: 'v1', plural: kinds[source.kind].plural }, { namespace, name: stable });
+      const object = version === null ? null : await kube.get<SourceData>(at);
+      if (object !== null) {
+        const { labels, annotations } = object.metadata;
+        const marks = { policy: labels?.[POLICY_LABEL] ?? '', together: annotations?.[TOGETHER_ANNOTATION] };
+        first ??= marks;
+        if (!isOurs(object) || marks.policy !== first.policy || marks.together !== first.together) return null;
+      }
+      const content = contentOf(source.kind, source.name, object);
+      if (content.digest === null && !source.optional) return null;
+      contents.push(content);
+    }
+    if (first === undefined || first.together !== togetherOf({ namespace, policy: first.policy }, contents, digestKey)) return null;
+    return { policy: first.policy, content: revisionOf(contents) };
   }
 
   function contentOf(kind: SourceKind, name: string, object: SourceData | null): SourceContent {
@@ -164,8 +178,8 @@ function togetherOf(
   return digestOf([owner, ...files], digestKey);
 }
 
-function placeOf(kind: SourceKind, namespace: string, name: string): string {
-  return `${kind}/${namespace}/${name}`;
+function keyOf({ namespace, policy }: Pick<Owner, 'namespace' | 'policy'>): string {
+  return `${namespace}/${policy}`;
 }
 
 function isOurs({ metadata }: SourceData): boolean {
