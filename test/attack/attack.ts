@@ -10,13 +10,17 @@ import { type Pod, restartsOf } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { installOperator, type Operator, SYSTEM, USUAL_LEASE } from '../support/operator.ts';
+import { until } from '../support/until.ts';
 import { findNeighbour, type Neighbour } from './neighbour.ts';
 
 export type Scene = {
   readonly cluster: Cluster;
   readonly operator: Operator;
   readonly tenant: Tenant;
-  readonly neighbour: Neighbour;
+  /** How many edits of the neighbour have been measured so far. */
+  readonly measured: () => number;
+  /** Resolves when so many further edits of the neighbour have been measured. */
+  readonly measure: (edits: number) => Promise<void>;
   /** Adds a figure to the report. */
   readonly say: (figure: string) => void;
 };
@@ -46,26 +50,36 @@ export type Tenant = {
 export function attack(title: string, act: (scene: Scene) => Promise<void>): void {
   const name = basename(process.argv[1] ?? '').replace('.test.ts', '');
   let cluster: Cluster;
-  let scene: Omit<Scene, 'say'>;
+  let scene: Pick<Scene, 'cluster' | 'operator' | 'tenant'>;
+  let neighbour: Neighbour;
   let control: Neighbour;
   before(async () => {
     cluster = await openCluster();
     const operator = await installOperator(cluster, USUAL_LEASE);
-    scene = { cluster, operator, tenant: await aTenant(`attack-${name}`, cluster), neighbour: await findNeighbour('KUBECONFIG') };
+    scene = { cluster, operator, tenant: await aTenant(`attack-${name}`, cluster) };
+    neighbour = await findNeighbour('KUBECONFIG');
     control = await findNeighbour('CONTROL_KUBECONFIG');
   });
   after(async () => {
     await kubectl(['delete', 'namespace', `attack-${name}`, '--ignore-not-found', '--wait=false']);
-    await Promise.all([cluster.close(), scene.neighbour.close(), control.close()]);
+    await Promise.all([cluster.close(), neighbour.close(), control.close()]);
   });
   test(title, async (t) => {
-    const { operator, neighbour } = scene;
+    const { operator } = scene;
     const whole = await standing(operator);
     let isOver = false;
-    const [rounds] = await Promise.all([
-      compare(neighbour, control, () => isOver),
-      act({ ...scene, say: (figure) => t.diagnostic(figure) }).finally(() => (isOver = true)),
+    const rounds: Round[] = [];
+    const measured = () => rounds.length;
+    const measure = async (edits: number) => {
+      const last = measured() + edits;
+      await until(`${edits} edits of the neighbour are measured`, () => measured() >= last, 120_000);
+    };
+    const cpu = await openCpuShare(operator);
+    await Promise.all([
+      compare(neighbour, control, rounds, () => isOver),
+      act({ ...scene, measured, measure, say: (figure) => t.diagnostic(figure) }).finally(() => (isOver = true)),
     ]);
+    t.diagnostic(`the leader used ${await cpu.percent()}% of a core`);
     const [here, there] = [timesOf(rounds.map(({ edits }) => edits[0])), timesOf(rounds.map(({ edits }) => edits[1]))];
     const slower = Math.max(1, median(rounds.map(({ writes }) => writes[0])) / median(rounds.map(({ writes }) => writes[1])));
     const figures =
@@ -86,16 +100,21 @@ const STALL_MS = 3_000;
 /** In ms: of the neighbour, and of the control. */
 type Round = Record<'edits' | 'writes', readonly [number, number]>;
 
-/** Both neighbours edit at the same moments until the attack is over. */
-async function compare(neighbour: Neighbour, control: Neighbour, isOver: () => boolean): Promise<readonly Round[]> {
-  const rounds: Round[] = [];
+/** Both neighbours edit at the same moments until the attack is over. Each round is added to `rounds`. */
+async function compare(neighbour: Neighbour, control: Neighbour, rounds: Round[], isOver: () => boolean): Promise<void> {
   do {
     const writes = await Promise.all([neighbour.writeWithoutUs(), control.writeWithoutUs()]);
     rounds.push({ writes, edits: await Promise.all([neighbour.edit(), control.edit()]) });
     // Else the edits are an attack of their own.
     await setTimeout(1000);
   } while (!isOver() || rounds.length < LEAST_ROUNDS);
-  return rounds;
+}
+
+/** The leader's CPU time from now on. It tells whether a slow edit waited for the leader or for Kubernetes. */
+async function openCpuShare(operator: Operator): Promise<{ readonly percent: () => Promise<number> }> {
+  const seconds = () => metricOf(operator.leader(), 'process_cpu_seconds_total');
+  const [before, startedAt] = [await seconds(), performance.now()];
+  return { percent: async () => Math.round((100_000 * ((await seconds()) - before)) / (performance.now() - startedAt)) };
 }
 
 function timesOf(ms: readonly number[]): { readonly median: number; readonly longest: number } {
@@ -135,9 +154,13 @@ export function aSource(name: string, data: Readonly<Record<string, string>>): o
 }
 
 /** The memory of a replica's process: the leader's, unless another pod is named. */
-export async function residentMb(operator: Operator, { status }: Pod = operator.leader()): Promise<number> {
+export async function residentMb(operator: Operator, pod: Pod = operator.leader()): Promise<number> {
+  return (await metricOf(pod, 'process_resident_memory_bytes')) / 1e6;
+}
+
+async function metricOf({ status }: Pod, name: string): Promise<number> {
   const metrics = await (await fetch(`http://${status?.podIP}:9090/metrics`)).text();
-  return Number(/^process_resident_memory_bytes (\S+)$/m.exec(metrics)?.[1]) / 1e6;
+  return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(metrics)?.[1]);
 }
 
 /** A policy over the pods `app: NAME`, with the fields of its spec that matter. */

@@ -7,7 +7,7 @@ const MATCHES = '(a|b|ab|ba)*(a|ab)*(b|ba)*x$';
 
 attack(
   'a tenant has eight gates look each second for a slow expression in a long answer: edits of a neighbour are seen meanwhile',
-  async ({ tenant, neighbour }) => {
+  async ({ tenant, measure }) => {
     const http = Array.from({ length: 8 }, (_, i) => ({
       name: `g${i}`,
       port: 8080,
@@ -21,6 +21,6 @@ attack(
     await until('the member is connected', async () => (await tenant.policy('web'))?.status?.members?.applied === 1, 120_000);
     await tenant.edit('web-config', { a: '2' });
     await until('the gates are asked', async () => ((await tenant.policy('web'))?.status?.gates ?? []).length > 0, 60_000);
-    for (let edit = 0; edit < 5; edit++) await neighbour.edit();
+    await measure(5);
   },
 );

@@ -8,7 +8,7 @@ const certificates = (bytes: number) => rootCertificates.join('\n').repeat(8).sl
 
 attack(
   'a tenant has gates read very many certificates each second: edits of a neighbour are seen meanwhile',
-  async ({ tenant, neighbour }) => {
+  async ({ tenant, measure }) => {
     await tenant.create(aSource('most', { 'ca.crt': certificates(250_000) }), aSource('more', { 'ca.crt': certificates(1_000_000) }));
     const http = Array.from({ length: 8 }, (_, i) => ({
       name: `g${i}`,
@@ -27,6 +27,6 @@ attack(
     await tenant.edit('web-config', { a: '2' });
     const isSaid = async () => JSON.stringify((await tenant.policy('web'))?.status).includes('ca has more than 256 KiB');
     await until('the policy says that a CA is too large', isSaid, 120_000);
-    for (let edit = 0; edit < 5; edit++) await neighbour.edit();
+    await measure(5);
   },
 );

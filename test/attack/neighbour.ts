@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { slots } from '../../operator/gates/ask.ts';
 import { connect } from '../../operator/kube/client.ts';
 import { policiesAt } from '../../operator/kube/paths.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
@@ -30,7 +29,6 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
   const kube = await connect({ version: 'e2e', kubeconfig });
   const at = `/api/v1/namespaces/${NAMESPACE}`;
   const [pod] = (await kube.list<Pod>(`${at}/pods`)).items;
-  const inTurn = slots(1);
   const edit = async () => {
     const version = randomUUID();
     const startedAt = performance.now();
@@ -48,7 +46,7 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
     return performance.now() - startedAt;
   };
   await kube.patch(`${at}/configmaps/plain`, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'plain' } }, 'apply');
-  return { edit: () => inTurn(edit), writeWithoutUs, close: () => kube.close() };
+  return { edit, writeWithoutUs, close: () => kube.close() };
 }
 
 // As a program: installs the operator and the neighbour, once for all attacks.

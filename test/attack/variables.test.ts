@@ -5,19 +5,21 @@ import { RESTRICTED } from './pods.ts';
 const PODS = 4;
 const VARIABLES = 8_000;
 const KEYS = 4_000;
+/** The tenant edits without a pause until so many edits of the neighbour have reached its pod. */
+const SEEN = 15;
 
 attack(
   'a tenant makes pods with thousands of variables, and a source with thousands of keys: neighbours do not notice',
-  async ({ tenant, neighbour }) => {
+  async ({ tenant, measured, say }) => {
     const keys = Object.fromEntries(Array.from({ length: KEYS }, (_, i) => [`k${i}`, '1']));
     const handle = { fileWatch: {}, restartOn: { variables: true } };
     await tenant.create(aSource('web-config', keys), aPolicy('web', { handle }));
     for (let pod = 0; pod < PODS; pod++) await tenant.create(aPodWithVariables(pod));
     await until('the operator has looked at the policy', async () => (await tenant.policy('web'))?.status?.phase !== undefined, 60_000);
-    for (let edit = 0; edit < 5; edit++) {
-      await tenant.edit('web-config', { k0: `${edit}` });
-      await neighbour.edit();
-    }
+    const before = measured();
+    let edits = 0;
+    while (measured() < before + SEEN) await tenant.edit('web-config', { k0: `${edits++}` });
+    say(`the tenant edited its source ${edits} times`);
   },
 );
 

@@ -1,0 +1,16 @@
+import { aPolicy, aSource, attack } from './attack.ts';
+import { makeAndDelete } from './ten-thousand.ts';
+
+attack('a tenant makes and deletes 10,000 Reloads of a policy: nothing of them is kept', async (scene) => {
+  await scene.tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
+  await makeAndDelete(scene, 'apis/fleetreload.dev/v1alpha1/reloads', aWish);
+});
+
+function aWish(name: string): object {
+  return {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'Reload',
+    metadata: { name },
+    spec: { policy: 'web', revision: '0123456789abcdef', because: 'a tenant asks for it' },
+  };
+}

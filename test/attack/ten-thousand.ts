@@ -1,0 +1,58 @@
+/** What the attacks `ten-thousand-*.test.ts` share. Each kind of input takes minutes on two cores, so they are several attacks. */
+
+import assert from 'node:assert/strict';
+import { residentMb, type Scene } from './attack.ts';
+
+const EACH = 10_000;
+const LOT = 500;
+/** More would only measure the queue of the API server. */
+const AT_ONCE = 4;
+/** Of the second five thousand: the first ones have warmed up all that grows once. */
+const GROWTH_MB = 40;
+
+export const LONG = 'x'.repeat(2_000);
+
+/**
+ * Makes 10,000 objects, and deletes them after each 500. `kind`: the path of the API group, and the plural, such as `apis/apps/v1/deployments`.
+ * How much an object takes while it exists is tested in operator/watches/kept-bytes.test.ts.
+ */
+export async function makeAndDelete(scene: Scene, kind: string, make: (name: string) => object): Promise<void> {
+  const { kube } = scene.cluster;
+  const collection = `/${kind.replace(/[^/]+$/, `namespaces/${scene.tenant.namespace}/$&`)}`;
+  await levelsOff(
+    scene,
+    kind,
+    (i) => kube.create(collection, make(`many-${i}`)),
+    () => kube.remove(collection, { gracePeriodSeconds: 0 }, { timeoutMs: 120_000 }),
+  );
+}
+
+/** Sends 10,000 inputs. Fails if the second half of them makes the leader or a webhook grow. */
+export async function levelsOff(
+  { operator, say }: Scene,
+  what: string,
+  send: (i: number) => Promise<unknown>,
+  clear = async (): Promise<unknown> => null,
+): Promise<void> {
+  const replicas = [operator.leader(), ...operator.webhooks()];
+  let sent = 0;
+  const sendUpTo = async (most: number) => {
+    while (sent < most) {
+      const end = sent + LOT;
+      const sendSome = async () => {
+        while (sent < end) await send(sent++);
+      };
+      await Promise.all(Array.from({ length: AT_ONCE }, sendSome));
+      await clear();
+      if (sent % 1_000 === 0) console.log(`${what}: ${sent} of ${EACH}`);
+    }
+    return await Promise.all(replicas.map(async (pod) => Math.round(await residentMb(operator, pod))));
+  };
+  const [half, all] = [await sendUpTo(EACH / 2), await sendUpTo(EACH)];
+  const figures = `${what}: the leader and the webhooks have ${half.join(', ')} MB after 5,000, and ${all.join(', ')} MB after 10,000`;
+  say(figures);
+  assert.ok(
+    all.every((mb, i) => mb - (half[i] ?? 0) < GROWTH_MB),
+    figures,
+  );
+}
