@@ -77,22 +77,12 @@ export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPo
   return new Set(older.flatMap(sourcesOfPolicy).map(({ kind, name }) => `${kind}/${name}`));
 }
 
-/** Whether an older policy has the source too. */
-function isSecondOn({ kind, name }: Pick<Source, 'kind' | 'name'>, policy: ReloadPolicy, policies: readonly ReloadPolicy[]): boolean {
-  return policies.some(
-    (other) =>
-      other.metadata.deletionTimestamp === undefined &&
-      isOlder(other, policy) &&
-      sourcesOfPolicy(other).some((source) => source.kind === kind && source.name === name),
-  );
-}
-
 /**
  * The object that a new pod reads in place of the source, until the operator answers its sidecar. A policy that has no stable yet has written none of its own: it
  * may wait for the new pods, where older ones belong to another policy. Their config is that of the older policy.
  */
 export function startsOn(source: Pick<Source, 'kind' | 'name'>, policy: ReloadPolicy, policies: readonly ReloadPolicy[]): string {
-  const hasOwn = policy.status?.stableRevision !== undefined && isSecondOn(source, policy, policies);
+  const hasOwn = policy.status?.stableRevision !== undefined && sourcesOfOlder(policy, policies).has(`${source.kind}/${source.name}`);
   return hasOwn ? stableNameFor(source.name, policy.metadata.name) : stableName(source.name);
 }
 
