@@ -1,4 +1,4 @@
-import { FOR, isPin, pinnedName, type SourceRef, stableName, withoutDigest } from './revisions.ts';
+import { isPin, ownStablePrefix, pinnedName, type SourceRef, stableName, withoutDigest } from './revisions.ts';
 
 type Named = Pick<SourceRef, 'kind' | 'name'>;
 
@@ -23,7 +23,7 @@ export function indexReferences(references: readonly string[]): ReferenceIndex {
     pinsOf: (source) => (pins ??= Map.groupBy(references.filter(isPin), withoutDigest)).get(pinPrefixOf(source)) ?? [],
     hasStable: ({ kind, name }) => {
       stables ??= references.filter((reference) => reference.endsWith('-stable')).toSorted();
-      return stables.length > 0 && (has(`${kind}/${stableName(name)}`) || hasPrefix(stables, `${kind}/${name.slice(0, 200)}${FOR}`));
+      return stables.length > 0 && (has(`${kind}/${stableName(name)}`) || hasPrefix(stables, `${kind}/${ownStablePrefix(name)}`));
     },
   };
 }

@@ -44,16 +44,20 @@ export function stableName(source: string): string {
 export function stableNameFor(source: string, policy: string): string {
   const name = `${source}${FOR}${policy}`;
   if (name.length <= 246) return stableName(name);
-  return stableName(`${source.slice(0, 200)}${FOR}${createHash('sha256').update(name).digest('hex').slice(0, 16)}`);
+  return stableName(`${ownStablePrefix(source)}${createHash('sha256').update(name).digest('hex').slice(0, 16)}`);
 }
 
 /** Whether pods of any policy start on that object in place of the source. */
 export function isStableOf(source: string, object: string): boolean {
-  return object.endsWith('-stable') && (object === stableName(source) || object.startsWith(`${source.slice(0, 200)}${FOR}`));
+  return object.endsWith('-stable') && (object === stableName(source) || object.startsWith(ownStablePrefix(source)));
 }
 
-/** Between the source and the policy in the name of such an object. */
-export const FOR = '-for-';
+/** `web-for-`: each name that `stableNameFor` gives for the source begins with this prefix. */
+export function ownStablePrefix(source: string): string {
+  return `${source.slice(0, 200)}${FOR}`;
+}
+
+const FOR = '-for-';
 
 /** `isMarked` is what the watch knows, which may be a moment late: the object is there, and has our mark. */
 export function openRevisions(
