@@ -51,7 +51,7 @@ export const LONGEST_NAME = 253;
 export const LONGEST_REASON = 2_048;
 /** The app's containers. */
 export const MOST_CONTAINERS = 64;
-/** Our sidecars, and the user's own native sidecars: so many of each. */
+/** This limit holds for our sidecars, and separately for the user's native sidecars. */
 export const MOST_SIDECARS = 16;
 
 /** The bound of a list. Each item takes memory, however short it is: 2,000 labels with 4,000 characters in all took 100 KB. */
@@ -75,7 +75,7 @@ export function controllerUid(
   return owners.find(({ controller, uid = '' }) => controller === true && uid.length <= LONGEST_NAME)?.uid;
 }
 
-/** All labels as a rule. Where they are too many or too long, the shortest ones: those that selectors ask for. */
+/** Returns all labels if they fit. Otherwise it returns the shortest ones, because selectors usually name short labels. */
 export function boundLabels(labels: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   const entries = Object.entries(labels);
   const sizeOf = ([key, value]: readonly [string, string]) => key.length + value.length;

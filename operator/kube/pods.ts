@@ -33,7 +33,7 @@ import {
 } from './containers.ts';
 import type { KubeObject } from './watch-events.ts';
 
-/** What the operator keeps of a pod: about half a kilobyte, and at most what pod-marks.ts allows. */
+/** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
 export type Pod = {
   readonly uid: string;
   readonly name: string;
@@ -267,7 +267,7 @@ function configOf(
   };
 }
 
-/** The references of `some` that are kept. The result has the strings of `kept`, so they take no memory again. */
+/** The references that are in both lists. The result reuses the strings of `kept`, to save memory. */
 function sharedWith(kept: readonly string[], some: readonly string[]): readonly string[] {
   const wanted = new Set(some);
   return kept.filter((reference) => wanted.has(reference));

@@ -117,7 +117,7 @@ export function openQueue(options: QueueOptions): Queue {
       const { key, since } = next;
       running.set(
         key,
-        // Work that waits for nothing would else run key after key, and the Lease could not be renewed meanwhile.
+        // Some work does no I/O. Without this pause, such work would keep the Lease from being renewed.
         (time.letOthersRun?.() ?? Promise.resolve()).then(() => {
           onStart(time.now() - since);
           return once(key);

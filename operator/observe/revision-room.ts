@@ -3,7 +3,7 @@ import type { World } from '../pass/world.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import { KEY_BYTES, MOST_NAMESPACE_BYTES, type Reading } from '../sources/read.ts';
 
-/** Of all revisions that the policies of a namespace have in memory. Each policy has up to three: stable, the candidate, and what its sources say now. */
+/** The memory limit for all revisions of a namespace. A policy usually has up to three revisions: stable, the candidate, and the newest edit. */
 const MOST_BYTES = 3 * MOST_NAMESPACE_BYTES;
 
 export const NO_ROOM = `the revisions of this namespace need more than ${MOST_BYTES >> 20} MiB of memory: make sources smaller, or remove policies`;

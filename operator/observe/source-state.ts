@@ -59,7 +59,7 @@ export async function withSources(policy: ReloadPolicy, world: World): Promise<W
   return sources.length <= SOURCES_MAX ? { policy: having(sources), found, crowded: null } : crowdedBy(`${sources.length}`);
 }
 
-/** Each of 10,000 pods may have a certificate of its own, which is no source. Among more references than this, no sources are looked for. */
+/** Above this limit, the operator does not look for sources. The limit is high because each of 10,000 pods may have its own certificate. */
 const MOST_REFERENCES = 20_000;
 
 /** What the pods refer to. The search stops soon after MOST_REFERENCES. */

@@ -138,7 +138,7 @@ export function revisionsOf(
   const { isLive, pinsOf } = indexReferences(refersTo);
   const isOn = (source: SourceRef) => {
     const { kind, name, digest } = source;
-    // What stable knows nothing of, the pod read as it is.
+    // If stable does not have this source, the live object counts for every revision.
     const read = isLive(source) ? live.find((it) => it.kind === kind && it.name === name) : undefined;
     return (read === undefined || read.digest === digest) && pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`);
   };

@@ -43,7 +43,7 @@ export function openStables(
   digestKey: Buffer,
   versionOf: (kind: SourceKind, namespace: string, name: string) => string | null,
 ): Stables {
-  /** By the policy's key: what was found, and for which objects and versions. Of objects that are no revision, nothing is kept. */
+  /** By the policy's key: the revision that was found, and the objects and versions that were read. Other objects are not kept. */
   const loaded = new Map<string, { readonly asked: string; readonly found: Found | null }>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
   const written = new Map<string, Map<string, string>>();
@@ -135,7 +135,7 @@ export function openStables(
     return null;
   }
 
-  /** Reads the objects one after another, and stops at the first one that is not part of the same revision: a tenant may have made 64 large ones. */
+  /** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
   async function find(
     namespace: string,
     stables: readonly { readonly source: Source; readonly stable: string; readonly version: string | null }[],
