@@ -3,7 +3,7 @@
 export type Group = {
   readonly files: readonly string[];
   readonly but?: readonly string[];
-  /** For each process. */
+  /** The time limit of each test. Its process is ended after 1.5 times that. */
   readonly minutes: number;
   /**
    * `processors`: side by side here, each file in its own process. `shared processes`: many files in each.

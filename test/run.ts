@@ -12,10 +12,10 @@ import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { parseArgs } from 'node:util';
 import { type Group, GROUPS } from './groups.ts';
+import { runTestProcess, type TestEvent } from './support/test-process.ts';
 
 /** The longest files of the groups on clusters, longest first: the last cluster to end has a short one then. */
 const LONGEST: readonly string[] = [
@@ -31,16 +31,6 @@ const LONGEST: readonly string[] = [
 ];
 
 type Cluster = { readonly name: string; readonly kubeconfig: string };
-type Event = {
-  readonly type: string;
-  readonly data: {
-    readonly nesting?: number;
-    readonly message?: string;
-    readonly name?: string;
-    readonly file?: string;
-    readonly details?: { readonly error?: { readonly failureType?: string; readonly cause?: unknown } };
-  };
-};
 
 /** Of each failure, at the end. */
 const MOST_LINES = 30;
@@ -108,7 +98,7 @@ function lanesOf({ on }: Group, files: readonly string[]): readonly Lane[] {
 }
 
 /** What a process says comes whole, when it has ended. */
-async function* onLanes(lanes: readonly Lane[], timeout: number): AsyncGenerator<unknown> {
+async function* onLanes(lanes: readonly Lane[], testMs: number): AsyncGenerator<unknown> {
   const running = new Map(lanes.map((lane) => [lane, next(lane)]));
   while (running.size > 0) {
     const { lane, events } = await Promise.race(running.values());
@@ -126,13 +116,11 @@ async function* onLanes(lanes: readonly Lane[], timeout: number): AsyncGenerator
     const [file = '', ...more] = files;
     const began = performance.now();
     const env = { ...process.env, ...(cluster && { CLUSTER: cluster.name, KUBECONFIG: cluster.kubeconfig }) };
-    const what = more.length === 0 ? { files: [file] } : { files: ['test/together.ts'], argv: files };
-    const options = { ...what, concurrency: 1, timeout, env }; // `env` is not in the types of Node 24 yet
-    const events: unknown[] = [];
-    for await (const event of withoutSummary(run(options))) events.push(event);
+    const { events, hang } = await runTestProcess({ files, env, testMs, processMs: 1.5 * testMs });
+    if (hang !== null) failures.push(`✖ ${hang}`);
     const where = cluster ? `${file} on ${cluster.name}` : file;
     if (more.length === 0) seconds.set(where, Math.round((performance.now() - began) / 1000));
-    return { lane, events };
+    return { lane, events: [...withoutSummary(events)] };
   }
 }
 
@@ -142,9 +130,9 @@ function rank(file: string): number {
 }
 
 /** Passes the events on, but for the closing counts, which are kept: the summary comes once, at the end. */
-async function* withoutSummary(events: AsyncIterable<unknown>): AsyncGenerator<unknown> {
-  for await (const event of events) {
-    const { type, data } = event as Event;
+function* withoutSummary(events: readonly TestEvent[]): Generator<TestEvent> {
+  for (const event of events) {
+    const { type, data } = event;
     if (type === 'test:fail' && data.details?.error?.failureType !== 'subtestsFailed') failures.push(failureOf(data));
     const count = type === 'test:diagnostic' && data.nesting === 0 && !data.file ? /^(\w+) ([\d.]+)$/.exec(data.message ?? '') : null;
     if (count?.[1] && count[2]) counts.set(count[1], (counts.get(count[1]) ?? 0) + Number(count[2]));
@@ -152,7 +140,7 @@ async function* withoutSummary(events: AsyncIterable<unknown>): AsyncGenerator<u
   }
 }
 
-function failureOf({ name, file, details }: Event['data']): string {
+function failureOf({ name, file, details }: TestEvent['data']): string {
   const cause = details?.error?.cause;
   const message = cause instanceof Error ? cause.message : String(cause);
   const lines = message.split('\n').filter((line) => line.trim() !== '');
@@ -162,7 +150,7 @@ function failureOf({ name, file, details }: Event['data']): string {
     .join('\n')}`;
 }
 
-function summaryLine(what: string, count: number): Event {
+function summaryLine(what: string, count: number): TestEvent {
   return { type: 'test:diagnostic', data: { nesting: 0, message: `${what} ${what === 'duration_ms' ? count.toFixed(0) : count}` } };
 }
 

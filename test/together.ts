@@ -7,6 +7,9 @@
 import { resolve } from 'node:path';
 import { after, before, test } from 'node:test';
 
+/** How long the process may live on after its last test. */
+const LINGER_MS = 60_000;
+
 // No test begins before all files are loaded: loading keeps the process busy, and tests that wait for something would notice.
 const loaded = Promise.withResolvers<void>();
 before(() => loaded.promise);
@@ -19,7 +22,15 @@ loaded.resolve();
 
 // A test that ends the process would drop those behind it without a word.
 let isOver = false;
-after(() => void (isOver = true));
+after(() => {
+  isOver = true;
+  setTimeout(() => {
+    console.error(
+      `The process still runs ${LINGER_MS / 1000} s after its last test. Left open: ${process.getActiveResourcesInfo().join(', ')}.`,
+    );
+    process.exit(1);
+  }, LINGER_MS).unref();
+});
 process.on('exit', () => {
   if (!isOver) process.exitCode = 1;
 });
