@@ -322,3 +322,11 @@ test('work that waits for nothing lets timers and sockets have their turn betwee
   await done.promise;
   assert.deepEqual(order, ['a', 'a socket', 'b']);
 });
+
+test('work that has not begun when the queue stops does not begin', async () => {
+  const begun: string[] = [];
+  const queue = openQueue({ workers: 1, work: async (key) => void begun.push(key), onError: () => {} });
+  queue.add('a');
+  await queue.stop();
+  assert.deepEqual(begun, []);
+});

@@ -119,6 +119,7 @@ export function openQueue(options: QueueOptions): Queue {
         key,
         // Some work does no I/O. Without this pause, such work would keep the Lease from being renewed.
         (time.letOthersRun?.() ?? Promise.resolve()).then(() => {
+          if (stopped) return void running.delete(key);
           onStart(time.now() - since);
           return once(key);
         }),
