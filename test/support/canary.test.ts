@@ -24,15 +24,15 @@ test('what is no canary is not met', () => {
   );
 });
 
-test('argv and environment of a process are looked at', async () => {
+test('argv and environment of a process are looked at', async (t) => {
   for (const [where, args, env] of [
     ['argv', [CANARY], {}],
     ['environment', [], { PASSWORD: CANARY }],
   ] as const) {
-    const child = spawn(process.execPath, ['-e', 'process.stdin.resume()', ...args], { env: { ...process.env, ...env } });
-    await once(child, 'spawn');
+    const child = spawn(process.execPath, ['-e', 'console.log(); process.stdin.resume()', ...args], { env: { ...process.env, ...env } });
+    t.after(() => child.kill('SIGKILL'));
+    // The event `spawn` is too early: the kernel may not show the new argv and environment yet.
+    await once(child.stdout, 'data');
     assert.deepEqual(hitsIn(processesWhere((pid) => pid === child.pid)), [`${where} of process ${child.pid}`]);
-    child.kill('SIGKILL');
-    await once(child, 'exit');
   }
 });
