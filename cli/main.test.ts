@@ -4,9 +4,11 @@ import { closeSync, openSync } from 'node:fs';
 import { test } from 'node:test';
 
 const GOLDEN = 'cli/golden/web.in.yaml';
+/** The test's own time limit cannot end a `spawnSync`. */
+const SPAWN = { encoding: 'utf8', timeout: 120_000, killSignal: 'SIGKILL' } as const;
 
 function reload(args: readonly string[], input = '') {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['cli/main.ts', ...args], { input, encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(process.execPath, ['cli/main.ts', ...args], { ...SPAWN, input });
   return { status, stdout, stderr };
 }
 
@@ -71,8 +73,8 @@ test('help is no mistake', () => {
 test('what cannot be written is said to be lost', () => {
   const full = openSync('/dev/full', 'w');
   const { status, stderr } = spawnSync(process.execPath, ['cli/main.ts', 'inject', '-f', GOLDEN], {
+    ...SPAWN,
     stdio: ['ignore', full, 'pipe'],
-    encoding: 'utf8',
   });
   closeSync(full);
   assert.equal(status, 1);

@@ -58,8 +58,8 @@ test('a server that names a time in Retry-After is left alone for so long, also 
   await server.next();
   const first = performance.now();
   const hinting = setInterval(() => lookNow('shop/app'), 100);
+  t.after(() => clearInterval(hinting));
   await server.next();
-  clearInterval(hinting);
   assert.ok(performance.now() - first >= 3_900);
 });
 

@@ -25,6 +25,7 @@ test('a reader who polls as fast as it can through 1,000 swaps sees each source 
   const shared = new Int32Array(new SharedArrayBuffer(8));
   const alone = [at('configmaps/web', 'a'), at('configmaps/web', 'b'), at('secrets/tls', 'key')];
   const reader = new Worker(new URL('test/reader.ts', import.meta.url), { workerData: { folder: at('configmaps/web'), alone, shared } });
+  t.after(() => reader.terminate());
   await once(reader, 'message');
   const polls = () => Atomics.load(shared, POLLS);
   let swaps = 0;
@@ -35,7 +36,7 @@ test('a reader who polls as fast as it can through 1,000 swaps sees each source 
     collect(folders, [placed]);
     if (swaps % 20 !== 0) continue;
     // The sidecar waits some time before it deletes what the app saw; here, until the reader has read to its end.
-    for (const since = polls(); polls() < since + 2; ) await setImmediate();
+    for (const since = polls(); polls() < since + 2; ) await setImmediate(null, { signal: t.signal });
     deleteOld(folders);
   }
   Atomics.store(shared, STOP, 1);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
-import { setImmediate as turn } from 'node:timers/promises';
 import { test, type TestContext } from 'node:test';
+import { until } from '../../test/support/until.ts';
 import type { CallOptions, Kube, List } from './client.ts';
 import { KubeError, refusalOf } from './errors.ts';
 import { type Copy, type Health, joined, reflect, type Tuning } from './reflector.ts';
@@ -116,8 +116,11 @@ test('a list that ends in order before it is whole is a failure, and begins anew
 });
 
 test('a watch that is silent is renewed, and its connection is given up', async (t) => {
-  const { server, store } = start(t, {}, { stallMs: 50 });
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { server, store } = start(t, {}, { stallMs: 60_000 });
   const first = await server.synced();
+  await store.synced;
+  t.mock.timers.tick(60_000);
   const second = await server.watched();
   assert.equal(second.query.resourceVersion, '5');
   assert.equal(first.signal.aborted, true);
@@ -145,7 +148,7 @@ test('failures in a row wait longer and longer, up to the longest, and an event 
 
 test('a server that asks to stay away is obeyed', async (t) => {
   const { waits } = start(t, { refusals: [refusalOf('WATCH', 429, null, '7')] }, { random: () => 0 });
-  while (waits.length === 0) await turn();
+  await until('the reflector waits', () => waits.length > 0);
   assert.deepEqual(waits, [7_000]);
 });
 
@@ -153,7 +156,7 @@ test('a watch that is closed at once, again and again, is no success', async (t)
   const { server, store, waits } = start(t, {}, { paceMs: 60_000, maxBackoffMs: 1 });
   const first = await server.synced();
   first.end();
-  while (waits.length === 0) await turn();
+  await until('the reflector waits', () => waits.length > 0);
   assert.match(store.health().failing ?? '', /closed at once/);
 });
 
@@ -226,7 +229,7 @@ function start(t: TestContext, given: { streaming?: boolean; refusals?: KubeErro
     tuning: { paceMs: 0, baseBackoffMs: 1, maxBackoffMs: 1, ...tuning },
   });
   const told = async (...changes: string[]) => {
-    while (heard.length < changes.length) await turn();
+    await until(`the changes are told: ${changes.join(', ')}`, () => heard.length >= changes.length);
     assert.deepEqual(heard.splice(0), changes);
   };
   return { server, store, told, waits, stop: () => ours.abort(), breakOn: (key: string) => void (broken = key) };
@@ -251,11 +254,8 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
     return body;
   };
   const watched = async (): Promise<Watched> => {
-    for (;;) {
-      const next = watches.shift();
-      if (next) return next;
-      await turn();
-    }
+    await until('a watch is asked for', () => watches.length > 0);
+    return watches.shift() ?? assert.fail('no watch is left');
   };
   const server = {
     mostItems: 500,

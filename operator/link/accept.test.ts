@@ -85,9 +85,8 @@ test('an operator that ends lets nobody in while it says goodbye', async () => {
   stream.pause();
   const atTheDoor = connect(link.port, '127.0.0.1').on('error', () => {});
   await once(atTheDoor, 'connect');
-  const cut = once(atTheDoor, 'close');
   const ended = link.close();
-  await cut;
+  await cut(atTheDoor);
   const [error] = await once(connect(link.port, '127.0.0.1'), 'error');
   assert.equal(error.code, 'ECONNREFUSED');
   clock.turn(GOODBYE_MS);
@@ -408,7 +407,8 @@ async function leading(given: Parameters<typeof aLink>[0] = {}) {
 /** Ended by the other side, be it with a reset. */
 async function cut(socket: Socket): Promise<void> {
   socket.resume();
-  if (!socket.closed) await once(socket, 'close');
+  // `once` would reject at a reset.
+  if (!socket.closed) await new Promise((resolve) => socket.once('close', resolve));
 }
 
 test('ten thousand strangers fill no log', () => {

@@ -24,12 +24,15 @@ export async function startApp(folder: string, config: string, name: string): Pr
   fs.rmSync(log, { force: true });
   const child = spawn(shell, ['-c', SCRIPT, name, config, log], { stdio: 'ignore' });
   const told = () => (fs.existsSync(log) ? fs.readFileSync(log, 'utf8').split('\n').slice(0, -1) : []);
-  await until('the app has started', () => told().length === 1);
   const stop = async () => {
     if (child.exitCode !== null || child.signalCode !== null) return;
     child.kill('SIGTERM');
     await once(child, 'exit');
   };
+  await until('the app has started', () => told().length > 0).catch(async (error: unknown) => {
+    await stop();
+    throw error;
+  });
   return { process: child, name, told, stop };
 }
 

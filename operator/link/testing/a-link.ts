@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
+import { after } from 'node:test';
 import { type ClientOptions, WebSocket } from 'ws';
 import {
   AUDIENCE,
@@ -15,6 +16,7 @@ import { issue, makeAuthority } from '../certificates.ts';
 import { claimsOf } from '../authenticate.ts';
 import { NO_COUNTERS } from '../counters.ts';
 import { type Assignment, type LinkOptions, openLink, type Pod } from '../link.ts';
+import { GOODBYE_MS } from '../member-stream.ts';
 import { turnedClock } from './turned-clock.ts';
 
 /* For the tests of this folder: a real link on loopback, the sidecar's end of a real stream, and what they say to each other. */
@@ -54,6 +56,12 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
     },
     clock,
     ...given,
+  });
+  // A test that fails does not reach its own `close`.
+  after(async () => {
+    const closed = link.close();
+    clock.turn(GOODBYE_MS);
+    await closed;
   });
   const url = `wss://127.0.0.1:${link.port}${LINK_PATH}`;
   const tls = { ca: authority.cert, servername: 'link.test' };

@@ -169,7 +169,7 @@ test('a redirect is followed to HTTPS and to the hosts of the policy alone, and 
 test('more bytes than the policy allows are not written, whether the host says how many there are or not', async (t) => {
   const endless: Answer = (_, response) => {
     response.on('error', () => {});
-    const write = () => void (response.writable && response.write(WEIGHTS, write));
+    const write = () => void (!response.destroyed && response.write(WEIGHTS, write));
     write();
   };
   const host = await aHost(t, FILES, (path) => (path === '/c' ? endless : undefined));
