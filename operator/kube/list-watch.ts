@@ -3,7 +3,7 @@ import type { Kube, Query } from './client.ts';
 import { KubeError } from './errors.ts';
 import { listInPages } from './list-in-pages.ts';
 import type { Log } from '../process.ts';
-import { eventsOf, type KubeObject, type WatchEvent } from './watch-events.ts';
+import { eventsOf, type KubeObject, MAX_LINE_BYTES, type WatchEvent } from './watch-events.ts';
 
 export type ReflectOptions<R, T> = {
   readonly kube: Pick<Kube, 'list' | 'watch'>;
@@ -88,7 +88,8 @@ export async function watchOnce<R extends KubeObject, T>(run: Run<R, T>): Promis
       watchdog.heard();
       state.lastHeardAt = Date.now();
       state.failing = null;
-      take(run, event, state.version === null ? seen : null);
+      if (event.kind === 'too long') skip(run);
+      else take(run, event, state.version === null ? seen : null);
     }
   } catch (error) {
     if (watchdog.barked()) throw interrupted(path, 'Stalled', `silent for ${run.tuning.stallMs} ms`);
@@ -126,6 +127,11 @@ function take<R extends KubeObject, T>(run: Run<R, T>, event: WatchEvent<R>, see
   if (seen) return;
   run.state.version = event.version;
   run.state.failures = 0;
+}
+
+function skip<R extends KubeObject, T>({ state, log, path }: Run<R, T>): void {
+  state.counts.garbled += 1;
+  log.error({ path, mostBytes: MAX_LINE_BYTES }, 'an object is too large to read; the watch goes on without it');
 }
 
 function put<R extends KubeObject, T>({ cache, state, log, path }: Run<R, T>, object: R, seen: Set<string> | null): void {

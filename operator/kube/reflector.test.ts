@@ -5,6 +5,7 @@ import { until } from '../../test/support/until.ts';
 import type { CallOptions, Kube, List } from './client.ts';
 import { KubeError, refusalOf } from './errors.ts';
 import { type Copy, type Health, joined, reflect, type Tuning } from './reflector.ts';
+import { MAX_LINE_BYTES } from './watch-events.ts';
 
 test('a stream tells the list first; what it did not name is gone when it says that it is whole', async (t) => {
   const { server, store, told } = start(t);
@@ -43,6 +44,14 @@ test('a garbled line is counted, and the watch goes on from before it', async (t
   second.say(put('b', '7'));
   await told('added shop/a', 'added shop/b');
   assert.equal(store.health().garbled, 1);
+});
+
+test('an object that is too large to read is counted, and the same watch goes on', async (t) => {
+  const { server, store, told } = start(t);
+  await server.synced({ ...put('a', '1'), padding: 'x'.repeat(MAX_LINE_BYTES) }, put('b', '2'));
+  await told('added shop/b');
+  await store.synced;
+  assert.deepEqual([store.health().garbled, store.health().reconnects], [1, 0]);
 });
 
 for (const [how, act] of [
@@ -208,7 +217,6 @@ type Watched = {
 function start(t: TestContext, given: { streaming?: boolean; refusals?: KubeError[] } = {}, tuning: Partial<Tuning> = {}) {
   const server = scriptedServer(given.streaming ?? true, given.refusals ?? []);
   const ours = new AbortController();
-  t.after(() => ours.abort());
   const heard: string[] = [];
   const waits: number[] = [];
   let broken = '';
@@ -228,6 +236,8 @@ function start(t: TestContext, given: { streaming?: boolean; refusals?: KubeErro
     log: { debug: silent, info: silent, error: silent, warn: (fields) => waits.push((fields as { awayMs: number }).awayMs) },
     tuning: { paceMs: 0, baseBackoffMs: 1, maxBackoffMs: 1, ...tuning },
   });
+  // Its timers are gone before the next test mocks the clock.
+  t.after(() => (ours.abort(), store.ended));
   const told = async (...changes: string[]) => {
     await until(`the changes are told: ${changes.join(', ')}`, () => heard.length >= changes.length);
     assert.deepEqual(heard.splice(0), changes);

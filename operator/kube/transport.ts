@@ -6,7 +6,7 @@ export type Sent = {
   /** With its query. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body?: string;
+  readonly body?: string | Uint8Array;
   /** A watch keeps its connection to itself; a call shares a few. */
   readonly over: 'call' | 'watch';
   readonly signal: AbortSignal;

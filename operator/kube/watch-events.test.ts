@@ -70,7 +70,7 @@ test('of metadata alone, the fields that somebody manages are not parsed, howeve
 });
 
 const TEXT = '{"a":"ü"}\n{"b":"日本語 🚀"}\n\n{"c":1}\n';
-const readLines = (chunks: readonly Uint8Array[], max?: number) => Readable.from(linesOf(Readable.from(chunks), max)).toArray();
+const readLines = (chunks: readonly Uint8Array[]) => Readable.from(linesOf(Readable.from(chunks))).toArray();
 
 test('lines are the same wherever the network cuts them, also within a character', async () => {
   const bytes = Buffer.from(TEXT);
@@ -97,15 +97,17 @@ test('a line that was cut off at the end is dropped', async () => {
 });
 
 for (const [what, chunks] of [
-  ['whole', [Buffer.from('12345678901\n')]],
-  ['in pieces', [Buffer.from('123456'), Buffer.from('78901\n')]],
-  ['never ends', [Buffer.from('123456'), Buffer.from('78901')]],
+  ['whole', ['12345678901\n1234567890\n']],
+  ['in pieces', ['123456', '78901\n12345', '67890\n']],
+  ['in many pieces', ['123456', '78901', '2', '\n1234567890\n']],
 ] as const) {
-  test(`a line beyond the bound ends the stream (${what})`, async () => {
-    await assert.rejects(readLines(chunks, 10), { name: 'KubeError', reason: 'Garbled', message: 'a watch line is longer than 10 bytes' });
+  test(`a line beyond the bound is left out, and the next one is read (${what})`, async () => {
+    const lines = [];
+    for await (const line of linesOf(Readable.from(chunks.map((chunk) => Buffer.from(chunk))), 10)) lines.push(line);
+    assert.deepEqual(lines, [null, '1234567890']);
   });
 }
 
-test('bytes that are no UTF-8 end the stream, and are not quoted', async () => {
-  await assert.rejects(readLines([Buffer.from([0x22, 0xff, 0x22, 10])]), { reason: 'Garbled', message: 'a watch line is no UTF-8' });
+test('bytes that are no UTF-8 do not end the stream', async () => {
+  assert.deepEqual(await readLines([Buffer.from([0x22, 0xff, 0x22, 10, 0x31, 10])]), ['"\ufffd"', '1']);
 });

@@ -26,8 +26,11 @@ export async function* eventsOf<R extends KubeObject>(
   what: string,
   body: AsyncIterable<Uint8Array>,
   metadataOnly = false,
-): AsyncGenerator<WatchEvent<R>> {
-  for await (const line of linesOf(body)) if (line.trim() !== '') yield eventOf<R>(what, metadataOnly ? withoutManagedFields(line) : line);
+): AsyncGenerator<WatchEvent<R> | { readonly kind: 'too long' }> {
+  for await (const line of linesOf(body)) {
+    if (line === null) yield { kind: 'too long' };
+    else if (line.trim() !== '') yield eventOf<R>(what, metadataOnly ? withoutManagedFields(line) : line);
+  }
 }
 
 /**
@@ -74,21 +77,24 @@ export const MAX_LINE_BYTES = 16 * 1024 * 1024;
 
 /**
  * The lines of a stream. They are cut before decoding, since a chunk may end within a character. In UTF-8 no other character has the byte 10.
- * An unfinished last line is dropped. Throws KubeError 'Garbled' where a line is too long or no UTF-8. The error never quotes the line, which may be a Secret.
+ * An unfinished last line is dropped. A line that is too long is null.
+ *
+ * One tenant's object must not end the watch, because each new watch would meet the same object. So bytes that are no UTF-8 become U+FFFD: the API server sends
+ * such bytes in managedFields, if a client wrote them with protobuf.
  */
-export async function* linesOf(body: AsyncIterable<Uint8Array>, maxBytes = MAX_LINE_BYTES): AsyncGenerator<string> {
+export async function* linesOf(body: AsyncIterable<Uint8Array>, maxBytes = MAX_LINE_BYTES): AsyncGenerator<string | null> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of body) {
     let from = 0;
     for (let to = chunk.indexOf(10); to !== -1; to = chunk.indexOf(10, from)) {
-      const line = [...parts, chunk.subarray(from, to)];
+      const line = bytes + to - from > maxBytes ? null : Buffer.concat([...parts, chunk.subarray(from, to)]).toString('utf8');
       [parts, bytes, from] = [[], 0, to + 1];
-      yield decoded(line, maxBytes);
+      yield line;
     }
-    parts.push(chunk.subarray(from));
     bytes += chunk.length - from;
-    if (bytes > maxBytes) throw garbled(`is longer than ${maxBytes} bytes`);
+    if (bytes > maxBytes) parts = [];
+    else parts.push(chunk.subarray(from));
     // The list of a large fleet comes without a pause. Renewals of the Lease and pings must have their turn in between.
     await turn();
   }
@@ -97,14 +103,4 @@ export async function* linesOf(body: AsyncIterable<Uint8Array>, maxBytes = MAX_L
 /** The error for a watch line that cannot be read. `because` must not quote the line. */
 export function garbled(because: string): KubeError {
   return new KubeError(`a watch line ${because}`, { status: null, reason: 'Garbled' });
-}
-
-function decoded(parts: readonly Uint8Array[], maxBytes: number): string {
-  const line = Buffer.concat(parts);
-  if (line.length > maxBytes) throw garbled(`is longer than ${maxBytes} bytes`);
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(line);
-  } catch {
-    throw garbled('is no UTF-8');
-  }
 }

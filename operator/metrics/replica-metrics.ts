@@ -166,7 +166,11 @@ export function watchMetrics(registry: Registry) {
   );
   counter('watch_reconnects_total', 'Watches that were begun again. Each replica; about one a minute.', (it) => it.reconnects);
   counter('watch_stalls_total', 'Watches that were silent for too long, and given up. Each replica.', (it) => it.stalls);
-  counter('watch_garbled_total', 'Watches that said what is no event, and were given up. Each replica.', (it) => it.garbled);
+  counter(
+    'watch_garbled_total',
+    'Lines of watches that could not be read. The watch is opened again, or the object is left out if it is too large. Each replica.',
+    (it) => it.garbled,
+  );
 
   return {
     watches: (stores: Watched) => {

@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
+import { isUtf8 } from 'node:buffer';
 import { execFile } from 'node:child_process';
 import { after, before, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Change } from '../../operator/kube/cache.ts';
 import { connect, type Kube } from '../../operator/kube/client.ts';
-import { isExpired } from '../../operator/kube/errors.ts';
+import { isExpired, isKube } from '../../operator/kube/errors.ts';
 import { pathOf } from '../../operator/kube/paths.ts';
 import { reflect, type Tuning } from '../../operator/kube/reflector.ts';
 import { eventsOf } from '../../operator/kube/watch-events.ts';
 import { type FaultProxy, openFaultProxy } from '../support/fault-proxy.ts';
+import { createPodWithRawByte } from '../support/raw-bytes.ts';
 import { until } from '../support/until.ts';
 
 const NAMESPACE = `reflector-${process.pid}`;
@@ -55,6 +57,22 @@ test('no event is lost, and none is told twice, while connections are reset and 
   for (let n = 10; n <= 60; n += 10) assert.deepEqual(of(`brief-${n}`), [`added ${n}`, `removed ${n}`]);
   assert.ok(store.health().reconnects > 5, 'it was interrupted');
   assert.equal(store.health().relists, 0);
+});
+
+test('a pod with a byte that is no UTF-8 stops neither the first list nor the watch', async (t) => {
+  await kube.create(`/api/v1/namespaces/${NAMESPACE}/serviceaccounts`, { metadata: { name: 'default' } }).catch((error: unknown) => {
+    if (!isKube(error, 'AlreadyExists')) throw error;
+  });
+  const answer = await createPodWithRawByte(NAMESPACE, 'before');
+  t.diagnostic(`this API server ${isUtf8(answer) ? 'cleans' : 'repeats'} the byte`);
+  const ours = new AbortController();
+  t.after(() => ours.abort());
+  const path = `/api/v1/namespaces/${NAMESPACE}/pods`;
+  const log = { debug() {}, info() {}, warn() {}, error() {} };
+  const store = reflect({ kube, path, strip: ({ metadata }) => metadata.name, onChange() {}, signal: ours.signal, log });
+  await until('the list is whole', store.isSynced);
+  await createPodWithRawByte(NAMESPACE, 'after');
+  await until('the watch has both pods', () => store.list().length === 2);
 });
 
 test('a quiet watch neither stalls nor falls behind: the server ends it after a bookmark', async (t) => {
