@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { heldBytes } from '../../test/support/held-bytes.ts';
 import { KubeError } from '../kube/errors.ts';
-import { sourceReader } from './read.ts';
+import { type Reading, sourceReader } from './read.ts';
 import { aStore, at, key } from './testing/a-store.ts';
 
 const web = { kind: 'ConfigMap' as const, name: 'web', keys: null, optional: false };
@@ -33,11 +34,13 @@ function start() {
 const nameOf = (reading: Awaited<ReturnType<ReturnType<typeof start>['read']>>) =>
   reading.kind === 'present' ? reading.revision.name : reading.because;
 
+const revisionIn = (reading: Reading) => (reading.kind === 'present' ? reading.revision : assert.fail(reading.because));
+
 test('what did not change is neither read nor digested again', async () => {
   const { edit, read, reads } = start();
   edit('web', { a: '1' });
   const first = await read(web, extra);
-  assert.equal(await read(web, extra), first);
+  assert.equal(revisionIn(await read(web, extra)), revisionIn(first));
   assert.equal(reads(), 1);
   edit('web', { a: '2' });
   assert.notEqual(nameOf(await read(web, extra)), nameOf(first));
@@ -51,7 +54,7 @@ test('a fresh reading has the edit that the watch did not tell of yet', async ()
   const first = await read(web);
   const { get } = kube;
   kube.get = async <T>() => ({ metadata: { name: 'web', namespace: 'shop', resourceVersion: '7' }, data: { a: '2' } }) as T;
-  assert.equal(await read(web), first);
+  assert.equal(revisionIn(await read(web)), revisionIn(first));
   assert.notEqual(nameOf(await reader.read('shop/web', [web], { isFresh: true })), nameOf(first));
   kube.get = get;
 });
@@ -86,7 +89,7 @@ test('what twenty policies name at once is read once, and is one in memory', asy
   const { edit, readBy, reads } = start();
   edit('web', { a: '1' });
   const readings = await Promise.all(Array.from({ length: 20 }, (_, i) => readBy(`web-${i}`, web)));
-  assert.deepEqual([new Set(readings).size, reads()], [1, 1]);
+  assert.deepEqual([new Set(readings.map(revisionIn)).size, reads()], [1, 1]);
 });
 
 test('what no policy names any more is forgotten', async () => {
@@ -142,4 +145,35 @@ test('what a machine renews is no part of the revision where pods are replaced, 
   assert.equal(first.renewed?.[0]?.source, 'ConfigMap/extra');
   assert.notEqual(first.renewed[0].digest, second.renewed?.[0]?.digest);
   assert.notEqual(nameOf(await reader.read('shop/web', sources)), written);
+});
+
+for (const [count, what] of [
+  [4, 'made a revision'],
+  [10, 'were too large for a revision'],
+] as const)
+  test(`sources that ${what} take no memory when the policy names them no more`, async () => {
+    const { edit, read } = start();
+    const megabyte = 'x'.repeat(1_000_000);
+    const large = Array.from({ length: count }, (_, i) => ({ ...web, name: `large-${i}` }));
+    edit('web', { a: '1' });
+    const before = heldBytes();
+    for (let i = 0; i < 10; i++) {
+      for (const { name } of large) edit(name, { a: megabyte });
+      await read(web, ...large, { ...extra, name: `extra-${i}` });
+      await read(web);
+    }
+    // A WeakRef keeps its object until the turn ends.
+    await new Promise(setImmediate);
+    const grownMb = (heldBytes() - before) / 1e6;
+    assert.ok(grownMb < 20, `${grownMb} MB`);
+    assert.equal((await read(web)).kind, 'present');
+  });
+
+test('sources with too many keys together are refused before any key is digested', async () => {
+  const store = aStore();
+  const data = Object.fromEntries(Array.from({ length: 3_000 }, (_, i) => [`key-${i}`, '']));
+  for (const name of ['web', 'extra']) store.objects.set(at(name), { metadata: { name, namespace: 'shop', resourceVersion: '1' }, data });
+  const unusableKey = null as unknown as Buffer;
+  const reading = await sourceReader(store, () => '1', unusableKey).read('shop/web', [web, extra]);
+  assert.equal(nameOf(reading), 'the sources have 6000 keys together, and a revision is at most 5000');
 });

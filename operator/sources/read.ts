@@ -1,9 +1,11 @@
+import { hash } from 'node:crypto';
 import type { Source } from '../../crds/source.ts';
 import { MAX_REVISION_BYTES, MAX_REVISION_FILES } from '../../sidecar/protocol.ts';
 import type { Kube } from '../kube/client.ts';
 import type { SourceFault } from '../plan/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
-import { digestOf, type RevisionContent, revisionOf, sizeOf, type SourceContent, type SourceFile } from './content.ts';
+import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
+import { openShared } from './shared.ts';
 import { kinds, MOST_KEYS, type SourceData } from './source-kinds.ts';
 import { editorOf, isRenewed } from './writers.ts';
 import { pathOf } from '../kube/paths.ts';
@@ -43,10 +45,6 @@ export type SourceReader = {
 
 /** One for each source; null where it is not there. */
 type Found = readonly (ReadObject | null)[];
-type Digested = { readonly objects: Found; readonly reading: Reading };
-
-/** Ways to name the same objects, such as other keys of them: of more, none is kept. */
-const MOST_READINGS = 100;
 
 /** `versionOf` is the resourceVersion that the watch knows, or null where there is no such object: only what changed is read again. */
 export function sourceReader(
@@ -55,15 +53,15 @@ export function sourceReader(
   digestKey: Buffer,
 ): SourceReader {
   const objects = openObjects(kube, versionOf);
-  /** By the first object and what is asked; gone with that object. */
-  const readings = new WeakMap<ReadObject, Map<string, Digested>>();
+  /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
+  const revisions = openShared<RevisionContent>();
 
   return {
     forget: objects.forget,
     read: async (policy, sources, { isRenewedApart = false, isFresh = false } = {}) => {
       try {
         const found = await objects.read(policy, sources, isFresh);
-        return isRenewedApart ? withoutRenewed(sources, found) : known(sources, found);
+        return await (isRenewedApart ? withoutRenewed : known)(namespaceOf(policy), sources, found);
       } catch (error) {
         // A read error is never a change.
         if (error instanceof KubeError) return { kind: 'unknown', because: error.message };
@@ -72,11 +70,11 @@ export function sourceReader(
     },
   };
 
-  function withoutRenewed(sources: readonly Source[], found: Found): Reading {
+  async function withoutRenewed(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
     const isApart = (_: unknown, i: number) => found[i]?.isRenewed === true;
     const isWritten = (_: unknown, i: number) => found[i]?.isRenewed !== true;
-    const renewed = known(sources.filter(isApart), found.filter(isApart));
-    const written = known(sources.filter(isWritten), found.filter(isWritten));
+    const renewed = await known(namespace, sources.filter(isApart), found.filter(isApart));
+    const written = await known(namespace, sources.filter(isWritten), found.filter(isWritten));
     // Without a revision, such as of an object that is too large, nothing is known to be renewed.
     if (written.kind === 'unknown' || renewed.kind !== 'present') return written;
     const contents = renewed.revision.sources.map(({ kind, name, digest }) => ({ source: `${kind}/${name}`, digest: digest ?? '' }));
@@ -85,23 +83,20 @@ export function sourceReader(
     return { ...written, observed, editedAt: new Map([...written.editedAt, ...renewed.editedAt]), renewed: contents };
   }
 
-  /** Digested once, however many passes look at the same objects. */
-  function known(sources: readonly Source[], found: Found): Reading {
-    const first = found.find((object) => object !== null);
-    if (first === undefined) return readingOf(sources, found, digestKey);
-    const ofFirst = readings.get(first) ?? new Map<string, Digested>();
-    readings.set(first, ofFirst);
-    const asked = JSON.stringify(sources);
-    const last = ofFirst.get(asked);
-    if (last?.objects.every((object, i) => object === found[i])) return last.reading;
-    const reading = readingOf(sources, found, digestKey);
-    if (ofFirst.size >= MOST_READINGS) ofFirst.clear();
-    ofFirst.set(asked, { objects: found, reading });
-    return reading;
+  /** The same objects are digested once, however many passes and policies look at them. */
+  function known(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
+    return readingOf(sources, found, () => {
+      const versions = found.map((object) => object?.resourceVersion);
+      return revisions(hash('sha256', JSON.stringify([namespace, sources, versions])), async () => digest(sources, found, digestKey));
+    });
   }
 }
 
-function readingOf(sources: readonly Source[], objects: Found, digestKey: Buffer): Reading {
+async function readingOf(
+  sources: readonly Source[],
+  objects: Found,
+  makeRevision: () => Promise<RevisionContent | string>,
+): Promise<Reading> {
   const found = sources.map((source, i) => ({ source, object: objects[i] ?? null }));
   const observed = found.flatMap(({ source: { kind, name }, object }) =>
     object === null ? [] : [{ kind, name, resourceVersion: object.resourceVersion }],
@@ -131,24 +126,30 @@ function readingOf(sources: readonly Source[], objects: Found, digestKey: Buffer
       observed,
     };
 
-  const revision = revisionOf(found.map(({ source, object }) => contentOfSource(source, object, digestKey)));
-  const because = tooLarge(revision);
-  if (because !== null) return { kind: 'held', reason: 'SourceTooLarge', because, observed };
+  const revision = await makeRevision();
+  if (typeof revision === 'string') return { kind: 'held', reason: 'SourceTooLarge', because: revision, observed };
   return { kind: 'present', revision, observed, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
 }
 
-/** Null where it fits. */
-function tooLarge(revision: RevisionContent): string | null {
-  const size = sizeOf(revision);
+/** The revision, or why it would be too large. The size is checked first: to digest 300,000 keys takes seconds. */
+function digest(sources: readonly Source[], objects: Found, digestKey: Buffer): RevisionContent | string {
+  const selected = sources.map(({ keys }, i) => selectFiles(objects[i]?.files ?? [], keys));
+  const size = selected.reduce((sum, files) => sum + sizeOfValues(files), 0);
   if (size > MAX_REVISION_BYTES) return `the sources have ${size} bytes together, and a revision is at most ${MAX_REVISION_BYTES}`;
-  if (revision.files.length <= MAX_REVISION_FILES) return null;
-  return `the sources have ${revision.files.length} keys together, and a revision is at most ${MAX_REVISION_FILES}`;
+  const keys = selected.reduce((sum, { length }) => sum + length, 0);
+  if (keys > MAX_REVISION_FILES) return `the sources have ${keys} keys together, and a revision is at most ${MAX_REVISION_FILES}`;
+  return revisionOf(
+    sources.map(({ kind, name }, i): SourceContent => {
+      const [object = null, files = []] = [objects[i], selected[i]];
+      return { kind, name, digest: object && digestOf(files, digestKey), files, ...(object?.isRenewed && { isRenewed: true }) };
+    }),
+  );
 }
 
-function contentOfSource({ kind, name, keys }: Source, object: ReadObject | null, digestKey: Buffer): SourceContent {
-  if (object === null) return { kind, name, digest: null, files: [] };
-  const files = object.files.filter(({ key }) => keys === null || keys.includes(key));
-  return { kind, name, digest: digestOf(files, digestKey), files, ...(object.isRenewed && { isRenewed: true }) };
+function selectFiles(files: readonly SourceFile[], keys: Source['keys']): readonly SourceFile[] {
+  if (keys === null) return files;
+  const wanted = new Set(keys);
+  return files.filter(({ key }) => wanted.has(key));
 }
 
 /** Null if the sources say something else: a person who goes to another revision has not changed the sources. */
@@ -298,8 +299,11 @@ export function lastOf(edits: readonly Edit[]): Edit | null {
 
 /** In memory. Many small values take less than what is kept of their keys. */
 function bytesOf(files: readonly SourceFile[]): number {
-  const values = files.reduce((sum, { bytes }) => sum + bytes.length, 0);
-  return Math.max(values, files.length * KEY_BYTES);
+  return Math.max(sizeOfValues(files), files.length * KEY_BYTES);
+}
+
+function sizeOfValues(files: readonly SourceFile[]): number {
+  return files.reduce((sum, { bytes }) => sum + bytes.length, 0);
 }
 
 /** The memory that a key takes besides its value. */

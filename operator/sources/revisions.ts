@@ -4,6 +4,7 @@ import { isKube, KubeError } from '../kube/errors.ts';
 import { openMade } from '../kube/cache.ts';
 import { pathOf } from '../kube/paths.ts';
 import { digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
+import { openShared } from './shared.ts';
 import { kinds, type SourceData } from './source-kinds.ts';
 
 /** On everything that we keep; nothing without it is ever rewritten or collected. */
@@ -155,30 +156,6 @@ export function openRevisions(
 
 export function metadataOf(name: string, role: 'revision' | 'stable') {
   return { name, labels: { [KEPT_LABEL]: role, 'app.kubernetes.io/managed-by': 'fleet-reload' } };
-}
-
-/** What several have alike, made once: for as long as one of them has it, and while it is being made. */
-type Shared<T extends object> = (key: string, make: () => Promise<T | string>) => Promise<T | string>;
-
-/** A sentence in place of the thing is not kept: the next one asks anew. */
-function openShared<T extends object>(): Shared<T> {
-  const known = new Map<string, WeakRef<T>>();
-  const making = new Map<string, Promise<T | string>>();
-  const gone = new FinalizationRegistry<string>((key) => {
-    if (known.get(key)?.deref() === undefined) known.delete(key);
-  });
-
-  return async (key, make) => {
-    const there = known.get(key)?.deref();
-    if (there !== undefined) return there;
-    const begun = making.get(key) ?? make().finally(() => making.delete(key));
-    making.set(key, begun);
-    const made = await begun;
-    if (typeof made === 'string' || known.get(key)?.deref() === made) return made;
-    known.set(key, new WeakRef(made));
-    gone.register(made, key);
-    return made;
-  };
 }
 
 /** Of an optional source that was not there: an object of that name is never made. */
