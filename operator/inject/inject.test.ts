@@ -49,6 +49,8 @@ test('a pod whose sources are no revision starts on the live objects; with a sta
   const because =
     'it starts on the live objects, since no revision can be made of them: ConfigMap web-config has more than 5000 keys, the limit for all sources of a policy together: remove keys';
   assert.deepEqual(inject(pod, [{ ...policy, status: { reasons } }], OPTIONS), { kind: 'refused', policy: 'web', because });
+  const noRoom = reasons.map((it) => ({ ...it, reason: 'RevisionsTooLarge' }));
+  assert.equal(inject(pod, [{ ...policy, status: { reasons: noRoom } }], OPTIONS).kind, 'refused');
   assert.equal(inject(pod, [{ ...policy, status: { reasons, stableRevision: 'r1' } }], OPTIONS).kind, 'injected');
 });
 

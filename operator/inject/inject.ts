@@ -130,7 +130,7 @@ function filesOf({ status }: ReloadPolicy): number {
 /** Why the sources are too large for a revision. Without a stable revision, the sidecar would keep the pod from its start. */
 function tooLargeFor({ status }: ReloadPolicy): string | null {
   if (status?.stableRevision !== undefined) return null;
-  const why = status?.reasons?.find(({ reason }) => reason === 'SourceTooLarge');
+  const why = status?.reasons?.find(({ reason }) => reason === 'SourceTooLarge' || reason === 'RevisionsTooLarge');
   return why === undefined ? null : `it starts on the live objects, since no revision can be made of them: ${why.text}`;
 }
 

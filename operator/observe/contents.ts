@@ -27,6 +27,8 @@ type Contents = {
   readonly bootable: Revision | null;
   /** Of those that are wanted: why one is not to be had. */
   readonly missing: ReadonlyMap<Revision, string>;
+  /** Whether the namespace has no memory for a revision that the policy needs. `next`: what would roll out next. */
+  readonly lacksRoom: (next: Reading) => boolean;
 };
 
 /** Kept revisions that a pass may go to besides stable and the candidate, and what they are made of. */
@@ -38,10 +40,12 @@ export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wa
   const present = read.kind === 'present' ? read.revision : undefined;
   const alive = [status?.stableRevision, status?.candidateRevision].filter((name) => name !== undefined);
   const named = [...new Set([...alive, ...wanted.keys()])];
+  const fitsEarlier = (revision: RevisionContent) =>
+    hasRoom(policy, { kind: 'earlier', revision, beside: world.recall.contentsOf(metadata.uid) }, world);
   const loaded = await Promise.all(
     named.map(async (name): Promise<readonly [Revision, RevisionContent | string]> => {
-      if (name === present?.name) return [name, present];
-      return [name, await loadRevision(policy, name, wanted, world)];
+      const revision = name === present?.name ? present : await loadRevision(policy, name, wanted, world);
+      return [name, typeof revision === 'string' || alive.includes(name) || fitsEarlier(revision) ? revision : NO_ROOM];
     }),
   );
   const found = loaded.flatMap(([, it]) => (typeof it === 'string' ? [] : [it]));
@@ -50,13 +54,20 @@ export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wa
   const boots = status?.stableRevision === undefined ? await bootableOf(policy, read, world) : null;
   const others = [...(present ? [present] : []), ...(boots ? [boots] : [])];
   const contents = others.reduce((all, it) => (sameAs(it, all) ? all : [...all, it]), found);
-  world.recall.keep(metadata.uid, contents);
+  const fitsEdit = (revision: RevisionContent) => hasRoom(policy, { kind: 'edit', revision, beside: found }, world);
+  // This pass may look at a revision without room. It is not kept, and no rollout of it begins.
+  const kept = contents.filter((it) => (it === boots ? fitsEarlier(it) : fitsEdit(it)));
+  world.recall.keep(metadata.uid, kept);
   return {
     reading: read.kind === 'present' ? { ...read, revision: sameAs(read.revision, contents) ?? read.revision } : read,
     contents,
     gone: alive.flatMap((name) => missing.get(name) ?? []).join('; ') || null,
     bootable: boots === null ? null : (sameAs(boots, contents)?.name ?? boots.name),
     missing,
+    lacksRoom: (next) =>
+      [...missing.values()].includes(NO_ROOM) ||
+      (boots !== null && sameAs(boots, kept) === undefined) ||
+      (next.kind === 'present' && !fitsEdit(next.revision)),
   };
 }
 
@@ -79,7 +90,6 @@ async function loadRevision(
   // What status names we named ourselves; a history may be made up.
   if (recorded === undefined && content.name !== name)
     return `revision ${name} is not what it says: its content is that of ${content.name}`;
-  if (recorded === undefined && !hasRoom(metadata.namespace, content, world)) return NO_ROOM;
   // The same object, where it can be: several policies have it.
   return content.name === name ? content : { ...content, name };
 }

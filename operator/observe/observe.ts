@@ -19,7 +19,7 @@ import { observeFleet, observeWorkloads } from './observe-fleet.ts';
 import { planned } from './planned-policy.ts';
 import { releasesUnderWay } from './releases-under-way.ts';
 import { renewalFirst } from './renewal-first.ts';
-import { heldWithoutRoom } from './revision-room.ts';
+import { NO_ROOM } from './revision-room.ts';
 import { isMember, selectedPods } from './selected-pods.ts';
 import { regroup } from './regroup.ts';
 import { heldBy, heldByPreflight, sourceOf, unread, withSources } from './source-state.ts';
@@ -69,8 +69,7 @@ export async function observe(key: string, world: World): Promise<Observed | nul
   // Their config was applied before them. The watch of the sources may be later than that of the templates.
   const isFresh = before !== null && unknownTemplates({ newest: workloads.newest, progress: before, now: world.now() }).length > 0;
   const how = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh };
-  const said = unserved === null ? await world.sources.read(key, sourcesOf(policy.spec.sources), how) : unread(unserved, policy);
-  const read = heldWithoutRoom(policy, said, world);
+  const read = unserved === null ? await world.sources.read(key, sourcesOf(policy.spec.sources), how) : unread(unserved, policy);
   const reloads = world.reloads.list(namespace);
   const { requests, wanted } = wishesOf(policy, reloads, world);
   const kept = keptFor(policy, workloads, reloads, world);
@@ -94,6 +93,7 @@ export async function observe(key: string, world: World): Promise<Observed | nul
     heldBy('PolicyConflict', conflict) ??
     unserved ??
     heldBy('RevisionGone', gone) ??
+    heldBy('RevisionsTooLarge', loaded.lacksRoom(reading) ? NO_ROOM : null) ??
     (isObserving ? null : heldByPreflight({ policy: present, reading, contents, pods, isReleasing: isReleasing || isRenewal }, world));
   const restless = restlessSources(world.recall.changes, policy, reading, now);
   // Each change of these would replace all pods.

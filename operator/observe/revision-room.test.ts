@@ -1,32 +1,80 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openRecall } from '../leader/recall.ts';
+import type { World } from '../pass/world.ts';
 import { aPolicy } from '../reloads/testing/a-shop.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import type { Reading } from '../sources/read.ts';
-import { heldWithoutRoom } from './revision-room.ts';
+import { contentsOf } from './contents.ts';
+import { NO_ROOM } from './revision-room.ts';
 
 const FOUR_MB = Buffer.alloc(4_000_000);
+const SMALL = Buffer.from('small');
+const STABLE = aRevision('stable', SMALL);
 
 /** Each `subarray` counts as other bytes. */
-function aRevision(name: string, bytes = FOUR_MB.subarray()): RevisionContent {
-  return { name, sources: [{ files: [{ key: 'a', bytes }] }] } as unknown as RevisionContent;
+function aRevision(name: string, bytes: Buffer = FOUR_MB.subarray()): RevisionContent {
+  return { name, content: name, sources: [{ files: [{ key: 'a', bytes }] }] } as unknown as RevisionContent;
 }
 
-for (const [others, bytes, edit, status, kind, because] of [
-  [49, undefined, aRevision('new'), {}, 'present', 'the fiftieth large revision of a namespace fits'],
-  [50, undefined, aRevision('new'), {}, 'held', 'the next large one does not fit'],
-  [50, undefined, aRevision('new', Buffer.from('small')), {}, 'present', 'a small one still fits'],
-  [60, undefined, aRevision('old'), { stableRevision: 'old' }, 'present', 'stable always has room'],
-  [500, FOUR_MB, aRevision('new'), {}, 'present', 'policies that read the same ConfigMap share its bytes'],
-] as const)
-  test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${because}`, () => {
-    const recall = openRecall();
-    const policy = { ...aPolicy({}), status };
-    const entries = Array.from({ length: others }, (_, i) => {
-      recall.keep(`other-${i}`, [aRevision(`r${i}`, bytes)]);
-      return { kind: 'policy' as const, policy: { ...policy, metadata: { ...policy.metadata, uid: `other-${i}` } } };
-    });
-    const reading: Reading = { kind: 'present', revision: edit, observed: [], changedBy: null, editedAt: new Map() };
-    assert.equal(heldWithoutRoom(policy, reading, { recall, policies: { get: () => undefined, list: () => entries } }).kind, kind);
+function saying(revision: RevisionContent): Reading {
+  return { kind: 'present', revision, observed: [], changedBy: null, editedAt: new Map() };
+}
+
+/** A policy on STABLE, beside so many policies with one revision each. `stored`: what the API server has of its other revisions. */
+function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier')) {
+  const recall = openRecall();
+  const policy = { ...aPolicy({}), status: { stableRevision: STABLE.name } };
+  recall.keep(policy.metadata.uid, [STABLE]);
+  const entries = Array.from({ length: others }, (_, i) => {
+    recall.keep(`other-${i}`, [aRevision(`r${i}`, bytes)]);
+    return { kind: 'policy', policy: { ...policy, metadata: { ...policy.metadata, uid: `other-${i}` } } };
   });
+  const revisions = { load: async () => stored, loadStable: async () => stored };
+  const world = { recall, revisions, policies: { list: () => [...entries, { kind: 'policy', policy }] } } as unknown as World;
+  return { policy, world, kept: () => recall.contentsOf(policy.metadata.uid).map(({ name }) => name) };
+}
+
+for (const [others, bytes, edit, kind, because] of [
+  [49, undefined, aRevision('new'), 'present', 'the fiftieth large revision of a namespace fits'],
+  [50, undefined, aRevision('new'), 'held', 'the next large one does not fit'],
+  [50, undefined, aRevision('new', SMALL), 'present', 'a small one still fits'],
+  [70, undefined, STABLE, 'present', 'stable always has room'],
+  [70, undefined, { ...STABLE, name: 'renamed' }, 'present', 'the content of stable has room under any name'],
+  [500, FOUR_MB, aRevision('new'), 'present', 'policies that read the same ConfigMap share its bytes'],
+] as const)
+  test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${because}`, async () => {
+    const { policy, world, kept } = aNamespace(others, bytes);
+    const { reading, lacksRoom } = await contentsOf(policy, saying(edit), new Map(), world);
+    assert.equal(lacksRoom(reading) ? 'held' : 'present', kind);
+    assert.equal(kept().includes('new'), kind === 'present' && edit.name === 'new');
+  });
+
+test('an edit takes the room of the edit before it', async () => {
+  const { policy, world, kept } = aNamespace(49);
+  for (const name of ['first', 'second']) await contentsOf(policy, saying(aRevision(name)), new Map(), world);
+  assert.deepEqual(kept(), ['stable', 'second']);
+});
+
+test('a small renewal has room while a large edit waits', async () => {
+  const { policy, world } = aNamespace(50);
+  const { reading, lacksRoom } = await contentsOf(policy, saying(aRevision('new')), new Map(), world);
+  assert.deepEqual([lacksRoom(reading), lacksRoom(saying(aRevision('renewal', SMALL)))], [true, false]);
+});
+
+for (const [others, isHeld, what] of [
+  [50, false, 'has room in a namespace whose edits wait'],
+  [67, true, 'holds the policy where the reserve is used up, and is not taken for lost'],
+] as const) {
+  test(`a revision to go back to ${what}`, async () => {
+    const { policy, world } = aNamespace(others);
+    const { reading, lacksRoom, missing } = await contentsOf(policy, saying(STABLE), new Map([['earlier', []]]), world);
+    assert.deepEqual([lacksRoom(reading), missing.get('earlier')], [isHeld, isHeld ? NO_ROOM : undefined]);
+  });
+
+  test(`the revision that pods of a new policy start on ${what}`, async () => {
+    const { policy, world, kept } = aNamespace(others);
+    const { reading, lacksRoom } = await contentsOf({ ...policy, status: {} }, saying(STABLE), new Map(), world);
+    assert.deepEqual([lacksRoom(reading), kept().includes('earlier')], [isHeld, !isHeld]);
+  });
+}

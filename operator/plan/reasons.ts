@@ -169,6 +169,7 @@ const REASONS = {
   PreflightFailed: reason(['text'], ({ text }) => `preflight holds the edit: ${text}`),
   PreflightRunning: reason(['text'], ({ text }) => text),
   SourceTooLarge: reason(['text'], ({ text }) => text),
+  RevisionsTooLarge: reason(['text'], ({ text }) => text),
   RightMissing: reason(['text'], ({ text }) => text),
   PolicyTooLarge: reason(['text'], ({ text }) => text),
   PolicyTooCostly: reason([], () => 'the operator looks at this policy less often, since each look takes more than 200 ms of CPU'),
@@ -248,6 +249,7 @@ export type SourceFault =
   | 'PreflightFailed'
   | 'PreflightRunning'
   | 'SourceTooLarge'
+  | 'RevisionsTooLarge'
   | 'RightMissing'
   | 'PolicyTooLarge'
   | 'RevisionGone'

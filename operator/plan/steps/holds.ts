@@ -53,10 +53,17 @@ export function phaseOfFault({ reason }: Situation['source'] & { readonly kind: 
   return reason === 'PreflightFailed' ? 'Degraded' : 'Paused';
 }
 
+/** These reasons hold an edit. They do not hold an undo, which goes to a revision that the fleet has run. */
+export function holdsOnlyTheEdit({ reason }: Situation['source'] & { readonly kind: 'held' }): boolean {
+  return reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge';
+}
+
 function holdByPeople(snapshot: Snapshot): Hold | null {
   const { source, progress } = snapshot;
   const { candidate, failed } = progress;
-  if (source.kind === 'held') return { ...paused({ reason: source.reason, text: source.because }), phase: phaseOfFault(source) };
+  const isUndo = candidate !== null && progress.startedBy?.kind === 'Undo';
+  if (source.kind === 'held' && !(isUndo && holdsOnlyTheEdit(source)))
+    return { ...paused({ reason: source.reason, text: source.because }), phase: phaseOfFault(source) };
   const unpinned = holdByUnpinnedPods(snapshot);
   if (unpinned !== null) return unpinned;
   const stop = currentStop(snapshot);

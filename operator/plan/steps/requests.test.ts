@@ -52,3 +52,22 @@ test('a wish that is refused again and again, since its answer cannot be written
   const { progress, answer } = pass(fleet);
   assert.deepEqual([progress.rollout, progress.candidate, answer], [2, 'r3', { reload: 'web-undo-again', refused: 'r0 is gone' }]);
 });
+
+for (const [reason, refused] of [
+  ['RevisionsTooLarge', null],
+  ['PreflightFailed', null],
+  ['SourceMissing', 'it is held'],
+] as const)
+  test(`an undo is ${refused === null ? 'rolled out' : 'refused'} while the sources are held with ${reason}`, () => {
+    const fleet = aFleet(3);
+    pass(fleet);
+    fleet.source = { kind: 'held', reason, because: 'it is held' };
+    fleet.requests = [GO_TO_R0];
+    assert.deepEqual(pass(fleet).answer, { reload: 'web-undo', refused });
+    fleet.requests = [];
+    pass(fleet);
+    assert.equal(
+      [...fleet.members.values()].some(({ asked }) => asked?.revision === 'r0'),
+      refused === null,
+    );
+  });

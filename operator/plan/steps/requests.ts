@@ -2,7 +2,7 @@ import { isQuarantined, isReturning } from '../progress.ts';
 import { sayReasons } from '../reasons.ts';
 import type { Failure, Plan, Progress, Request, Snapshot, Start } from '../situation.ts';
 import { sayStart } from '../words.ts';
-import { currentStop } from './holds.ts';
+import { currentStop, holdsOnlyTheEdit } from './holds.ts';
 import { addToQuarantine, failCandidate } from './roll-back.ts';
 import { startRollout } from './start.ts';
 
@@ -28,8 +28,7 @@ export function takeRequest(snapshot: Snapshot): { readonly progress: Progress; 
 function refusalOf(snapshot: Snapshot, request: Request): string | null {
   const { source, progress } = snapshot;
   const { revision, missing } = request;
-  // Preflight holds an edit. It does not hold the way to a revision that the fleet has run.
-  if (source.kind === 'held' && source.reason !== 'PreflightRunning' && source.reason !== 'PreflightFailed') return source.because;
+  if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.because;
   if (request.kind === 'retry') {
     if (waitsForDecision(progress, request)) return stoppedBy(snapshot);
     if (failuresOf(progress, request).length > 0) return null;
