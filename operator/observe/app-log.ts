@@ -1,5 +1,4 @@
 import { text as textOf } from 'node:stream/consumers';
-import { stripVTControlCharacters } from 'node:util';
 import { handleKindIn, mountedFor, targetOf } from '../../crds/handle.ts';
 import { firstLine, mayQuote, withoutQuotes } from '../text/one-line.ts';
 import type { Kube, Query } from '../kube/client.ts';
@@ -20,6 +19,8 @@ const PATIENCE_MS = 2000;
 const TROUBLE = /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
 /** A path may have such a word in it. */
 const REQUEST = /"[A-Z]+ \S+ HTTP\//;
+/** Not `stripVTControlCharacters`: it takes seconds for 64 KiB of escapes that never end. */
+const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}[A-Za-z]`, 'g');
 /** `2026/12/19 18:04:11 ` */
 const TIME = /^[-\d/:.,+TZ ]+ /;
 
@@ -96,7 +97,7 @@ async function troubleIn(kube: Pick<Kube, 'watch'>, path: string, container: str
 /** A log is a stream of lines, as a watch is. Some apps colour it, as Traefik does. */
 async function logOf(kube: Pick<Kube, 'watch'>, path: string, query: Query): Promise<string> {
   const log = await kube.watch(path, { query: { ...query, watch: undefined }, signal: AbortSignal.timeout(PATIENCE_MS) });
-  return stripVTControlCharacters(await textOf(log));
+  return (await textOf(log)).replaceAll(COLOUR, '');
 }
 
 /** What may be repeated of a member's reason. Where no policy is known for it, nobody knows whether it has a Secret. */
