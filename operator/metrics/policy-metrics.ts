@@ -101,7 +101,10 @@ export function policyMetrics(registry: Registry, now: () => number) {
   const versions = oneSeries(version);
   const phases = oneSeries(phase);
   const reasons = oneSeries(reason);
-  const gates = openGateVerdicts((labels) => verdicts.inc(labels));
+  const gates = openGateVerdicts(
+    (labels) => verdicts.inc(labels),
+    (its, gate) => VERDICTS.forEach((verdict) => verdicts.remove({ ...its, gate, verdict })),
+  );
 
   return {
     stands: (namespace: string, policy: string, standing: Standing) => {
@@ -130,7 +133,7 @@ export function policyMetrics(registry: Registry, now: () => number) {
       for (const gauge of [revisions, refusal, skew, step]) gauge.remove(its);
       for (const state of STATES) members.remove({ ...its, state });
       for (const result of RESULTS) edits.remove({ ...its, result });
-      for (const gate of gates.gone(its)) for (const verdict of VERDICTS) verdicts.remove({ ...its, gate, verdict });
+      gates.gone(its);
     },
     /** Who leads no more has nothing to say of what runs. */
     forget: () => {
@@ -147,10 +150,13 @@ export function policyMetrics(registry: Registry, now: () => number) {
 type Policy = { readonly namespace: string; readonly policy: string };
 type Labels = Policy & { readonly gate: string; readonly verdict: string };
 
+/** A policy keeps the series of so many gates. Each new name of a gate makes new series. */
+const MOST_GATE_NAMES = 32;
+
 /** Counts a gate's verdict as it becomes another one. Between two bakes nothing is measured, so that the next bake counts anew. */
-function openGateVerdicts(count: (labels: Labels) => void) {
+function openGateVerdicts(count: (labels: Labels) => void, remove: (policy: Policy, gate: string) => void) {
   const last = new Map<string, ReadonlyMap<string, string>>();
-  /** By policy: the gates that were ever counted. Their names are the user's. */
+  /** By policy: the gates that have series. The one that was counted longest ago is first. */
   const named = new Map<string, Set<string>>();
   return {
     look: (policy: Policy, gates: readonly GateVerdict[]) => {
@@ -158,19 +164,21 @@ function openGateVerdicts(count: (labels: Labels) => void) {
       const before = last.get(key);
       for (const { gate, kind } of gates) {
         if (before?.get(gate) === kind) continue;
-        named.set(key, (named.get(key) ?? new Set()).add(gate));
+        const names = named.get(key) ?? new Set();
+        names.delete(gate);
+        named.set(key, names.add(gate));
+        const [oldest = ''] = names;
+        if (names.size > MOST_GATE_NAMES && names.delete(oldest)) remove(policy, oldest);
         count({ ...policy, gate, verdict: kind });
       }
       if (gates.length === 0) last.delete(key);
       else last.set(key, new Map(gates.map(({ gate, kind }) => [gate, kind])));
     },
-    /** Which gates it had. */
-    gone: (policy: Policy): Iterable<string> => {
+    gone: (policy: Policy) => {
       const key = keyOf(policy);
-      const gates = named.get(key) ?? [];
+      for (const gate of named.get(key) ?? []) remove(policy, gate);
       last.delete(key);
       named.delete(key);
-      return gates;
     },
     reset: () => last.clear(),
   };

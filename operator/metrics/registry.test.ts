@@ -143,3 +143,10 @@ function standing(its: Partial<Standing> = {}): Standing {
   } as const;
   return { ...rest, members, gates: [], ...its };
 }
+
+test('a gate that is renamed again and again leaves series of its last 32 names', async () => {
+  const metrics = openMetrics();
+  for (let i = 0; i < 100; i++) metrics.stands('shop', 'web', standing({ gates: [{ gate: `name-${i}`, kind: 'wait', because: '' }] }));
+  const names = [...(await metrics.text()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm)].map(([, name]) => name);
+  assert.deepEqual([names.length, names[0], names.at(-1)], [32, 'name-68', 'name-99']);
+});
