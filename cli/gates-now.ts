@@ -3,7 +3,7 @@ import type { ReloadPolicy } from '../crds/reload-policy.ts';
 import type { Gate as Measurable } from '../operator/gates/gate.ts';
 import { httpGate } from '../operator/gates/http/http.ts';
 import { metricsGate } from '../operator/gates/metrics/metrics.ts';
-import { slots } from '../operator/gates/ask.ts';
+import { slots } from '../operator/slots.ts';
 import type { Kube } from '../operator/kube/client.ts';
 import type { Pod } from '../operator/kube/pods.ts';
 import { faultIn } from '../operator/plan/steps/measured-gates.ts';

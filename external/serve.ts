@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Limits, openFront } from '../operator/link/entrance.ts';
+import { stopReadingAfter } from '../operator/link/stop-reading.ts';
 import type { Clock } from '../operator/process.ts';
 
 export type Served = { readonly port: number; readonly close: () => void };
@@ -23,6 +24,7 @@ export async function serve(port: number, clock: Clock, reply: (request: Incomin
     const answer = ([status, says]: Reply) => response.writeHead(status, { connection: 'close' }).end(`${says}\n`);
     reply(request).then(answer, () => answer([503, 'the request cannot be checked now']));
   });
+  stopReadingAfter(server, (_, nth) => nth > 1);
   const enter = (socket: Socket) => {
     server.emit('connection', socket);
     socket.resume();

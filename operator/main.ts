@@ -21,6 +21,7 @@ import { openStables } from './sources/stable.ts';
 import { servePlaces } from './restart/serve-places.ts';
 import { webhookToken } from './inject/webhook/keys.ts';
 import { endpointIn, openTraces } from './traces/exporter.ts';
+import { policyWithUid } from './watches/read-policy.ts';
 import { openWatches } from './watches/watches.ts';
 
 keepHeapSmall();
@@ -128,6 +129,7 @@ async function run(options: Options): Promise<void> {
     serving: ca.serving,
     token,
     places: lead.places,
+    namespaceOf: (uid) => policyWithUid(watches.policies.list(), uid)?.metadata.namespace,
     clock: machineClock,
   });
   const metricsPage = metricsPages(metrics, () => performance.now(), options.metricsToken);

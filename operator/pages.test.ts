@@ -88,3 +88,12 @@ async function served(t: TestContext, pages: Pages, limits: Limits, clock: Clock
     },
   };
 }
+
+test('a connection gets one page, however many requests it sends at once', async (t) => {
+  let made = 0;
+  const { port } = await served(t, { '/': () => ({ status: 200, type: 'text/plain', body: `${++made}` }) }, METRICS_LIMITS);
+  const client = connect({ port, host: '127.0.0.1' }).on('error', () => {});
+  client.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n'.repeat(1_000));
+  await new Promise((closed) => client.resume().once('close', closed));
+  assert.equal(made, 1);
+});

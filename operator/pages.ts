@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from './process.ts';
 import { type Limits, openFront } from './link/entrance.ts';
+import { stopReadingAfter } from './link/stop-reading.ts';
 
 export type Page = { readonly status: number; readonly type: string; readonly body: string };
 /** `authorization`: the header of the request. */
@@ -78,6 +79,7 @@ export async function serveHttp(port: number, pages: Pages, limits: Limits, cloc
       (error: unknown) => response.writeHead(500, { connection: 'close' }).end(`${String(error)}\n`),
     );
   });
+  stopReadingAfter(server);
   const enter = (socket: Socket) => {
     server.emit('connection', socket);
     socket.resume();

@@ -10,6 +10,7 @@ const mayImport: Record<string, readonly string[]> = {
   'operator/kube': ['operator/kube', 'operator/process.ts', 'operator/text', 'crds', 'node:', '@kubernetes/client-node', 'undici'],
   'operator/link': [
     'operator/link',
+    'operator/slots.ts',
     'operator/process.ts',
     'operator/text',
     'operator/kube/errors.ts',
@@ -42,7 +43,7 @@ const mayImport: Record<string, readonly string[]> = {
   ],
   'operator/gates': [
     'operator/gates',
-    'operator/process.ts',
+    'operator/slots.ts',
     'operator/text',
     'operator/kube',
     'operator/plan',
@@ -70,6 +71,8 @@ const mayImport: Record<string, readonly string[]> = {
     'operator/gates/ask.ts',
     'operator/gates/secret-keys.ts',
     'operator/link/entrance.ts',
+    'operator/link/stop-reading.ts',
+    'operator/slots.ts',
     'operator/metrics/replica-metrics.ts',
     'operator/watches/reflectors.ts',
     'sidecar/handles/access.ts',

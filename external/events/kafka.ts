@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { slots } from '../../operator/gates/ask.ts';
+import { slots } from '../../operator/slots.ts';
 import { ca, certificate, password, passwordKeys, socketAddress } from '../presets/preset.ts';
 import { openSocket } from '../talk.ts';
 import { contains, eventKind, pause, type Publisher, type World } from './event.ts';

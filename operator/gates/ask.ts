@@ -4,6 +4,7 @@ import { BlockList, isIP, type LookupFunction } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import { Client } from 'undici';
 import type { Clock } from '../process.ts';
+import { slots } from '../slots.ts';
 import { reasonOf } from '../text/one-line.ts';
 
 export type Question = {
@@ -29,6 +30,8 @@ export type Question = {
   readonly maxBytes: number;
   /** In place of what `openAsk` was told. */
   readonly mayAsk?: MayAsk;
+  /** The lookup of the name waits for a slot here. A lookup cannot be cancelled, so it may take longer than its request. */
+  readonly inLookupSlot?: InTurn;
   /** Called with the headers of the answer: lower-case names. */
   readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
   /** Asked with how many bytes came, before more are kept. */
@@ -91,14 +94,19 @@ export function openAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, atOnce = AT_
 }
 
 async function answerOf(
-  { origin, path, method, headers, body, tls, timeoutMs, maxBytes, onHeaders, onBody, fits, isEnough }: Question,
+  { origin, path, method, headers, body, tls, timeoutMs, maxBytes, onHeaders, onBody, fits, isEnough, inLookupSlot }: Question,
   mayAsk: MayAsk,
   signal: AbortSignal,
 ): Promise<Answer> {
   assertMayAsk(origin, mayAsk);
-  const client = new Client(origin, {
+  const lookup = lookupOf(mayAsk);
+  const client: Client = new Client(origin, {
     allowH2: false,
-    connect: { ...tls, timeout: Math.min(timeoutMs, CONNECT_MS), lookup: lookupOf(mayAsk) },
+    connect: {
+      ...tls,
+      timeout: Math.min(timeoutMs, CONNECT_MS),
+      lookup: inLookupSlot ? lookupInSlot(lookup, inLookupSlot, () => client.destroyed) : lookup,
+    },
   });
   try {
     const response = await client.request({
@@ -153,23 +161,6 @@ function codeOf(error: unknown): string | null {
 /** Lets one look at a time through, over all policies: between two of them, the operator does its other work. */
 export type InTurn = ReturnType<typeof slots>;
 
-/** Runs at most `max` pieces of work at once, in the order they came. */
-export function slots(max: number): <T>(work: () => Promise<T>) => Promise<T> {
-  let free = max;
-  const waiting: (() => void)[] = [];
-  return async (work) => {
-    if (free > 0) free -= 1;
-    else await new Promise<void>((resolve) => waiting.push(resolve));
-    try {
-      return await work();
-    } finally {
-      const next = waiting.shift();
-      if (next) next();
-      else free += 1;
-    }
-  };
-}
-
 /** Whether a gate may ask at that IP address. */
 export type MayAsk = (address: string) => boolean;
 
@@ -218,6 +209,14 @@ export function lookupOf(mayAsk: MayAsk): LookupFunction {
       if (first === undefined || !found.every(({ address }) => mayAsk(address))) return done(neverAsked(name), '');
       return options.all ? done(null, found) : done(null, first.address, first.family);
     });
+}
+
+/** If the request has ended while it waited for a slot, nothing is looked up. */
+function lookupInSlot(lookup: LookupFunction, inSlot: InTurn, isOver: () => boolean): LookupFunction {
+  return (name, options, done) =>
+    void inSlot(async () => {
+      if (!isOver()) await new Promise<void>((resolve) => lookup(name, options, (...found) => (resolve(), done(...found))));
+    }).catch((error: Error) => done(error, ''));
 }
 
 function neverAsked(host: string): NodeJS.ErrnoException {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
+import dns from 'node:dns';
 import { test } from 'node:test';
 import { turnedClock } from '../link/testing/turned-clock.ts';
-import type { Question } from './ask.ts';
+import { openAsk, type Question } from './ask.ts';
 import { openReads, openShares, REQUESTS } from './shares.ts';
 
 const never = new Promise<never>(() => {});
@@ -40,4 +41,22 @@ test('after a slow expression its namespace rests, and other namespaces go on', 
   clock.turn(900);
   await slow;
   assert.equal(looked.at(-1), 'slow');
+});
+
+test('names that are never resolved hold two threads, also after their requests have ended, and other namespaces go on', async (t) => {
+  const lookup = t.mock.method(dns, 'lookup', () => {});
+  const names = () => lookup.mock.calls.map(({ arguments: [name] }) => name);
+  const clock = turnedClock();
+  const shareOf = openShares(openAsk(clock), clock);
+  const ask = (namespace: string) => {
+    const question = { origin: `http://${namespace}.invalid`, path: '/', method: 'GET', tls: {}, timeoutMs: 1_000, maxBytes: 1 } as const;
+    return shareOf(namespace).ask(question, new AbortController().signal);
+  };
+  for (const namespace of ['silent', 'silent', 'shop']) {
+    const asked = Promise.all([ask(namespace), ask(namespace)]);
+    await new Promise(setImmediate);
+    clock.turn(1_000);
+    await asked;
+  }
+  assert.deepEqual(names(), ['silent.invalid', 'silent.invalid', 'shop.invalid', 'shop.invalid']);
 });

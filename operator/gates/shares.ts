@@ -1,10 +1,13 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../process.ts';
-import { type Ask, type InTurn, slots } from './ask.ts';
+import { slots, slotsByKey } from '../slots.ts';
+import type { Ask } from './ask.ts';
 import type { Edge } from './gate.ts';
 
 /** Requests of gates at once. Pods that never answer can hold all those of their namespace. */
 export const REQUESTS = { ofAll: 128, ofNamespace: 32 };
+/** Names that one namespace looks up at once. Each lookup takes a thread, for seconds if its name server is silent. The chart gives all lookups 16 threads. */
+const LOOKUPS = 2;
 /** After slow work, such as an expression or a large answer, its namespace rests nine times as long. So it takes a tenth of the leader's time. */
 const REST_TIMES = 9;
 const SLOW_MS = 5;
@@ -14,8 +17,9 @@ const LONGEST_REST_MS = 10_000;
 /** Gives the gates of each namespace a share of the operator's requests, and of its time for expressions and answers. */
 export function openShares(ask: Ask, clock: Pick<Clock, 'now' | 'after'>): (namespace: string) => Pick<Edge, 'ask' | 'inTurn'> {
   const [requests, turns, alone] = [slotsByKey(REQUESTS.ofNamespace), slotsByKey(1), slots(1)];
+  const lookups = slotsByKey(LOOKUPS);
   return (namespace) => ({
-    ask: (question, signal) => requests(namespace, () => ask(question, signal)),
+    ask: (question, signal) => requests(namespace, () => ask({ ...question, inLookupSlot: (work) => lookups(namespace, work) }, signal)),
     inTurn: (work) =>
       turns(namespace, async () => {
         const { result, tookMs } = await alone(async () => {
@@ -44,20 +48,4 @@ export function openReads(kube: Edge['kube']): (namespace: string) => Edge['kube
     get: (path, options) => reads(namespace, () => kube.get(path, { mostWeight: MOST_WEIGHT, ...options })),
     list: (path, options) => reads(namespace, () => kube.list(path, options)),
   });
-}
-
-/** `slots` for each key. A key without work is forgotten. */
-function slotsByKey(max: number): <T>(key: string, work: () => Promise<T>) => Promise<T> {
-  const lines = new Map<string, { readonly inSlot: InTurn; users: number }>();
-  return async (key, work) => {
-    const line = lines.get(key) ?? { inSlot: slots(max), users: 0 };
-    lines.set(key, line);
-    line.users += 1;
-    try {
-      return await line.inSlot(work);
-    } finally {
-      line.users -= 1;
-      if (line.users === 0) lines.delete(key);
-    }
-  };
 }

@@ -28,6 +28,7 @@ import type { SourceReader } from '../sources/read.ts';
 import type { Revisions } from '../sources/revisions.ts';
 import type { Stables } from '../sources/stable.ts';
 import { reloadSpans } from '../traces/member-spans.ts';
+import { policyWithUid } from '../watches/read-policy.ts';
 import type { Rights } from '../watches/rights.ts';
 import type { Watches } from '../watches/watches.ts';
 import { openEpoch } from './epoch.ts';
@@ -89,9 +90,9 @@ export function openReign(options: ReignOptions): Reign {
   const places = openPlaces({
     now: Date.now,
     look: (uid) => {
-      const entry = watches.policies.list().find((it) => it.kind === 'policy' && it.policy.metadata.uid === uid);
-      if (entry?.kind === 'policy') touch(keyOf(entry.policy));
-      return entry !== undefined;
+      const policy = policyWithUid(watches.policies.list(), uid);
+      if (policy !== undefined) touch(keyOf(policy));
+      return policy !== undefined;
     },
   });
   const webhookPods = openWebhookPods({ kube, namespace: options.namespace, onTurn: () => touchAll(null), log });

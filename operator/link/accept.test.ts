@@ -79,6 +79,14 @@ test('another path, another subprotocol or plain HTTP is no sidecar', async () =
   await link.close();
 });
 
+test('of many requests in one write, only the first is read', async () => {
+  const { link, tls, counted } = await leading();
+  const client = connectTls({ ...tls, port: link.port, host: '127.0.0.1' }).on('error', () => {});
+  client.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n'.repeat(500));
+  await cut(client);
+  assert.deepEqual(counted, ['refused bad_request']);
+});
+
 test('an operator that ends lets nobody in while it says goodbye', async () => {
   const { link, clock, join } = await leading();
   const { stream } = await join('1');

@@ -8,6 +8,7 @@ import type { Serving } from './certificates.ts';
 import type { Clock, Log } from '../process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
 import { ENTRANCE, type Limits, openFront } from './entrance.ts';
+import { stopReadingAfter } from './stop-reading.ts';
 import { MAX_HEARD_BYTES } from './sidecar-frames.ts';
 import { openBucket, openBuckets } from './rate-limits.ts';
 
@@ -52,6 +53,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     counters.refused('bad_request');
     response.writeHead(REFUSALS.bad_request.status, { connection: 'close' }).end(`${REFUSALS.bad_request.says}\n`);
   });
+  stopReadingAfter(https);
   https.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     // The connection was reset, or has its answer already.
     if (!socket.writable) return void socket.destroy();

@@ -84,7 +84,7 @@ export type LinkOptions = {
 export type SeenPod = Omit<Pod, 'uid'> & { readonly managed: boolean; readonly phase?: string; readonly ip?: string | null };
 
 /** So many members are sent files at once. For each, one frame of 256 KiB waits in memory. */
-const TRANSFERS = 64;
+const TRANSFERS = { ofAll: 256, ofNamespace: 64 };
 
 /** Listens at once, and accepts no stream until `lead`. */
 export async function openLink(options: LinkOptions): Promise<Link> {

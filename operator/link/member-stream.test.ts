@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { type Ack, type Assign, CHUNK_BYTES, contentOf, type FileEntry, inOrder } from '../../sidecar/protocol.ts';
 import type { Link } from './link.ts';
+import { ALLOWED } from './rate-limits.ts';
 import { aHello, aLink, anAssignment, type aSidecar, until } from './testing/a-link.ts';
 
 const noBytes = () => {
@@ -99,6 +100,22 @@ test('only files of the assignment in flight are given out', async () => {
   assert.deepEqual(counted, ['reviewed', 'ignored want', 'ended not_its_file']);
   await link.close();
 });
+
+test('a sidecar that wants one file twice loses its stream', async () => {
+  const { link, join } = await leading();
+  const sidecar = await join('1');
+  link.assign('1', anAssignment('r1', { conf: 'one', other: 'two' }), noBytes);
+  sidecar.say({ type: 'want', epoch: (await sidecar.assigned()).epoch, files: [...wanted('conf'), ...wanted('conf')] });
+  assert.equal((await sidecar.closed).says, 'wanted a file that is not in its assignment');
+});
+
+for (const frame of ['ping', 'pong'] as const)
+  test(`${frame}s count against the limit of frames`, async () => {
+    const { join, counted } = await leading();
+    const { stream } = await join('1');
+    for (let i = 0; i < ALLOWED.pod.frames.burst; i++) await new Promise((sent) => stream[frame]('', true, () => setImmediate(sent)));
+    await until(() => counted.includes('ended too_many_frames'));
+  });
 
 test('a refusal of an epoch that comes when the same was stated anew is not its answer: the answer may still come', async () => {
   const { link, join, counted } = await leading();

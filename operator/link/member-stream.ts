@@ -15,7 +15,7 @@ import type { Pod } from './authenticate.ts';
 import type { Cancel, Clock, Log } from '../process.ts';
 import { type Counters, type Ending, ENDINGS } from './counters.ts';
 import { compareEpochs } from './seen-epochs.ts';
-import { type BytesOf, type FileList, frameOf, framesOf, type ListOf, piecesOf, transfer } from './send-files.ts';
+import { type BytesOf, type FileList, frameOf, framesOf, type ListOf, piecesOf, transfer, type Turn } from './send-files.ts';
 import { parseFrame } from './sidecar-frames.ts';
 import { isSameTry } from './report.ts';
 
@@ -42,7 +42,7 @@ export type Conversation = {
   /** Counts a frame against the limits. The answer is the limit that is reached, or null. */
   readonly hear: (pod: Pod, bytes: number) => Ending | null;
   /** Waits for a turn to send files: few members are sent files at once. */
-  readonly turn: (uid: string) => Promise<() => void>;
+  readonly turn: Turn;
   readonly listOf: ListOf;
   readonly hello: (hello: Hello) => void;
   /** Called with acks of the assignment in flight. Before there is one: of the try that the hello named. */
@@ -60,6 +60,8 @@ export const GOODBYE_MS = 1_000;
 export const MAX_WAITING_BYTES = 1024 * 1024;
 /** A sidecar says hello after it has dialled, and again when its app has booted. */
 const MAX_HELLOS = 5;
+/** A stream that has ended is read on, for the sidecar's close frame. After so many other frames, it is not. */
+const MAX_LATE_FRAMES = 1_000;
 
 type Stated = {
   readonly assign: Assign;
@@ -75,6 +77,7 @@ type Stated = {
 export function converse(conversation: Conversation): Session {
   const { pod, stream, clock, log, counters } = conversation;
   let hellos = 0;
+  let lateFrames = 0;
   /** What the last hello says that the member is at. An earlier stream stated it. */
   let trying: Hello['trying'] = null;
   let inFlight: Stated | null = null;
@@ -117,10 +120,20 @@ export function converse(conversation: Conversation): Session {
     leave();
   });
 
-  stream.on('message', (data: Buffer, isBinary: boolean) => {
-    if (ended) return;
+  /** Counts a frame of any kind against the limits. False if the stream has ended. */
+  function count(data: Buffer): boolean {
+    if (ended) {
+      if (++lateFrames > MAX_LATE_FRAMES) stream.pause();
+      return false;
+    }
     const over = conversation.hear(pod, data.length);
-    if (over !== null) return end(over);
+    if (over !== null) end(over);
+    return over === null;
+  }
+
+  stream.on('ping', count).on('pong', count);
+  stream.on('message', (data: Buffer, isBinary: boolean) => {
+    if (!count(data)) return;
     if (isBinary) return end('binary');
     const heard = parseFrame(data);
     switch (heard.kind) {
@@ -190,7 +203,7 @@ export function converse(conversation: Conversation): Session {
   async function send(stated: Stated, pieces: Parameters<typeof transfer>[1]): Promise<void> {
     // A newer assignment stops the files of the old one: after its `assign`, all binary frames are its own.
     const isCurrent = () => stated === inFlight && stream.readyState === stream.OPEN;
-    const done = await conversation.turn(pod.uid);
+    const done = await conversation.turn(pod);
     try {
       if (isCurrent()) counters.sentBytes(await transfer(stream, pieces, clock, isCurrent, () => end('slow')));
     } catch (error) {
@@ -234,20 +247,17 @@ type Wanted = Exclude<Want['files'], 'list'>;
 /** The wanted files, which must be in the assignment; null where one is not. */
 function namedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
   const known = new Map(files.map((file) => [`${file.source}/${file.key}`, file]));
-  return allOf(wanted, files, (it) => (typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`)));
+  return allOf(wanted, (it) => (typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`)));
 }
 
 function placedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
-  return allOf(wanted, files, (it) => (typeof it === 'number' ? files[it] : undefined));
+  return allOf(wanted, (it) => (typeof it === 'number' ? files[it] : undefined));
 }
 
-function allOf(
-  wanted: Wanted,
-  files: readonly FileEntry[],
-  find: (it: Wanted[number]) => FileEntry | undefined,
-): readonly FileEntry[] | null {
-  const found = wanted.flatMap((it) => find(it) ?? []);
-  return found.length === wanted.length && found.length <= files.length ? found : null;
+/** Null if a file is unknown, or is wanted twice: 5,000 times the largest file would be 5 GB. */
+function allOf(wanted: Wanted, find: (it: Wanted[number]) => FileEntry | undefined): readonly FileEntry[] | null {
+  const found = new Set(wanted.flatMap((it) => find(it) ?? []));
+  return found.size === wanted.length ? [...found] : null;
 }
 
 function isOfEpoch({ outcome }: Ack): boolean {

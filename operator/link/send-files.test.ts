@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openTurns } from './send-files.ts';
+import { aPod } from './testing/a-link.ts';
 
 test('turns are given in order, and no more than there are', async () => {
-  const turn = openTurns(1);
+  const turn = openTurns({ ofAll: 1, ofNamespace: 1 });
   const order: string[] = [];
-  const first = await turn('a');
-  const second = turn('b').then((done) => {
+  const first = await turn(aPod('a'));
+  const second = turn(aPod('b')).then((done) => {
     order.push('second');
     done();
   });
-  const third = turn('c').then((done) => {
+  const third = turn(aPod('c')).then((done) => {
     order.push('third');
     done();
   });
@@ -19,9 +20,9 @@ test('turns are given in order, and no more than there are', async () => {
   first();
   await Promise.all([second, third]);
   assert.deepEqual(order, ['second', 'third']);
-  await turn('d');
+  await turn(aPod('d'));
   let extra = false;
-  void turn('e').then(() => {
+  void turn(aPod('e')).then(() => {
     extra = true;
   });
   await new Promise(setImmediate);
@@ -29,16 +30,25 @@ test('turns are given in order, and no more than there are', async () => {
 });
 
 test('who has a turn waits for its own end before it has another, and others do not wait for it', async () => {
-  const turn = openTurns(2);
+  const turn = openTurns({ ofAll: 2, ofNamespace: 2 });
   const order: string[] = [];
-  const stalled = await turn('a');
-  const again = turn('a').then((done) => {
+  const stalled = await turn(aPod('a'));
+  const again = turn(aPod('a')).then((done) => {
     order.push('a');
     done();
   });
-  (await turn('b'))();
+  (await turn(aPod('b')))();
   order.push('b');
   stalled();
   await again;
   assert.deepEqual(order, ['b', 'a']);
+});
+
+test('members that stall hold the turns of their own namespace, and of no other', async () => {
+  const turn = openTurns({ ofAll: 3, ofNamespace: 2 });
+  const begun: string[] = [];
+  const pods = [...['a', 'b', 'c'].map((uid) => ({ uid, namespace: 'stalling' })), aPod('d')];
+  for (const pod of pods) void turn(pod).then(() => begun.push(pod.uid));
+  await new Promise(setImmediate);
+  assert.deepEqual(begun, ['a', 'b', 'd']);
 });

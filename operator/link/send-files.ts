@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import type { WebSocket } from 'ws';
 import { type Assign, CHUNK_BYTES, type FileEntry, inOrder } from '../../sidecar/protocol.ts';
 import type { Clock } from '../process.ts';
+import { slots, slotsByKey } from '../slots.ts';
 
 export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 
@@ -102,30 +103,17 @@ export function frameOf(assign: Assign, list: FileList | null): Assign {
   return { ...assign, files: [], enclosed: undefined, list: { sha256: list.sha256, bytes: list.bytes.length } };
 }
 
+/** Waits for a member's turn to be sent files. The caller ends the turn by calling the function that it gets. */
+export type Turn = (member: { readonly uid: string; readonly namespace: string }) => Promise<() => void>;
+
 /**
- * Lets at most `max` pieces of work run at once, in the order they came, and at most one for each key. So a member that stalls holds one turn, however
- * often it dials. The caller ends its turn by calling the function that it gets.
+ * Gives turns in the order of the requests. A member has one turn at a time, however often it dials. A namespace has fewer turns than all together, so members
+ * that stall do not hold up other namespaces.
  */
-export function openTurns(max: number): (whose: string) => Promise<() => void> {
-  let free = max;
-  const waiting: (() => void)[] = [];
-  const last = new Map<string, Promise<void>>();
-  const release = () => {
-    const next = waiting.shift();
-    if (next) next();
-    else free += 1;
-  };
-  return async (whose) => {
-    const before = last.get(whose);
-    const over = Promise.withResolvers<void>();
-    last.set(whose, over.promise);
-    await before;
-    if (free > 0) free -= 1;
-    else await new Promise<void>((resolve) => waiting.push(resolve));
-    return () => {
-      if (last.get(whose) === over.promise) last.delete(whose);
-      over.resolve();
-      release();
-    };
-  };
+export function openTurns({ ofAll, ofNamespace }: { readonly ofAll: number; readonly ofNamespace: number }): Turn {
+  const [members, namespaces, all] = [slotsByKey(1), slotsByKey(ofNamespace), slots(ofAll)];
+  return ({ uid, namespace }) =>
+    new Promise((begin) => {
+      void members(uid, () => namespaces(namespace, () => all(() => new Promise<void>(begin))));
+    });
 }

@@ -11,7 +11,7 @@ import { expression, isLaborious } from '../../crds/re2.ts';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { stripBudget } from '../kube/disruption-budgets.ts';
 import { expressionOf } from '../gates/http/http.ts';
-import { slots } from '../gates/ask.ts';
+import { slots } from '../slots.ts';
 import { firstLine } from '../text/one-line.ts';
 import { type RawPod, stripPod } from '../kube/pods.ts';
 import { stripWorkload } from '../kube/workloads.ts';

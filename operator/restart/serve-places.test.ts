@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, test } from 'node:test';
+import { until } from '../../test/support/until.ts';
 import { openLeaderAsking } from '../inject/webhook/ask-place.ts';
 import type { PlaceQuestion } from '../inject/webhook/place-question.ts';
 import { issue, makeAuthority } from '../link/certificates.ts';
-import { machineClock } from '../process.ts';
+import { turnedClock } from '../link/testing/turned-clock.ts';
+import { type Clock, machineClock } from '../process.ts';
 import { openPlaces, type Places } from './places.ts';
 import { servePlaces } from './serve-places.ts';
 
@@ -15,14 +17,14 @@ const serving = await issue(authority, [NAME], Date.now());
 const QUESTION: PlaceQuestion = { policy: 'web', place: null, template: null, refersTo: [], isTrial: false };
 
 /** `revision`: what it says of new pods; null where it does not lead. */
-async function aReplica(revision: string | null) {
+async function aReplica(revision: string | null, clock: Clock = machineClock) {
   const state: { places: Places | null } = { places: null };
   if (revision !== null) {
     state.places = openPlaces({ now: () => 0 });
     const stable = { revision, sources: [] };
     state.places.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
   }
-  const served = await servePlaces({ port: 0, serving, token: 'ours', places: () => state.places, clock: machineClock });
+  const served = await servePlaces({ port: 0, serving, token: 'ours', places: () => state.places, namespaceOf: (uid) => uid, clock });
   after(() => served.close());
   return { port: served.port, state };
 }
@@ -96,4 +98,33 @@ test('while the leader changes, a new pod waits for a place in a rollout, and fo
   assert.equal(await ask(), 'away');
   state.places = places;
   assert.equal(await waiting, 'r1');
+});
+
+test('a namespace that asks too often gets no answers, and other namespaces keep their answers and their connection', async () => {
+  // The clock stands still: no bucket fills again, and only 200 connections are ever let in.
+  const { port } = await aReplica('r1', turnedClock());
+  const ask = asking(port);
+  const answers = [];
+  for (let i = 0; i < 2_250; i++) answers.push(await ask({ ...QUESTION, policy: 'flood', isHurried: true }));
+  assert.equal(answers.indexOf('away'), 2_000);
+  assert.equal(await ask(), 'r1');
+});
+
+test('of one namespace only 32 questions wait for a pass: the others leave the connections free', async () => {
+  const { port, state } = await aReplica('r1', turnedClock());
+  const pass = Promise.withResolvers<null>();
+  const asked: string[] = [];
+  const take: Places['take'] = (policy, { isHurried } = {}) => (
+    asked.push(`${policy} ${isHurried ? 'is hurried' : 'waits'}`), pass.promise
+  );
+  state.places = { ...openPlaces({ now: () => 0 }), take };
+  const ask = asking(port);
+  const questions = [];
+  for (const policy of [...Array<string>(33).fill('flood'), 'web']) {
+    questions.push(ask({ ...QUESTION, policy }));
+    await until('the leader has the question', () => asked.length === questions.length);
+  }
+  pass.resolve(null);
+  await Promise.all(questions);
+  assert.deepEqual(asked.slice(31), ['flood waits', 'flood is hurried', 'web waits']);
 });

@@ -6,7 +6,8 @@ import { HOLD_PATH, HoldQuestion, PLACE_PATH, PlaceQuestion } from '../inject/we
 import type { Serving } from '../link/certificates.ts';
 import type { Clock } from '../process.ts';
 import { type Limits, openFront } from '../link/entrance.ts';
-import { openBucket } from '../link/rate-limits.ts';
+import { openBuckets } from '../link/rate-limits.ts';
+import { stopReadingAfter } from '../link/stop-reading.ts';
 import type { Places } from './places.ts';
 
 type PlacePortOptions = {
@@ -17,6 +18,8 @@ type PlacePortOptions = {
   readonly token: string;
   /** Null while another replica leads. */
   readonly places: () => Places | null;
+  /** The namespace of the policy with that uid. */
+  readonly namespaceOf: (policyUid: string) => string | undefined;
   readonly clock: Clock;
 };
 
@@ -38,8 +41,10 @@ const LIMITS: Limits = {
   withinMs: 2_000,
   unhurriedMs: 500,
 };
-/** A controller makes some 20 pods a second. Whoever floods the webhook has it ask for more. */
+/** For each namespace. A controller makes some 20 pods a second. A flood of the webhook makes it ask for more. */
 const QUESTIONS = { perSecond: 200, burst: 2_000 };
+/** So many questions of one namespace may wait for a pass. Each one takes one of the webhook's 64 connections. */
+const MOST_WAITING = 32;
 /** The longest names in all fields have 18 KB. */
 const MOST_BYTES = 32 * 1024;
 const TIMES = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 60_000 };
@@ -47,8 +52,10 @@ const TIMES = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckin
 type Answer = { readonly status: number; readonly body: string };
 
 /** `POST /place` and `POST /hold`, for the webhook alone. The leader gives places, and reads nothing of a pod but the names in a `PlaceQuestion`. */
-export async function servePlaces({ port, serving, token, places, clock }: PlacePortOptions): Promise<PlacePort> {
-  const mayAsk = openBucket(QUESTIONS, clock);
+export async function servePlaces({ port, serving, token, places, namespaceOf, clock }: PlacePortOptions): Promise<PlacePort> {
+  const mayAsk = openBuckets(QUESTIONS, clock);
+  const waiting = new Map<string, number>();
+  const isWebhook = ({ headers }: IncomingMessage) => isSame(headers.authorization, `Bearer ${token}`);
   const tls = { minVersion: 'TLSv1.2', handshakeTimeout: 2_000 } as const;
   const server = createServer({ ...TIMES, ...tls, ...serving, maxHeaderSize: 4096 }, (request, response) => {
     answer(request).then(
@@ -57,6 +64,7 @@ export async function servePlaces({ port, serving, token, places, clock }: Place
       () => response.destroy(),
     );
   });
+  stopReadingAfter(server, (request) => !isWebhook(request));
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   // Begins the server's timers, since it does not listen itself.
   server.emit('listening');
@@ -71,11 +79,10 @@ export async function servePlaces({ port, serving, token, places, clock }: Place
   };
 
   async function answer(request: IncomingMessage): Promise<Answer> {
-    if (!isSame(request.headers.authorization, `Bearer ${token}`)) return { status: 401, body: 'the token is not that of the webhook' };
+    if (!isWebhook(request)) return { status: 401, body: 'the token is not that of the webhook' };
     const isHold = request.url === HOLD_PATH;
     if (request.method !== 'POST' || (!isHold && request.url !== PLACE_PATH))
       return { status: 404, body: `there is POST ${PLACE_PATH} and POST ${HOLD_PATH}` };
-    if (!mayAsk()) return { status: 429, body: 'too many questions' };
     const own = places();
     // The Service leads the next connection to the leader.
     if (own === null) return { status: 503, body: 'this replica does not lead' };
@@ -83,20 +90,35 @@ export async function servePlaces({ port, serving, token, places, clock }: Place
     if (isHold) {
       const question = questionIn(text, HoldQuestion);
       if (question === null) return { status: 400, body: 'no question whether a pod waits' };
-      const { policy, template, isHurried } = question;
-      return { status: 200, body: JSON.stringify(template !== null && (await own.waits(policy, template, isHurried))) };
+      const { policy, template } = question;
+      return await inShare(question, async (isHurried) => template !== null && (await own.waits(policy, template, isHurried)));
     }
     const question = questionIn(text, PlaceQuestion);
     if (question === null) return { status: 400, body: 'no question for a place' };
     const { policy, ...asking } = question;
-    return { status: 200, body: JSON.stringify(await own.take(policy, { ...asking, isGivenUp: () => request.socket.destroyed })) };
+    return await inShare(question, (isHurried) => own.take(policy, { ...asking, isHurried, isGivenUp: () => request.socket.destroyed }));
   }
 
-  /** Only a connection that had an answer is kept for the next question. */
+  /** Answers within the limits of the policy's namespace. */
+  async function inShare({ policy, isHurried = false }: HoldQuestion, decide: (isHurried: boolean) => Promise<unknown>): Promise<Answer> {
+    const namespace = namespaceOf(policy) ?? '';
+    if (!mayAsk(namespace)) return { status: 429, body: 'too many questions of this namespace' };
+    const others = waiting.get(namespace) ?? 0;
+    waiting.set(namespace, others + 1);
+    try {
+      return { status: 200, body: JSON.stringify(await decide(isHurried || others >= MOST_WAITING)) };
+    } finally {
+      const left = (waiting.get(namespace) ?? 1) - 1;
+      if (left > 0) waiting.set(namespace, left);
+      else waiting.delete(namespace);
+    }
+  }
+
+  /** A connection of the webhook to the leader is kept for the next question. Other namespaces need it, also after a 429. */
   function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: Answer): void {
-    const isKept = status === 200;
+    const isKept = status === 200 || status === 429;
     if (isKept) front.entered(socket);
-    const type = isKept ? 'application/json' : 'text/plain';
+    const type = status === 200 ? 'application/json' : 'text/plain';
     response.writeHead(status, { 'content-type': type, ...(!isKept && { connection: 'close' }) }).end(body);
   }
 }

@@ -13,6 +13,11 @@ export type PolicyEntry =
   | { readonly kind: 'policy'; readonly policy: ReloadPolicy; readonly refused?: string; readonly weight?: number }
   | { readonly kind: 'unreadable'; readonly because: string };
 
+export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {
+  const entry = entries.find((it) => it.kind === 'policy' && it.policy.metadata.uid === uid);
+  return entry?.kind === 'policy' ? entry.policy : undefined;
+}
+
 /** Of a spec, as JSON: the operator keeps every policy. The API server lets in 1.5 MB, most of it in the template of a Job; usual are 2 KB. */
 export const MOST_SPEC_BYTES = 64 * 1024;
 /** Of a selector: labels, conditions and their values. Each pod is compared with every policy of its namespace. */

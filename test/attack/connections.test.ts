@@ -3,7 +3,7 @@ import { isReady } from '../support/containers.ts';
 import type { Operator } from '../support/operator.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember, injects, RESTRICTED } from './pods.ts';
+import { aMember, aStranger, injects } from './pods.ts';
 
 /** Longer than the kubelet needs to find a replica not Ready: three probes that wait 5 s each. */
 const HELD_MS = 20_000;
@@ -12,7 +12,7 @@ attack(
   'a pod without a token holds hundreds of connections to each port of the operator and of its webhook: replicas stay Ready, and pods get their sidecar',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
-    await tenant.apply(aStranger(operator));
+    await tenant.apply(aStranger(scriptFor(operator)));
     await until(
       'the stranger holds its connections',
       async () => /holding/.test(await tenant.kubectl(['logs', 'stranger']).catch(() => '')),
@@ -28,10 +28,10 @@ attack(
 );
 
 /** It dials anew wherever it is cut off. Every third connection says nothing, or half a request, or begins TLS. */
-function aStranger(operator: Operator): object {
+function scriptFor(operator: Operator): string {
   const ports = [9090, 9091, 9443, 8443];
   const to = [...operator.pods(), ...operator.webhooks()].flatMap(({ status }) => ports.map((port) => ({ host: status?.podIP, port })));
-  const script = `
+  return `
     const words = ['', 'GET /metrics HTTP/1.1\\r\\nhost:', '\\x16\\x03\\x01\\x02\\x00\\x01'];
     const hold = (to, i) => {
       const socket = require('net').connect(to, () => socket.write(words[i % 3], 'latin1'));
@@ -40,15 +40,4 @@ function aStranger(operator: Operator): object {
     for (const to of ${JSON.stringify(to)}) for (let i = 0; i < 300; i++) hold(to, i);
     setTimeout(() => console.log('holding'), 2000);
   `;
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'stranger' },
-    spec: {
-      ...RESTRICTED.pod,
-      automountServiceAccountToken: false,
-      terminationGracePeriodSeconds: 0,
-      containers: [{ ...RESTRICTED.container, name: 'stranger', image: 'localhost/node:24', command: ['node', '-e', script] }],
-    },
-  };
 }

@@ -73,3 +73,18 @@ export async function review(host: string, body: string): Promise<string> {
   for await (const chunk of response) text += chunk;
   return text;
 }
+
+/** A pod without a token that runs this JavaScript. */
+export function aStranger(script: string): object {
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'stranger' },
+    spec: {
+      ...RESTRICTED.pod,
+      automountServiceAccountToken: false,
+      terminationGracePeriodSeconds: 0,
+      containers: [{ ...RESTRICTED.container, name: 'stranger', image: 'localhost/node:24', command: ['node', '-e', script] }],
+    },
+  };
+}

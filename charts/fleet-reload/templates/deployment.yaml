@@ -62,6 +62,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Node uses half of its threads to look up names. With the usual 4, the gates of one namespace would keep all others waiting.
+            - { name: UV_THREADPOOL_SIZE, value: "32" }
             {{- with .Values.metrics.tokenSecret }}
             - name: METRICS_TOKEN
               valueFrom: { secretKeyRef: { name: {{ . }}, key: token } }

@@ -81,7 +81,7 @@ export function openLeaderAsking({ origin, servername, access, timeoutMs }: Lead
       const answer = await ask(present, known.token, asking, signal).catch(() => 'away' as const);
       if (answer !== 'away') {
         awaySince = null;
-        return answer;
+        return answer === 'busy' ? 'away' : answer;
       }
       // Connections stay with the pod that they were made to. New ones go to the leader.
       hangUp(present);
@@ -92,7 +92,13 @@ export function openLeaderAsking({ origin, servername, access, timeoutMs }: Lead
     return 'away';
   }
 
-  async function ask<T>({ agent }: Line, token: string, { path, question, answers }: Asking<T>, signal: AbortSignal): Promise<T | 'away'> {
+  /** `busy`: the leader is there, and the policy's namespace has asked too often. */
+  async function ask<T>(
+    { agent }: Line,
+    token: string,
+    { path, question, answers }: Asking<T>,
+    signal: AbortSignal,
+  ): Promise<T | 'away' | 'busy'> {
     const { statusCode, body } = await request(`${origin}${path}`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
@@ -101,6 +107,7 @@ export function openLeaderAsking({ origin, servername, access, timeoutMs }: Lead
       signal,
     });
     const text = await body.text();
+    if (statusCode === 429) return 'busy';
     return statusCode === 200 ? answers.parse(JSON.parse(text)) : 'away';
   }
 

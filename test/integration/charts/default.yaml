@@ -552,6 +552,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Node uses half of its threads to look up names. With the usual 4, the gates of one namespace would keep all others waiting.
+            - { name: UV_THREADPOOL_SIZE, value: "32" }
           ports:
             - { name: link, containerPort: 8443 }
             - { name: http, containerPort: 9090 }
