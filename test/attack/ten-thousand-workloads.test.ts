@@ -2,7 +2,6 @@ import { attack } from './attack.ts';
 import { aDeployment } from './pods.ts';
 import { LONG, makeAndDelete } from './ten-thousand.ts';
 
-// The operator keeps StatefulSets and DaemonSets by the same code as Deployments, and ReplicaSets by the same code as ControllerRevisions.
 attack('a tenant makes and deletes 10,000 each of Deployments, their templates and budgets: nothing of them is kept', async (scene) => {
   await makeAndDelete(scene, 'apis/apps/v1/deployments', aPausedDeployment);
   await makeAndDelete(scene, 'apis/apps/v1/controllerrevisions', (name) => ({ metadata: { name }, revision: 1, data: { [name]: LONG } }));
