@@ -45,6 +45,6 @@ for (const [pod, container, why] of [
 test('pods of a policy that has no stable yet start on what an older policy of the same source has written', () => {
   const source = { kind: 'ConfigMap', name: 'web-config' } as const;
   const second = { ...newer, status: { stableRevision: '0123456789abcdef' } };
-  assert.equal(startsOn(source, newer, [older, newer]), 'web-config-stable');
-  assert.equal(startsOn(source, second, [older, second]), 'web-config-for-a-stable');
+  assert.equal(startsOn(newer, [older, newer])(source), 'web-config-stable');
+  assert.equal(startsOn(second, [older, second])(source), 'web-config-for-a-stable');
 });

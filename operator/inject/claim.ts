@@ -81,9 +81,9 @@ export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPo
  * The object that a new pod reads in place of the source, until the operator answers its sidecar. A policy that has no stable yet has written none of its own: it
  * may wait for the new pods, where older ones belong to another policy. Their config is that of the older policy.
  */
-export function startsOn(source: Pick<Source, 'kind' | 'name'>, policy: ReloadPolicy, policies: readonly ReloadPolicy[]): string {
-  const hasOwn = policy.status?.stableRevision !== undefined && sourcesOfOlder(policy, policies).has(`${source.kind}/${source.name}`);
-  return hasOwn ? stableNameFor(source.name, policy.metadata.name) : stableName(source.name);
+export function startsOn(policy: ReloadPolicy, policies: readonly ReloadPolicy[]): (source: Pick<Source, 'kind' | 'name'>) => string {
+  const shared = policy.status?.stableRevision === undefined ? new Set() : sourcesOfOlder(policy, policies);
+  return ({ kind, name }) => (shared.has(`${kind}/${name}`) ? stableNameFor(name, policy.metadata.name) : stableName(name));
 }
 
 /** The name of the policy's sidecar container in a pod; null where it has none there. */

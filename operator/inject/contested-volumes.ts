@@ -102,8 +102,8 @@ function shownIn(pod: Pod): ShownIn {
     else paths.push(path);
   };
   for (const volume of pod.spec.volumes ?? []) for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOf(it));
-  const sidecars = allContainers(pod).filter(({ name }) => isSidecar(name));
-  for (const { name } of sidecars.slice(0, MOST_SIDECARS)) {
+  const sidecars = new Set(allContainers(pod).flatMap(({ name }) => (isSidecar(name) ? name : [])));
+  for (const name of [...sidecars].slice(0, MOST_SIDECARS)) {
     const found = foundIn(pod, name);
     if (found.kind === 'injected') for (const volume of found.filled) for (const { source } of volume.sources) add(volume.name, source);
   }

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { targetOf } from '../../crds/handle.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { filledBy, withAlone, withMountPoints } from './filled-volumes.ts';
+import { FILLED_KIB, filledBy, withAlone, withMountPoints } from './filled-volumes.ts';
 import { ownVolumes } from './own-volumes.ts';
 import { allContainers } from './pod-spec.ts';
 import { type Question, readBeforeIn, readOnceIn, unshownIn } from './source-readers.ts';
@@ -71,9 +71,6 @@ function ofNetwork({ pod: { spec }, operator }: Question): string | null {
 /** Ten times the size of 400 files with an item and a mount each. The API server allows 3 MiB. */
 const MOST_KIB = 256;
 
-/** Linux starts no program with a variable of 128 KiB or more, its name included. */
-const LONGEST_KIB = 127;
-
 /** Why a pod is too large to be looked at: it would keep other pods waiting for their review. */
 export function tooMuchIn({ pod, found }: Question): string | null {
   const looked = [pod.spec.volumes, allContainers(pod).map(({ volumeMounts }) => volumeMounts), found];
@@ -108,7 +105,7 @@ export function tooLongIn({ pod, sources, found }: Question): string | null {
   const before = found.kind === 'injected' ? found.filled : [];
   const all = withMountPoints([...before, ...filledBy(sources, pod)], pod);
   const kib = Math.ceil(Buffer.byteLength(filledVariable(withAlone(all, pod, new Set(before.map(({ name }) => name))))) / 1024);
-  return kib <= LONGEST_KIB
+  return kib <= FILLED_KIB
     ? null
-    : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${LONGEST_KIB} KiB: mount whole folders, without items`;
+    : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${FILLED_KIB} KiB: mount whole folders, without items`;
 }

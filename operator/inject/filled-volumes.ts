@@ -7,6 +7,9 @@ import { allContainers, type Container, type Item, type KeysOf, type Mount, type
 /** The sidecar's environment variable with the volumes that it fills, as JSON. */
 export const FILLED = 'FLEETRELOAD_VOLUMES';
 
+/** Linux starts no program with a variable of 128 KiB or more, its name included. */
+export const FILLED_KIB = 127;
+
 /** A volume of the app that the sidecar fills. */
 export type FilledVolume = {
   readonly name: string;
@@ -45,10 +48,11 @@ export function sourceIn(sources: readonly Source[], shown: { readonly kind: str
 
 /** The volumes that show sources, which the sidecar is going to fill. `owner`: the user that the sidecar runs as. Files are that user's. */
 export function filledBy(sources: readonly Source[], pod: Pod, owner?: number): readonly FilledVolume[] {
+  const isReadByOwnerAlone = readByOwnerAlone(pod, owner);
   return (pod.spec.volumes ?? []).flatMap((volume) => {
     const shown = shownBy(volume).filter((each) => each !== null && sourceIn(sources, each) !== undefined) as readonly Shown[];
     if (shown.length === 0) return [];
-    const modeOf = modeFor(pod.spec.securityContext?.fsGroup, isReadByOwnerAlone(pod, volume.name, owner));
+    const modeOf = modeFor(pod.spec.securityContext?.fsGroup, isReadByOwnerAlone(volume.name));
     const mode = modeOf((volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? 0o644);
     return [
       {
@@ -81,15 +85,16 @@ function modeFor(fsGroup: number | undefined, isReadByOwnerAlone: boolean): (mod
 }
 
 /** Of the containers that mount a volume, each runs as the owner of its files. Root is left out: its files are as the kubelet's. */
-function isReadByOwnerAlone(pod: Pod, volume: string, owner: number | undefined): boolean {
-  if (owner === undefined || owner === 0) return false;
-  const readers = allContainers(pod).filter(({ volumeMounts = [] }) => volumeMounts.some(({ name }) => name === volume));
+function readByOwnerAlone(pod: Pod, owner: number | undefined): (volume: string) => boolean {
+  if (owner === undefined || owner === 0) return () => false;
   // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
   const isOnly = allContainers(pod).filter(({ name }) => !isSidecar(name)).length === 1;
-  return readers.every(({ securityContext }) => {
+  const others = allContainers(pod).filter(({ securityContext }) => {
     const user = securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
-    return user === undefined ? isOnly : user === owner;
+    return user === undefined ? !isOnly : user !== owner;
   });
+  const readByOthers = new Set(others.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
+  return (volume) => !readByOthers.has(volume);
 }
 
 /** The container that has the name of the policy's sidecar in a new pod. */
@@ -113,6 +118,8 @@ export function foundIn(pod: Pod, container: string): Found {
 
 /** The volumes in a sidecar's variable; null where the text is no such list. */
 export function filledVolumesIn(text: string): readonly FilledVolume[] | null {
+  // We write no longer one. The limit on the weight of a review does not see JSON inside a text.
+  if (text.length > FILLED_KIB * 1024) return null;
   try {
     const filled: unknown = JSON.parse(text);
     return Array.isArray(filled) && filled.every(isFilled) ? filled : null;

@@ -58,7 +58,7 @@ export function injectEach(pod: Pod, policies: readonly ReloadPolicy[], options:
       {
         policy,
         contested: contestedFor(policy),
-        startsOn: (source) => stableOf(source, policy, policies),
+        startsOn: stableOf(policy, policies),
         isAlone: others.length === 0,
         options,
       },

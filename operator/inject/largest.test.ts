@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sourcesOf } from '../../crds/source.ts';
+import { startsOn } from './claim.ts';
 import { contestedIn } from './contested-volumes.ts';
 import { inject, type Pod } from './inject.ts';
-import { withMountPoints } from './filled-volumes.ts';
+import { filledBy, filledVolumesIn, withMountPoints } from './filled-volumes.ts';
+import { pinned } from './pin.ts';
 import { patchOf } from './webhook/admission-review.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
@@ -61,7 +64,7 @@ const pods: Readonly<Record<string, Pod['spec']>> = {
     initContainers: [
       {
         name: 'fleet-reload',
-        env: [{ name: 'FLEETRELOAD_VOLUMES', value: JSON.stringify(fill((i) => ({ name: `${i}`, sources: [] })).slice(0, 50_000)) }],
+        env: [{ name: 'FLEETRELOAD_VOLUMES', value: JSON.stringify(fill((i) => ({ name: `${i}`, sources: [] })).slice(0, 4_500)) }],
       },
     ],
     containers: [app],
@@ -113,4 +116,51 @@ test('what does not fit into a variable is said, and the sidecar is not left una
     because:
       "the sidecar's list of the pod's volumes is 153 KiB, and an environment variable holds at most 127 KiB: mount whole folders, without items",
   });
+});
+
+test('a variable that is longer than ours is not parsed: it may hold a million values', (t) => {
+  const parse = t.mock.method(JSON, 'parse');
+  assert.equal(filledVolumesIn(JSON.stringify(fill(() => ({})))), null);
+  assert.equal(parse.mock.callCount(), 0);
+});
+
+test('the readers of a thousand volumes are found in one look at the containers', () => {
+  let looks = 0;
+  const containers = Array.from({ length: 100 }, (_, i) => ({
+    name: `${i}`,
+    get volumeMounts() {
+      looks += 1;
+      return [at];
+    },
+  }));
+  const volumes = Array.from({ length: 1_000 }, (_, i) => ({ ...conf, name: `${i}` }));
+  assert.equal(filledBy(sourcesOf(policy.spec.sources), { spec: { containers, volumes } }, 1).length, 1_000);
+  assert.equal(looks, 100);
+});
+
+test('the sources of older policies are looked at once, however many sources the policy has', () => {
+  let looks = 0;
+  const older = {
+    ...policy,
+    metadata: { ...policy.metadata, name: 'a', uid: 'a' },
+    get spec() {
+      looks += 1;
+      return policy.spec;
+    },
+  };
+  const nameOf = startsOn({ ...policy, status: { stableRevision: 'r1' } }, [older]);
+  const once = looks;
+  for (const name of ['web', 'other']) nameOf({ kind: 'ConfigMap', name });
+  assert.deepEqual([once > 0, looks], [true, once]);
+});
+
+test('a pod with 50,000 references is pinned to 64 sources with long names of dashes', () => {
+  const sources = Array.from({ length: 64 }, (_, i) => ({
+    kind: 'ConfigMap' as const,
+    name: `a${'-'.repeat(195)}b${i}`,
+    digest: 'f'.repeat(16),
+  }));
+  const envFrom = [...Array(50_000).fill('x-0123456789abcdef'), sources[0]?.name].map((name: string) => ({ configMapRef: { name } }));
+  const pod = pinned({ spec: { containers: [{ name: 'app', envFrom }] } }, { revision: 'r1', place: 'p', sources });
+  assert.equal(pod?.spec.containers[0]?.envFrom?.at(-1)?.configMapRef?.name, `${sources[0]?.name}-${'f'.repeat(16)}`);
 });

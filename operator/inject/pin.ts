@@ -1,7 +1,7 @@
 import { allContainers, type Container, type EnvFrom, type EnvVar, type Pod, type Projection, type Volume } from './pod-spec.ts';
 import type { SourceKind } from '../sources/content.ts';
 import { optionalIn, referencesIn, type Referring } from '../kube/references.ts';
-import { isPinOf, pinnedName, type SourceRef, stableName, stableNameFor } from '../sources/revisions.ts';
+import { isPin, pinnedName, type SourceRef, stableName, stableNameFor, withoutDigest } from '../sources/revisions.ts';
 import { PLACE_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Renewed } from '../sources/read.ts';
@@ -28,15 +28,19 @@ export type Pinned = {
 export function pinned(pod: Pod, { revision, sources, place, renewed = [], sidecar }: Pinned): Pod | null {
   const refersTo = new Set(referencesIn(pod.spec as Referring));
   const optional = new Set(optionalIn(pod.spec as Referring));
-  const isMeant = (source: SourceRef, object: string) => {
-    if (isPinOf(source.name, object)) return true;
-    if (sidecar === undefined) return source.name === object;
+  const namesOf = (source: SourceRef): readonly string[] => {
+    if (sidecar === undefined) return [source.name];
     const own = stableNameFor(source.name, sidecar.policy);
     const bootsOn = refersTo.has(`${source.kind}/${own}`) ? own : stableName(source.name);
-    return object === bootsOn || (sidecar.variables && source.name === object);
+    return sidecar.variables ? [bootsOn, source.name] : [bootsOn];
   };
+  // A pod may have thousands of references, so the names of each source are worked out once.
+  const meant = sources.map((source) => ({ source, names: namesOf(source), pinPrefix: withoutDigest(pinnedName(source.name, null)) }));
   const renamed = withOtherSources(pod, (kind, name) => {
-    const source = sources.find((it) => it.kind === kind && isMeant(it, name));
+    const prefix = isPin(name) ? withoutDigest(name) : null;
+    const source = meant.find(
+      ({ source, names, pinPrefix }) => source.kind === kind && (pinPrefix === prefix || names.includes(name)),
+    )?.source;
     // It may be made before the next rollout: a pod that cannot start without it waits for it.
     if (source === undefined || (source.digest == null && !optional.has(`${kind}/${name}`))) return null;
     return pinnedName(source.name, source.digest);

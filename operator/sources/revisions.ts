@@ -33,12 +33,19 @@ export type Revisions = {
 
 /** `web-config` at 3f2a… is kept in `web-config-3f2a…`. Cut, so that the longest name has room for its digest. */
 export function keptName(source: string, digest: string): string {
-  return `${source.slice(0, 200).replace(/[-.]+$/, '')}-${digest}`;
+  return `${shortName(source, 200)}-${digest}`;
+}
+
+/** The start of a name, without dashes and dots at its end. Not a regular expression: `[-.]+$` takes quadratic time. */
+function shortName(name: string, most: number): string {
+  let end = Math.min(most, name.length);
+  while (name[end - 1] === '-' || name[end - 1] === '.') end -= 1;
+  return name.slice(0, end);
 }
 
 /** What pods start on while nobody answers. */
 export function stableName(source: string): string {
-  return `${source.slice(0, 246).replace(/[-.]+$/, '')}-stable`;
+  return `${shortName(source, 246)}-stable`;
 }
 
 /** The same for a policy whose source an older policy has too: what passed the gates of one may have failed those of the other. */

@@ -120,3 +120,17 @@ function applied(document: unknown, patch: readonly Operation[]): unknown {
   }
   return root[''];
 }
+
+test('equal objects that are nested 100 deep are compared in one walk', () => {
+  const nested = () => JSON.parse(`${'{"a":'.repeat(100)}{}${'}'.repeat(100)}`) as unknown;
+  assert.deepEqual(patchOf([nested()], [nested()]), []);
+});
+
+for (const [what, key, count] of [
+  ['a long key', 'k'.repeat(50_000), 500],
+  ['very many differences', 'k', 50_000],
+] as const)
+  test(`a patch is hardly larger than the pod, also with ${what}`, () => {
+    const [before, after] = [0, 1].map((value) => ({ [key]: Array(count).fill(value) }));
+    assert.deepEqual(patchOf(before, after), [{ op: 'replace', path: `/${key}`, value: after?.[key] }]);
+  });

@@ -73,15 +73,25 @@ export type Operation =
  */
 export function patchOf(before: unknown, after: unknown, path = ''): readonly Operation[] {
   if (Object.is(before, after)) return [];
-  if (Array.isArray(before) && Array.isArray(after)) return ofLists(before, after, path);
-  if (isObject(before) && isObject(after)) return ofObjects(before, after, path);
-  return [{ op: 'replace', path, value: after }];
+  const whole = [{ op: 'replace', path, value: after } as const];
+  if (path.length > LONGEST_PATH) return isSame(before, after) ? [] : whole;
+  const steps =
+    Array.isArray(before) && Array.isArray(after)
+      ? ofLists(before, after, path)
+      : isObject(before) && isObject(after)
+        ? ofObjects(before, after, path)
+        : whole;
+  return steps.length > MOST_STEPS ? whole : steps;
 }
+
+/** Each step repeats its path, so a small pod could make a patch of 100 MB. Beyond these limits, a value is replaced as a whole. */
+const LONGEST_PATH = 128;
+const MOST_STEPS = 1_000;
 
 type JsonObject = Readonly<Record<string, unknown>>;
 
 function ofObjects(before: JsonObject, after: JsonObject, path: string): readonly Operation[] {
-  return [...new Set([...Object.keys(before), ...Object.keys(after)])].flatMap((key): readonly Operation[] => {
+  return keysOf(before, after).flatMap((key): readonly Operation[] => {
     // In JSON there are no undefined values: such a key is not there.
     const [was, is] = [own(before, key), own(after, key)];
     const at = `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
@@ -115,7 +125,12 @@ function isSame(before: unknown, after: unknown): boolean {
   if (Array.isArray(before) && Array.isArray(after))
     return before.length === after.length && before.every((was, i) => isSame(was, after[i]));
   if (!isObject(before) || !isObject(after)) return false;
-  return [...Object.keys(before), ...Object.keys(after)].every((key) => isSame(own(before, key), own(after, key)));
+  return keysOf(before, after).every((key) => isSame(own(before, key), own(after, key)));
+}
+
+/** Each key once. To visit a key twice would double the time with each level. */
+function keysOf(before: JsonObject, after: JsonObject): readonly string[] {
+  return [...new Set([...Object.keys(before), ...Object.keys(after)])];
 }
 
 function own(object: JsonObject, key: string): unknown {

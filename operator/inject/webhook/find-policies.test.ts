@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { heldBytes } from '../../../test/support/held-bytes.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
-import { claimants } from './find-policies.ts';
+import { claimants, openPatience } from './find-policies.ts';
 import type { Pod } from '../pod-spec.ts';
 import { aPolicy } from '../testing/shapes.ts';
 
@@ -128,4 +129,23 @@ test('where no policy comes, the first pod of a Deployment is let in after three
   assert.deepEqual(answer, []);
   const next = { ...its, metadata: { generateName: 'web-58fd7-', labels: { app: 'web', 'pod-template-hash': '58fd7' } } };
   assert.deepEqual(await policiesFor('shop', next), []);
+});
+
+test('the pods of one namespace leave room for the pods of others to wait', async () => {
+  const clock = turnedClock();
+  const wait = openPatience(clock);
+  const over: string[] = [];
+  for (const [i, namespace] of [...Array<string>(100).fill('flood'), 'shop'].entries())
+    void wait(namespace, `${i}`, clock.now() + 3_000, () => false).then(() => over.push(namespace));
+  await pass(clock, 100);
+  assert.deepEqual(over, Array(68).fill('flood'));
+});
+
+test('a wait in vain keeps nothing of a long name', async () => {
+  const wait = openPatience(turnedClock());
+  const before = heldBytes();
+  for (let i = 0; i < 40; i++) await wait('shop', `${'h'.repeat(1_000_000)}-a-name-of-some-length-${i}`.slice(1_000_000), 0, () => false);
+  const grownMb = (heldBytes() - before) / 1e6;
+  assert.ok(grownMb < 10, `${grownMb} MB`);
+  await wait('shop', 'last', 0, () => true);
 });

@@ -1,3 +1,4 @@
+import { copyOf } from '../../../crds/because.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isJob } from '../../kube/pods.ts';
 import { openBucket, openExpiring } from '../../link/rate-limits.ts';
@@ -52,7 +53,7 @@ export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
     let policies = known(namespace);
     if (selecting(policies).length === 0) policies = await listed(namespace);
     if (selecting(policies).length === 0 && !isJob(pod.spec)) {
-      await wait(`${namespace}/${makerOf(pod)}`, end, () => selecting(known(namespace)).length > 0);
+      await wait(namespace, makerOf(pod), end, () => selecting(known(namespace)).length > 0);
       policies = known(namespace);
     }
     // A new policy may be the first of several that are created together.
@@ -64,7 +65,9 @@ export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
     if (selecting(policies).every(isReplacing)) return policies;
     const unseen = selecting(policies).filter((policy) => !isReplacing(policy) && isUnseen(policy));
     for (const { metadata } of unseen)
-      await wait(metadata.uid, end, () => known(namespace).some((policy) => policy.metadata.uid === metadata.uid && !isUnseen(policy)));
+      await wait(namespace, metadata.uid, end, () =>
+        known(namespace).some((policy) => policy.metadata.uid === metadata.uid && !isUnseen(policy)),
+      );
     return unseen.length === 0 ? policies : newest(policies, known(namespace));
   };
 }
@@ -114,23 +117,27 @@ function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Prom
 }
 
 /** Waits until `holds` is true, or until `end`. After a wait in vain, the same `whose` does not wait again for an hour. */
-export type Patience = (whose: string, end: number, holds: () => boolean) => Promise<void>;
+export type Patience = (namespace: string, whose: string, end: number, holds: () => boolean) => Promise<void>;
 
 const STEP_MS = 50;
 /** Each wait keeps a connection of the API server's busy, and other reviews need some, too. */
-const MOST_AT_ONCE = 32;
+const MOST_AT_ONCE = { ofAll: 64, ofNamespace: 32 };
 const IN_VAIN = { most: 10_000, forMs: 3_600_000 };
 /** A namespace and a name. Whoever reaches the webhook may send longer ones, which nobody has. */
 const LONGEST = 512;
 
 export function openPatience(clock: Pick<Clock, 'now' | 'after'>): Patience {
   const inVain = openExpiring<true>(IN_VAIN.most, clock.now);
-  let waiting = 0;
-  return async (whose, end, holds) => {
-    if (holds() || waiting >= MOST_AT_ONCE || whose.length > LONGEST || inVain.get(whose)) return;
-    waiting++;
+  const waiting: string[] = [];
+  const isFull = (namespace: string) =>
+    waiting.length >= MOST_AT_ONCE.ofAll || waiting.filter((it) => it === namespace).length >= MOST_AT_ONCE.ofNamespace;
+  return async (namespace, whose, end, holds) => {
+    const key = `${namespace}/${whose}`;
+    if (holds() || isFull(namespace) || key.length > LONGEST || inVain.get(key)) return;
+    waiting.push(namespace);
     while (clock.now() < end && !holds()) await new Promise<void>((resolve) => clock.after(STEP_MS, resolve));
-    waiting--;
-    if (!holds()) inVain.set(whose, true, clock.now() + IN_VAIN.forMs);
+    waiting.splice(waiting.indexOf(namespace), 1);
+    // `whose` may be a piece of a long text, and would keep all of it in memory.
+    if (!holds()) inVain.set(copyOf(key), true, clock.now() + IN_VAIN.forMs);
   };
 }

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../../../test/support/until.ts';
+import { turnedClock } from '../../link/testing/turned-clock.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { aPolicy } from '../testing/shapes.ts';
 import type { Pod } from '../pod-spec.ts';
@@ -74,4 +76,19 @@ test('if nobody has led for two minutes, pods that wait are deleted, but for tho
   await pass(10);
   assert.equal(removed.length, 2);
   stop();
+});
+
+test('a namespace whose pods cannot be deleted does not keep those of the next one waiting', async (t) => {
+  const clock = turnedClock();
+  const asked = new Set<string>();
+  const { stop } = freeWhileNobodyLeads({
+    askHold: async () => 'away',
+    policies: () => ['first', 'next'].map((namespace) => ({ ...canary, metadata: { ...canary.metadata, namespace } })),
+    kube: { remove: (path) => (asked.add(path), Promise.reject(new Error('denied'))) },
+    clock,
+    log: { info: () => {}, warn: () => {} },
+  });
+  t.after(stop);
+  await until('both namespaces are tried', () => (clock.turn(10_000), asked.size === 2));
+  assert.deepEqual([...asked], ['/api/v1/namespaces/first/pods', '/api/v1/namespaces/next/pods']);
 });

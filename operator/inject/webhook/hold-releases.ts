@@ -55,6 +55,7 @@ type FreeingOptions = {
   readonly log: Pick<Log, 'info' | 'warn'>;
 };
 
+const NOT_FREED = 'pods that wait for a release could not be freed yet';
 const EVERY_MS = 10_000;
 /** Another leader comes sooner than that. */
 const AWAY_MS = 120_000;
@@ -83,7 +84,7 @@ export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: Fr
 
   function look(): void {
     void lookOnce()
-      .catch((error: unknown) => log.warn({ because: String(error) }, 'pods that wait for a release could not be freed yet'))
+      .catch((error: unknown) => log.warn({ because: String(error) }, NOT_FREED))
       .then(() => {
         if (!isStopped) cancel = clock.after(EVERY_MS, look);
       });
@@ -103,8 +104,11 @@ export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: Fr
         .filter(({ state }) => state === 'Failed');
       const hashes = failed.map(({ owner, template }) => template.slice(owner.replace('Deployment ', '').length + 1));
       const labelSelector = [HELD_LABEL, ...(hashes.length > 0 ? [`${TEMPLATE_HASH} notin (${hashes.join(',')})`] : [])].join(',');
-      await kube.remove(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {}, { query: { labelSelector } });
-      log.info({ namespace }, 'the operator has no leader: new pods no longer wait for the first pod of their release');
+      // A refusal in one namespace does not stop the others.
+      await kube.remove(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {}, { query: { labelSelector } }).then(
+        () => log.info({ namespace }, 'the operator has no leader: new pods no longer wait for the first pod of their release'),
+        (error: unknown) => log.warn({ namespace, because: String(error) }, NOT_FREED),
+      );
     }
   }
 }
