@@ -60,7 +60,7 @@ async function metricsNow(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, p
   // The API server, which asks it for us, trusts whatever certificate a Service has.
   const gate = metricsGate(
     { ...spec, prometheus: { address, query } },
-    { kube, ask: throughServices(kube), inTurn: (work) => work(), podOf: podOf(pods) },
+    { kube, ask: throughServices(kube), inTurn: (work) => work(), fewAtOnce: (work) => work(), podOf: podOf(pods) },
   );
   const bounds = [spec.min === undefined ? [] : `at least ${spec.min}`, spec.max === undefined ? [] : `at most ${spec.max}`].flat();
   return await measured(gate, policy, pods, (values) => `${values} now, where ${bounds.join(' and ')} is asked`);

@@ -35,12 +35,18 @@ export function isLaborious(text: string): boolean {
   return expandedLength(text) > EXPANDED_MAX || folded > FOLDED_MAX;
 }
 
-/** One token of an expression. Flags such as `(?i)` have no length: a count behind them repeats the token before them. */
+/**
+ * One token of an expression. Flags such as `(?i)` have no length: a count behind them repeats the token before them.
+ * In a class, each character fits only one alternative. Otherwise a class without an end would take exponential time.
+ */
 const TOKEN =
-  /(?<nothing>\\Q\\E|\(\?[a-zA-Z-]*\))|\{(?<least>\d+)(?:,(?<most>\d*))?\}|(?<quoted>\\Q.*?(?:\\E|$))|\\[pPx]\{[^}]*\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]])*\]|./gsu;
+  /(?<nothing>\\Q\\E|\(\?[a-zA-Z-]*\))|\{(?<least>\d+)(?:,(?<most>\d*))?\}|(?<quoted>\\Q.*?(?:\\E|$))|\\[pPx]\{[^}]*\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|(?!\[:\^?[a-z]+:\])[^\]\\])*\]|./gsu;
 
 /** An upper bound for the number of letters, classes and operators, with all counts written out. */
 function expandedLength(text: string): number {
+  // In `[+-[:alpha:]`, the second `[` ends a range. TOKEN would miss the end of that class, so assume that each count repeats everything.
+  if (text.includes('-[:'))
+    return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce((all, [, least, most]) => all * timesOf(least, most), text.length);
   const openedAt: number[] = [];
   let length = 0;
   /** The length of the token or group that a count would repeat. */
@@ -48,7 +54,7 @@ function expandedLength(text: string): number {
   for (const { 0: token, groups: { nothing, least, most, quoted } = {} } of text.matchAll(TOKEN)) {
     if (nothing !== undefined) continue;
     if (least !== undefined) {
-      const times = Math.max(1, Number(least), Number(most ?? 0));
+      const times = timesOf(least, most);
       length += last * (times - 1);
       last *= times;
       continue;
@@ -59,6 +65,10 @@ function expandedLength(text: string): number {
     else last = '*+?'.includes(token) ? last + 1 : 1;
   }
   return length;
+}
+
+function timesOf(least = '1', most = '0'): number {
+  return Math.max(1, Number(least), Number(most));
 }
 
 function isRe2(text: string): boolean {

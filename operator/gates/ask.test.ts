@@ -131,3 +131,11 @@ test("nobody at the operator's own addresses is asked, however they are written,
     }
   assert.equal(asked.length, 0);
 });
+
+test('a server that sends 64 KB around each byte of its body is cut off', async (t) => {
+  const chunk = `1;a=${'x'.repeat(65_000)}\r\nX\r\n`;
+  const server = await aServer(t, ({ socket }) =>
+    socket.end(`HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${chunk.repeat(200)}0\r\n\r\n`),
+  );
+  assert.match(told(await openAsk(turnedClock(), () => true)(to(server.port), never)), /far more bytes than its body has/);
+});

@@ -2,7 +2,7 @@ import dns from 'node:dns';
 import type { IncomingHttpHeaders } from 'node:http';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
 import type { SecureContext } from 'node:tls';
-import { Client } from 'undici';
+import { buildConnector, Client } from 'undici';
 import type { Clock } from '../process.ts';
 import { slots } from '../slots.ts';
 import { reasonOf } from '../text/one-line.ts';
@@ -100,14 +100,13 @@ async function answerOf(
 ): Promise<Answer> {
   assertMayAsk(origin, mayAsk);
   const lookup = lookupOf(mayAsk);
-  const client: Client = new Client(origin, {
+  const connect = buildConnector({
+    ...tls,
     allowH2: false,
-    connect: {
-      ...tls,
-      timeout: Math.min(timeoutMs, CONNECT_MS),
-      lookup: inLookupSlot ? lookupInSlot(lookup, inLookupSlot, () => client.destroyed) : lookup,
-    },
+    timeout: Math.min(timeoutMs, CONNECT_MS),
+    lookup: inLookupSlot ? lookupInSlot(lookup, inLookupSlot, () => client.destroyed) : lookup,
   });
+  const client: Client = new Client(origin, { allowH2: false, connect: readingAtMost(connect, 1.5 * maxBytes + FRAMING_BYTES) });
   try {
     const response = await client.request({
       path,
@@ -118,17 +117,18 @@ async function answerOf(
       signal,
     });
     onHeaders?.(response.headers);
-    const pieces: Buffer[] = [];
-    const whole = () => Buffer.concat(pieces).toString('utf8');
+    // One buffer, and no list of pieces: a piece of one byte would keep a whole read of 64 KiB in memory.
+    let kept = Buffer.alloc(0);
     let bytes = 0;
     let latest = '';
     const { statusCode: status } = response;
     try {
       for await (const piece of response.body as AsyncIterable<Buffer>) {
-        bytes += piece.length;
-        if (bytes > maxBytes) return { kind: 'too large', because: `answered ${status} with more than ${maxBytes / 1024} KiB` };
-        if (fits?.(bytes) === false) return noAnswer('has to wait: too much is read at this moment');
-        pieces.push(piece);
+        const size = bytes + piece.length;
+        if (size > maxBytes) return { kind: 'too large', because: `answered ${status} with more than ${maxBytes / 1024} KiB` };
+        if (fits?.(size) === false) return noAnswer('has to wait: too much is read at this moment');
+        if (size > kept.length) kept = Buffer.concat([kept], Math.min(2 * size, maxBytes));
+        bytes += piece.copy(kept, bytes);
         // Not with the whole: an answer may come byte by byte.
         latest = latest.slice(-OVERLAP) + piece.toString('latin1');
         if (isEnough?.(latest)) break;
@@ -136,11 +136,26 @@ async function answerOf(
     } catch (error) {
       if (isEnough === undefined || !signal.aborted) throw error;
     }
-    onBody?.(Buffer.concat(pieces));
-    return { kind: 'answer', status, body: whole() };
+    onBody?.(kept.subarray(0, bytes));
+    return { kind: 'answer', status, body: kept.toString('utf8', 0, bytes) };
   } finally {
     await client.destroy();
   }
+}
+
+/** Beside the body: headers, the lengths of chunks, and what the socket has read ahead. */
+const FRAMING_BYTES = 512 * 1024;
+
+/** Cuts a connection that brings more bytes. A server may send gigabytes around a body of a few bytes. */
+function readingAtMost(connect: buildConnector.connector, mostBytes: number): buildConnector.connector {
+  return (options, done) =>
+    connect(options, (...connected) => {
+      const [, socket] = connected;
+      socket?.on('readable', () => {
+        if (socket.bytesRead > mostBytes) socket.destroy(new Error('it sends far more bytes than its body has'));
+      });
+      done(...connected);
+    });
 }
 
 /** Of a connection that could not be made, or broke. */

@@ -99,6 +99,8 @@ export type Edge = {
   readonly podOf: PodOf;
   readonly ask: Ask;
   readonly inTurn: InTurn;
+  /** Lets few measurements of a namespace run at once. It is for those that keep a large answer until their turn comes. */
+  readonly fewAtOnce: InTurn;
   /** Has the sidecar of that pod ask its app: what is wrong with the answer, or null. */
   readonly askMember: AskMember;
 };

@@ -60,3 +60,11 @@ test('names that are never resolved hold two threads, also after their requests 
   }
   assert.deepEqual(names(), ['silent.invalid', 'silent.invalid', 'shop.invalid', 'shop.invalid']);
 });
+
+test('of a namespace only 16 measurements keep their answers at once', () => {
+  const shareOf = openShares(() => never, turnedClock());
+  const begun: string[] = [];
+  for (const namespace of [...Array<string>(100).fill('large'), 'shop'])
+    void shareOf(namespace).fewAtOnce(() => (begun.push(namespace), never));
+  assert.deepEqual(begun, [...Array(16).fill('large'), 'shop']);
+});

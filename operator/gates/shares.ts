@@ -8,6 +8,8 @@ import type { Edge } from './gate.ts';
 export const REQUESTS = { ofAll: 128, ofNamespace: 32 };
 /** Names that one namespace looks up at once. Each lookup takes a thread, for seconds if its name server is silent. The chart gives all lookups 16 threads. */
 const LOOKUPS = 2;
+/** Of one namespace at once. Each may keep 4 MB. */
+const LARGE_MEASUREMENTS = 16;
 /** After slow work, such as an expression or a large answer, its namespace rests nine times as long. So it takes a tenth of the leader's time. */
 const REST_TIMES = 9;
 const SLOW_MS = 5;
@@ -15,11 +17,15 @@ const SLOW_MS = 5;
 const LONGEST_REST_MS = 10_000;
 
 /** Gives the gates of each namespace a share of the operator's requests, and of its time for expressions and answers. */
-export function openShares(ask: Ask, clock: Pick<Clock, 'now' | 'after'>): (namespace: string) => Pick<Edge, 'ask' | 'inTurn'> {
+export function openShares(
+  ask: Ask,
+  clock: Pick<Clock, 'now' | 'after'>,
+): (namespace: string) => Pick<Edge, 'ask' | 'inTurn' | 'fewAtOnce'> {
   const [requests, turns, alone] = [slotsByKey(REQUESTS.ofNamespace), slotsByKey(1), slots(1)];
-  const lookups = slotsByKey(LOOKUPS);
+  const [lookups, measurements] = [slotsByKey(LOOKUPS), slotsByKey(LARGE_MEASUREMENTS)];
   return (namespace) => ({
     ask: (question, signal) => requests(namespace, () => ask({ ...question, inLookupSlot: (work) => lookups(namespace, work) }, signal)),
+    fewAtOnce: (work) => measurements(namespace, work),
     inTurn: (work) =>
       turns(namespace, async () => {
         const { result, tookMs } = await alone(async () => {

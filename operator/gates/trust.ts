@@ -6,7 +6,12 @@ const MOST_KIB = 256;
 
 /** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a message if they are too large. */
 export async function trustIn(certificates: string, inTurn: InTurn): Promise<SecureContext | string> {
-  if (certificates.length > MOST_KIB * 1024)
-    return `ca has more than ${MOST_KIB} KiB: give only the CAs that sign the server's certificate`;
-  return await inTurn(async () => createSecureContext({ ca: certificates }));
+  return caFault(certificates) ?? (await inTurn(async () => createSecureContext({ ca: certificates })));
+}
+
+/** Why CA certificates are too large to read; null if they are not. */
+export function caFault(certificates: string): string | null {
+  return certificates.length > MOST_KIB * 1024
+    ? `ca has more than ${MOST_KIB} KiB: give only the CAs that sign the server's certificate`
+    : null;
 }

@@ -172,6 +172,7 @@ for (const text of [
   `(?i)${'\\pL'.repeat(80)}`,
   `(?i)${'[A-𐐀]'.repeat(40)}`,
   `(?i)${'[k-\\x{10ffff}]'.repeat(16)}`,
+  `[+-[:alpha:]${'a{0,1000}|'.repeat(20)}]`,
 ])
   test(`an expression that takes long to read is not read: ${text.slice(0, 24)}`, () => {
     assert.ok(text.length <= 256 && isLaborious(text));
@@ -186,12 +187,17 @@ test('an expression that people write is read', () => {
     '(?i)^größe: \\d{1,6}$',
     '"status":\\s*"(green|yellow)"',
     '[0-9a-f]{64}',
+    '^[-[:alnum:]]{1,63}$',
     '^ok: (\\w|-){1,253}$',
     '"status":\\s*"ok"(.|\\n){0,200}"db"',
     '^"status":"ok","digest":"(?:[0-9a-f]{2}){64}"$',
     '^(\\d{1,3}\\.){3}\\d{1,3}$',
   ])
     assert.equal(isLaborious(text), false);
+});
+
+test('an expression with a class that has no end is weighed in one look', () => {
+  for (const text of [`[+-[:alpha:]\\Q][${'\\d'.repeat(100)}`, `[${'\\d'.repeat(100)}`]) assert.equal(isLaborious(text), false);
 });
 
 test('a policy is compared with a thousand others in turns: whoever else waits goes first when one is over', async () => {

@@ -97,7 +97,10 @@ export const metrics = severalOf(ruled(MetricsGate, isBounded, boundsMeet), {
 });
 
 /** Asks Prometheus, of the canary and the control at the same time. First after an interval: before that it has nothing of the bake. */
-export function metricsGate(spec: MetricsSpec, { kube, ask, inTurn, podOf }: Pick<Edge, 'kube' | 'ask' | 'inTurn' | 'podOf'>): Gate {
+export function metricsGate(
+  spec: MetricsSpec,
+  { kube, ask, inTurn, fewAtOnce, podOf }: Pick<Edge, 'kube' | 'ask' | 'inTurn' | 'fewAtOnce' | 'podOf'>,
+): Gate {
   const { address, query, token, ca } = spec.prometheus;
   const base = new URL(address);
   return {
@@ -105,43 +108,41 @@ export function metricsGate(spec: MetricsSpec, { kube, ask, inTurn, podOf }: Pic
     spec,
     firstMs: millis(spec.interval),
     everyMs: millis(spec.interval),
-    measure: async ({ policy, measure }, signal) => {
-      const { namespace } = policy.metadata;
-      const [bearer, certificates] = await Promise.all([
-        readSecretFor(base.origin, kube, namespace, token),
-        readSecret(kube, namespace, ca),
-      ]);
-      if (typeof bearer === 'string') return mistake(bearer);
-      if (typeof certificates === 'string') return mistake(certificates);
-      const secureContext = certificates && (await trustIn(certificates.value, inTurn));
-      if (typeof secureContext === 'string') return mistake(secureContext);
-      if (bearer && !TOKEN.test(bearer.value)) return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
-      const asked = filledIn(query, measure, podOf);
-      if (asked.length > QUERY_MAX)
-        return mistake(
-          `the query has ${asked.length} characters with the names of members in it: use {{canary}} and {{control}} less often`,
-        );
-      const answer = await ask(
-        {
-          origin: base.origin,
-          path: `${base.pathname.replace(/\/+$/, '')}/api/v1/query`,
-          method: 'POST',
-          headers: {
-            'content-type': 'application/x-www-form-urlencoded',
-            accept: 'application/json',
-            ...(bearer && { authorization: `Bearer ${bearer.value}` }),
-          },
-          body: new URLSearchParams({ query: asked, timeout: `${TIMEOUT_MS / 1000}s` }).toString(),
-          tls: secureContext ? { secureContext } : {},
-          timeoutMs: TIMEOUT_MS,
-          maxBytes: BODY_BYTES,
-        },
-        signal,
-      );
-      // The tenant may be the server, and its answer may take 90 ms to parse.
-      return await inTurn(async () => readAnswer(answer, base.origin, bearer === null));
-    },
+    measure: (bake, signal) => fewAtOnce(() => askPrometheus(bake, signal)),
   };
+
+  async function askPrometheus({ policy, measure }: Parameters<Gate['measure']>[0], signal: AbortSignal): Promise<Outcome> {
+    signal.throwIfAborted();
+    const { namespace } = policy.metadata;
+    const [bearer, certificates] = await Promise.all([readSecretFor(base.origin, kube, namespace, token), readSecret(kube, namespace, ca)]);
+    if (typeof bearer === 'string') return mistake(bearer);
+    if (typeof certificates === 'string') return mistake(certificates);
+    const secureContext = certificates && (await trustIn(certificates.value, inTurn));
+    if (typeof secureContext === 'string') return mistake(secureContext);
+    if (bearer && !TOKEN.test(bearer.value)) return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
+    const asked = filledIn(query, measure, podOf);
+    if (asked.length > QUERY_MAX)
+      return mistake(`the query has ${asked.length} characters with the names of members in it: use {{canary}} and {{control}} less often`);
+    const answer = await ask(
+      {
+        origin: base.origin,
+        path: `${base.pathname.replace(/\/+$/, '')}/api/v1/query`,
+        method: 'POST',
+        headers: {
+          'content-type': 'application/x-www-form-urlencoded',
+          accept: 'application/json',
+          ...(bearer && { authorization: `Bearer ${bearer.value}` }),
+        },
+        body: new URLSearchParams({ query: asked, timeout: `${TIMEOUT_MS / 1000}s` }).toString(),
+        tls: secureContext ? { secureContext } : {},
+        timeoutMs: TIMEOUT_MS,
+        maxBytes: BODY_BYTES,
+      },
+      signal,
+    );
+    // The tenant may be the server, and its answer may take 90 ms to parse.
+    return await inTurn(async () => readAnswer(answer, base.origin, bearer === null));
+  }
 }
 
 /** `{{canary}}` becomes `(?:web-1|web-2[.]a)`: with `[.]`, which needs no escaping whatever quotes are around it. */
