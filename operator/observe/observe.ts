@@ -89,12 +89,16 @@ export async function observe(key: string, world: World): Promise<Observed | nul
   const spec = planned(policy.spec, mostFilesIn(contents));
   const pods = workloads.selected.filter(isMember);
   const isReleasing = workloads.newest.some((newest) => isNewTemplate(newest, now));
-  const held =
+  const heldEarlier =
     heldBy('PolicyConflict', conflict) ??
     unserved ??
     heldBy('RevisionGone', gone) ??
-    heldBy('RevisionsTooLarge', loaded.lacksRoom(reading) ? NO_ROOM : null) ??
-    (isObserving ? null : heldByPreflight({ policy: present, reading, contents, pods, isReleasing: isReleasing || isRenewal }, world));
+    heldBy('RevisionsTooLarge', loaded.lacksRoom(reading) ? NO_ROOM : null);
+  const isChecked = heldEarlier === null && !isObserving;
+  const edit = { policy: present, reading, contents, pods, isReleasing: isReleasing || isRenewal };
+  // Preflight keeps the edit that it checks, until it is told that there is none.
+  if (!isChecked) world.checks.verdictOn(present, null, pods);
+  const held = isChecked ? heldByPreflight(edit, world) : heldEarlier;
   const restless = restlessSources(world.recall.changes, policy, reading, now);
   // Each change of these would replace all pods.
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));

@@ -181,6 +181,13 @@ async function countSteps(run: () => Promise<void>): Promise<number> {
   return steps;
 }
 
+test('preflight is told to forget its edit while the policy only observes', async () => {
+  const edits: unknown[] = [];
+  const checks = { verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }) };
+  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), { checks, places: { offer() {} } }).pass();
+  assert.deepEqual(edits, [null]);
+});
+
 test('a policy that is deleted during its pass is forgotten again when the pass ends', async () => {
   const { world, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { passed() {}, waited() {}, queue() {} } });
   const forgotten = Promise.withResolvers<readonly string[]>();

@@ -227,3 +227,16 @@ test('in place of a source that is not there an empty object is kept, so that no
 function throws(status: number | null, reason: string): () => Promise<never> {
   return () => Promise.reject(new KubeError(`${status} ${reason}`, { status, reason }));
 }
+
+test('what forty policies have read of the objects that pods start on is not kept for each of them', async () => {
+  const store = aStore();
+  const { loadStable, writeStable } = openStables(store, key, versionsOf(store));
+  await writeStable(owner('a'), contentOf('x'.repeat(1_000_000)));
+  const before = heldBytes();
+  for (let i = 0; i < 40; i++) assert.equal(await loadStable(owner(`other-${i}`), [web]), null);
+  // A WeakRef keeps its object until the turn ends.
+  await new Promise(setImmediate);
+  const grownMb = (heldBytes() - before) / 1e6;
+  assert.ok(grownMb < 10, `${grownMb} MB`);
+  assert.notEqual(await loadStable(owner('a'), [web]), null);
+});

@@ -43,8 +43,8 @@ export function openStables(
   digestKey: Buffer,
   versionOf: (kind: SourceKind, namespace: string, name: string) => string | null,
 ): Stables {
-  /** By the policy's key: the revision that was found, and the objects and versions that were read. Other objects are not kept. */
-  const loaded = new Map<string, { readonly asked: string; readonly found: Found | null }>();
+  /** By the policy's key: the revision that was found, and the objects and versions that were read. This cache keeps no content alive. */
+  const loaded = new Map<string, { readonly asked: string; readonly policy: string | null; readonly content?: WeakRef<RevisionContent> }>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
   const written = new Map<string, Map<string, string>>();
 
@@ -79,9 +79,14 @@ export function openStables(
         stables.map(({ source, stable, version }) => [source.kind, source.name, source.optional, stable, version]),
       );
       const last = loaded.get(keyOf(owner));
-      const found = last?.asked === asked ? last.found : await find(owner.namespace, stables);
-      loaded.set(keyOf(owner), { asked, found });
-      return found !== null && (found.policy === owner.policy || owner.isGone?.(found.policy) === true) ? found.content : null;
+      const isOwn = (policy: string | null) => policy !== null && (policy === owner.policy || owner.isGone?.(policy) === true);
+      if (last?.asked === asked) {
+        const known = isOwn(last.policy) ? last.content?.deref() : null;
+        if (known !== undefined) return known;
+      }
+      const found = await find(owner.namespace, stables);
+      loaded.set(keyOf(owner), { asked, policy: found?.policy ?? null, ...(found && { content: new WeakRef(found.content) }) });
+      return found !== null && isOwn(found.policy) ? found.content : null;
     },
     forgetStable: (policy) => {
       loaded.delete(policy);
