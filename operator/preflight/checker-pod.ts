@@ -43,7 +43,7 @@ const BASELINE = new Set(
  */
 export function checkerPod(template: Pod, { container: wanted, command }: Checker): Fields | string {
   const containers = allContainers(template);
-  const readsConfig = (it: Container) => referencesIn(onlyWith(template, it)).length > 0;
+  const readsConfig = readsConfigIn(template);
   const container = wanted === undefined ? (containers.find(readsConfig) ?? containers[0]) : containers.find(({ name }) => name === wanted);
   if (container === undefined)
     return `preflight.command.container: the pod has no container ${wanted ?? ''}, but ${containers.map(({ name }) => name).join(', ')}`;
@@ -68,9 +68,11 @@ export function checkerPod(template: Pod, { container: wanted, command }: Checke
   };
 }
 
-function onlyWith({ spec }: Pod, container: Container): Referring {
-  const mounted = new Set(container.volumeMounts?.map(({ name }) => name));
-  return { containers: [container], volumes: spec.volumes?.filter(({ name }) => mounted.has(name)) } as Referring;
+/** Whether a container reads a ConfigMap or Secret. Each volume is looked at once, however many containers there are. */
+function readsConfigIn({ spec: { volumes = [] } }: Pod): (container: Container) => boolean {
+  const refers = (part: object) => referencesIn(part as Referring).length > 0;
+  const withConfig = new Set(volumes.filter((volume) => refers({ volumes: [volume] })).map(({ name }) => name));
+  return (container) => refers({ containers: [container] }) || (container.volumeMounts ?? []).some(({ name }) => withConfig.has(name));
 }
 
 function harmless(volume: { readonly name: string }): Fields {
