@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { until } from '../test/support/until.ts';
+import { openHearing } from './listening.ts';
 import { aProgram } from './testing/a-program.ts';
 import { aConfig, aSource } from './testing/a-shop.ts';
 
@@ -68,4 +69,15 @@ test('a queue whose address is none is in the log, and the program goes on', asy
   const sqs = { queue: 'https://sqs.example.com:99999/1/shop', region: 'eu-central-1', credentials: { secret: { name: 'aws' } } };
   apply(aConfig({ http: { address: 'http://127.0.0.1:1', file: 'a' } }, { refreshOn: [{ sqs }] }));
   await until('it is in the log', () => warnings.some((warning) => 'server' in warning));
+});
+
+test('of 3,000 messages in one read each hearer hears once, and the next read counts again', async () => {
+  const asked: string[] = [];
+  const said = openHearing(new Map(['a', 'b'].map((key) => [key, [key]])), (key) => asked.push(key));
+  for (let i = 0; i < 3_000; i++) said('a');
+  await new Promise(setImmediate);
+  said('a');
+  assert.deepEqual(asked, ['a', 'a']);
+  for (let i = 0; i < 100; i++) said('x'.repeat(500_000));
+  assert.deepEqual(asked, ['a', 'a', 'b'], 'there was too much to search');
 });

@@ -66,13 +66,11 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
     { namespace, ending: { signal }, hearers }: Listener,
     { kind, spec }: Pick<Wanted, 'kind' | 'spec'>,
   ): Promise<void> {
-    const said = (message: string | null) => {
-      for (const [key, texts] of hearers)
-        if (message === null || texts.some((text) => text === undefined || message.includes(text))) lookNow(key);
-    };
+    const said = openHearing(hearers, lookNow);
     for (let failures = 0; !signal.aborted; failures += 1) {
       const since = clock.now();
       let address: string | null = null;
+      const unfinished = room(namespace);
       try {
         // Throws where the address is none: the API server checks its characters only.
         const { listen: hear, ...server } = kind.open(spec);
@@ -92,6 +90,7 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
             return readServer(asked, last, namespace, { ...edge, fits: place.fits }, signal).finally(place.leave);
           },
           said,
+          fits: unfinished.fits,
           signal,
         });
         throw new Error('the server ended the connection');
@@ -100,6 +99,8 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
         if (clock.now() - since > BACKOFF.maxMs) failures = 0;
         const fields = { namespace, server: address, because: reasonOf(error) };
         if (failures === 0) log.warn(fields, 'messages are not heard: until they are, changes wait for refresh');
+      } finally {
+        unfinished.leave();
       }
       await new Promise<void>((resolve) => {
         const go = () => {
@@ -112,6 +113,31 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
       });
     }
   }
+}
+
+/** So many characters are searched in one turn of the event loop. Each search counts for SEARCH_CHARACTERS more. */
+const MOST_SEARCHED = 8 << 20;
+const SEARCH_CHARACTERS = 64;
+
+/**
+ * Has the server of each hearer asked whose text is in a message, at most once in a turn of the event loop: one read of a socket may bring 3,000 messages.
+ * If there is too much to search, all servers are asked.
+ */
+export function openHearing(hearers: Listener['hearers'], lookNow: (key: string) => void): (message: string | null) => void {
+  /** The hearers whose servers were not asked in this turn. Null before the first message of a turn. */
+  let unasked: Listener['hearers'] | null = null;
+  let searched = 0;
+  return (message) => {
+    if (unasked === null) {
+      [unasked, searched] = [new Map(hearers), 0];
+      setImmediate(() => (unasked = null));
+    }
+    for (const [key, texts] of unasked) {
+      searched += texts.length * ((message?.length ?? 0) + SEARCH_CHARACTERS);
+      const isMeant = message === null || searched > MOST_SEARCHED || texts.some((text) => text === undefined || message.includes(text));
+      if (isMeant && unasked.delete(key)) lookNow(key);
+    }
+  };
 }
 
 type Wanted = { readonly kind: EventKind; readonly spec: object; readonly texts: readonly (string | undefined)[] };

@@ -3,11 +3,13 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Answer, type Ask, failureOf, type Question, TOO_SLOW, type Unanswered } from '../operator/gates/ask.ts';
 import { readKeys, readSecretFor } from '../operator/gates/secret-keys.ts';
+import { caFault } from '../operator/gates/trust.ts';
 import type { Kube } from '../operator/kube/client.ts';
 import { keysOf } from '../sidecar/handles/access.ts';
 import type { Locate } from './locate.ts';
 import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, type Server } from './presets/preset.ts';
-import type { Place } from './room.ts';
+import { TooManyValues } from './presets/tree.ts';
+import { NO_ROOM, type Place } from './room.ts';
 import { talk } from './talk.ts';
 
 export type Asking = { readonly kube: Pick<Kube, 'get'>; readonly ask: Ask; readonly locate: Locate; readonly fits?: Place['fits'] };
@@ -42,7 +44,10 @@ export async function readServer(
   const { url, credentials, located } = reached;
   if ('talk' in server) {
     const withinMs = TIMEOUT_MS + (since === null ? 0 : server.waitMs);
-    const say = (socket: Socket, over: AbortSignal) => server.talk(socket, since, credentials.login, over);
+    const say = (socket: Socket, over: AbortSignal) => {
+      socket.on('data', () => edge.fits?.(socket.bytesRead) === false && socket.destroy(new Error(NO_ROOM)));
+      return server.talk(socket, since, credentials.login, over);
+    };
     return talk(located, credentials.tls, withinMs, signal, say).catch((error: unknown) => {
       signal.throwIfAborted();
       return unansweredOf(failureOf(error), url);
@@ -79,7 +84,12 @@ export async function readServer(
   if (refusal !== null) return refusal;
   if (answer.kind !== 'answer' || answer.status === 304) return 'if-none-match' in headers ? { kind: 'same' } : NOT_ASKED;
   if (!isText) return refused('Unreadable', `${url.host} answered what is no text in UTF-8, or is compressed`);
-  return server.read({ headers: answered, body: answer.body }, since);
+  try {
+    return server.read({ headers: answered, body: answer.body }, since);
+  } catch (error) {
+    if (error instanceof TooManyValues) return refused('TooLarge', `${url.host} ${error.message}`);
+    throw error;
+  }
 }
 
 /** A server may send a header twice. */
@@ -102,6 +112,8 @@ async function credentialsOf(server: Reached, origin: string, namespace: string,
   const read = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
   if (typeof read === 'string') return refused('LoginMissing', read);
   const [ca] = read.values;
+  const fault = caFault(ca ?? '');
+  if (fault !== null) return refused('LoginMissing', fault);
   const [cert = '', key = ''] = sent;
   return { login: sent.slice(pair.length), tls: { ...(ca !== undefined && { ca }), ...(secret !== undefined && { cert, key }) } };
 }

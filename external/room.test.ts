@@ -17,3 +17,9 @@ test('many large answers at once are read in turn, and one namespace leaves room
   reading[0]?.leave();
   assert.ok(places.at(-1)?.fits(2 * MIB));
 });
+
+test('a listener gives room back when its message is whole', () => {
+  const room = openRoom();
+  const [listener, other] = [room('shop'), room('shop')];
+  assert.deepEqual([listener.fits(8 * MIB), other.fits(MIB), listener.fits(0), other.fits(MIB)], [true, false, true, true]);
+});

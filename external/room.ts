@@ -4,9 +4,11 @@ const MOST_OF_ONE = MOST_BYTES / 4;
 /** What each answer may have besides: most have no more. */
 const SMALL_BYTES = 64 * 1024;
 
-/** The place of one look. */
+export const NO_ROOM = 'too much is read at this moment';
+
+/** The place of one look, or of one listener. */
 export type Place = {
-  /** Whether an answer that has so many bytes by now may be read on. */
+  /** Whether an answer that has so many bytes by now may be read on. Fewer bytes than before give room back. */
   readonly fits: (bytes: number) => boolean;
   readonly leave: () => void;
 };
@@ -25,8 +27,8 @@ export function openRoom(): (namespace: string) => Place {
     return {
       fits: (bytes) => {
         const more = Math.max(0, bytes - SMALL_BYTES) - ours;
-        if (more <= 0) return true;
-        if (all + more > MOST_BYTES || (taken.get(namespace) ?? 0) + more > MOST_OF_ONE) return false;
+        if (more === 0) return true;
+        if (more > 0 && (all + more > MOST_BYTES || (taken.get(namespace) ?? 0) + more > MOST_OF_ONE)) return false;
         take(ours + more);
         return true;
       },

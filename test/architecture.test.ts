@@ -70,6 +70,7 @@ const mayImport: Record<string, readonly string[]> = {
     'operator/pages.ts',
     'operator/gates/ask.ts',
     'operator/gates/secret-keys.ts',
+    'operator/gates/trust.ts',
     'operator/link/entrance.ts',
     'operator/link/stop-reading.ts',
     'operator/slots.ts',

@@ -44,6 +44,8 @@ export type World = {
   readonly login: readonly string[];
   /** Where a connection is made. Throws where that address may not be asked. */
   readonly placeOf: (address: string) => Promise<Place>;
+  /** Whether the listener may keep so many bytes of unfinished messages, on all its connections together. Default: any number. */
+  readonly fits?: (bytes: number) => boolean;
   /** One request. */
   readonly read: (server: HttpServer, since: string | null) => Promise<Read>;
   /** Somebody said this. Null: it is not known what, or what was said before anybody listened. */

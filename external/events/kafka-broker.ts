@@ -41,7 +41,8 @@ const FETCH_BYTES = MOST_BYTES / 2;
 /** Without an answer for so long, the connection is dead. */
 const SILENCE_MS = WAIT_MS + 10_000;
 
-export function openBroker(socket: Socket): Broker {
+/** `fits`: whether the connection may keep so many bytes of an unfinished answer. */
+export function openBroker(socket: Socket, fits: (bytes: number) => boolean = () => true): Broker {
   let waiting: PromiseWithResolvers<Buffer> | null = null;
   let asked = 0;
   let failure: Error | null = null;
@@ -49,7 +50,7 @@ export function openBroker(socket: Socket): Broker {
     failure ??= error;
     waiting?.reject(failure);
   };
-  onEachMessage(socket, (message) => waiting?.resolve(message), fail, { most: MOST_BYTES });
+  onEachMessage(socket, (message) => waiting?.resolve(message), fail, { most: MOST_BYTES, fits });
   socket.setTimeout(SILENCE_MS, () => socket.destroy(new Error(`nothing came for ${SILENCE_MS / 1000}s`)));
 
   return {
@@ -106,7 +107,8 @@ export function openBroker(socket: Socket): Broker {
           return [partition, answer.int64()];
         });
       });
-      return new Map(ends);
+      const wanted = new Set(partitions);
+      return new Map(ends.filter(([partition]) => wanted.has(partition)));
     },
     next: async (topic, offsets) => {
       const each = [...offsets].flatMap(([partition, offset]) => [int(partition), long(offset), int(FETCH_BYTES)]);
@@ -149,6 +151,8 @@ export function openBroker(socket: Socket): Broker {
     waiting = Promise.withResolvers();
     socket.write(framed([int16(key), int16(version), int(asked), short('fleet-reload'), ...parts]));
     const answer = new Reader(await waiting.promise);
+    // The promise would keep the answer until the next request.
+    waiting = null;
     if (answer.int32() !== asked) throw new Error('the server answered what is no message of Kafka');
     return answer;
   }

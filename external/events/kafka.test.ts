@@ -110,6 +110,19 @@ test('a partition without a leader does not stop the others, and the listener st
   await assert.rejects(listening, /has a leader again/);
 });
 
+test('a listener ends if its namespace has no room for an unfinished answer', async (t) => {
+  const { address } = await aKafka(t, [batch(7, 'x'.repeat(200_000))]);
+  await assert.rejects(
+    listen(
+      address,
+      t.signal,
+      () => {},
+      (bytes) => bytes < 100_000,
+    ),
+    /too much is read at this moment/,
+  );
+});
+
 test('a topic without any leader is not heard', async (t) => {
   const { address } = await aKafka(t, [], { lacksLeader: () => true });
   await assert.rejects(listen(address, t.signal), /the topic config has no leader/);
@@ -173,13 +186,14 @@ test('a listener logs in to one broker at a time', async (t) => {
   assert.equal(most, 1);
 });
 
-function listen(address: string, signal: AbortSignal, said: World['said'] = () => {}): Promise<void> {
+function listen(address: string, signal: AbortSignal, said: World['said'] = () => {}, fits: World['fits'] = () => true): Promise<void> {
   const { hostname: host, port } = new URL(address);
   return kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen({
     login: [],
     placeOf: async () => ({ isPlain: true, host, port: Number(port), lookup: () => {} }),
     read: () => Promise.reject(new Error('not asked for')),
     said,
+    fits,
     signal,
   });
 }

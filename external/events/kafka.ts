@@ -30,12 +30,20 @@ export const kafka = eventKind({
     ca: authority,
     certificate: shown,
     login: passwordKeys(login),
-    listen: async ({ login: values, placeOf, said, signal }) => {
+    listen: async ({ login: values, placeOf, said, fits = () => true, signal }) => {
       const ending = new AbortController();
       const over = AbortSignal.any([signal, ending.signal]);
       // A login by SCRAM takes a thread, and all namespaces share four threads for that and for DNS.
       const oneAtATime = slots(1);
-      const open = (url: string) => oneAtATime(() => logIn(url, mechanism, { login: values, placeOf, signal: over }));
+      let ofAll = 0;
+      const open = (url: string) => {
+        let own = 0;
+        const fitsBeside = (bytes: number) => {
+          [ofAll, own] = [ofAll - own + bytes, bytes];
+          return fits(ofAll);
+        };
+        return oneAtATime(() => logIn(url, mechanism, { login: values, placeOf, fits: fitsBeside, signal: over }));
+      };
       try {
         const first = await open(address);
         const { leaders, leaderless } = await first.leadersOf(topic);
@@ -84,9 +92,9 @@ async function throwOnNewLeader(broker: Broker, topic: string, leaderless: numbe
 async function logIn(
   address: string,
   mechanism: Mechanism,
-  { login, placeOf, signal }: Pick<World, 'login' | 'placeOf' | 'signal'>,
+  { login, placeOf, fits, signal }: Pick<World, 'login' | 'placeOf' | 'fits' | 'signal'>,
 ): Promise<Broker> {
-  const broker = openBroker(openSocket(await placeOf(address), signal));
+  const broker = openBroker(openSocket(await placeOf(address), signal), fits);
   await broker.begin(login, mechanism);
   return broker;
 }

@@ -25,6 +25,25 @@ test('keys below a prefix become keys, and the next request waits for a change',
   assert.deepEqual(shop.writes, ['create app']);
 });
 
+test('an answer with half a million values is refused before it is parsed, and 5,000 keys are read', async (t) => {
+  const shop = aShop();
+  const server = await aSource(t);
+  const whole = (i: number) => ({ ...pair(`shop/${i}`, 'a'), LockIndex: 0, Flags: 0, CreateIndex: 7 });
+  const answers = [Array(500_000).fill({}), Array.from({ length: 5_000 }, (_, i) => whole(i))];
+  server.answers((_, to) => to.writeHead(200, { 'x-consul-index': '7' }).end(JSON.stringify(answers.shift())));
+  const config = aConfig({ consul: { address: server.address, prefix: 'shop/' } });
+  assert.match(JSON.stringify(await aLooker(shop.kube)(config)), /TooLarge.*answered JSON with too many values/);
+  await aLooker(shop.kube)(config);
+  assert.equal(Object.keys(shop.read('configmaps', 'app')?.data ?? {}).length, 5_000);
+});
+
+test('a CA of more than 256 KiB is not read', async () => {
+  const shop = aShop();
+  shop.put('configmaps', 'ca', { metadata: { name: 'ca' }, data: { 'ca.crt': 'x'.repeat(300_000) } });
+  const config = aConfig({ consul: { address: 'https://127.0.0.1:1', key: 'a', ca: { configMap: { name: 'ca', key: 'ca.crt' } } } });
+  assert.match(JSON.stringify(await aLooker(shop.kube)(config)), /ca has more than 256 KiB/);
+});
+
 const strange: readonly [string, string | undefined, string, string][] = [
   ['it is no Consul', undefined, '[]', 'the answer has no X-Consul-Index: is this Consul?'],
   ['an index of 0 would never wait', '0', '[]', 'the answer has no X-Consul-Index: is this Consul?'],

@@ -74,9 +74,12 @@ export function headersOf(given: Auth, login: readonly string[]): Readonly<Recor
   return given === undefined ? {} : { authorization: authorization(given.type, login) };
 }
 
+/** The answer is the user's own document, and no schema looks at its values. */
+const DOCUMENT_WEIGHT = 12 << 20;
+
 function found({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof Place>): string | null {
   if (header !== undefined) return String(headers[header.toLowerCase()] ?? '') || null;
-  const value = atPath(jsonOf(z.unknown(), body), path);
+  const value = atPath(jsonOf(z.unknown(), body, DOCUMENT_WEIGHT), path);
   return typeof value === 'string' ? value : null;
 }
 

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { matches, type Rule, ruled } from '../../crds/rule.ts';
+import { weighJson } from '../../operator/kube/json-weight.ts';
 import { type Refused, refused } from './preset.ts';
 
 /** For servers whose keys are paths, such as `shop/app.yaml`. */
@@ -51,11 +52,18 @@ function decoded(base64: string): string | null {
   }
 }
 
+/** The memory of the values in an answer, beside their text. 7,000 keys of Consul fit. A schema takes 1 KB for each value that it refuses. */
+const MOST_WEIGHT = 4 << 20;
+
+export class TooManyValues extends Error {}
+
 /**
  * What the schema makes of JSON; null where it is none, or of another shape. Numbers reach the schema as the text that the server wrote: a double would change
- * 1234567890123456789 and 1.10.
+ * 1234567890123456789 and 1.10. Throws TooManyValues.
  */
-export function jsonOf<Schema extends z.ZodType>(schema: Schema, body: string): z.output<Schema> | null {
+export function jsonOf<Schema extends z.ZodType>(schema: Schema, body: string, mostWeight = MOST_WEIGHT): z.output<Schema> | null {
+  const bytes = Buffer.from(body);
+  if (weighJson(bytes) - bytes.length > mostWeight) throw new TooManyValues('answered JSON with too many values');
   try {
     return schema.safeParse(JSON.parse(body, numberAsText)).data ?? null;
   } catch {

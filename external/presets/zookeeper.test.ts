@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { openLocate } from '../locate.ts';
+import { located, openLocate } from '../locate.ts';
+import { readServer } from '../read-server.ts';
 import { aConfig, aLooker, aShop } from '../testing/a-shop.ts';
+import { zookeeper } from './zookeeper.ts';
 
 const int = (value: number) => Buffer.from([value >> 24, value >> 16, value >> 8, value]);
 const text = (value: string) => Buffer.concat([int(value.length), Buffer.from(value)]);
@@ -140,4 +142,12 @@ test('a server cannot fill the memory with paths: each child repeats the long na
   const result = await aLooker(aShop().kube)(aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } }));
   assert.equal(result.kind === 'refused' && result.reason, 'TooLarge');
   assert.equal(server.asked.length, 4, 'no child is asked for');
+});
+
+test('a large node waits if its namespace has no room for it', async (t) => {
+  const { address } = await aZooKeeper(t, { '/a': { data: 'x'.repeat(200_000), at: 1 } });
+  const locate = async (url: URL) => located(url, () => true);
+  const edge = { kube: aShop().kube, ask: () => assert.fail('no HTTP'), locate, fits: (bytes: number) => bytes < 100_000 };
+  const read = await readServer(zookeeper.open({ address, key: 'a' }), null, 'shop', edge, t.signal);
+  assert.match(JSON.stringify(read), /too much is read at this moment/);
 });
