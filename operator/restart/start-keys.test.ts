@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Pod, type RawPod, stripPod } from '../kube/pods.ts';
+import { replacesNow } from '../plan/replace/replace.ts';
 import { revisionOf } from '../sources/content.ts';
 import { startReader } from './start-keys.ts';
 
@@ -65,4 +66,10 @@ test('a hundred thousand variables are not compared with each of ten thousand ke
   const data = Object.fromEntries(Array.from({ length: 10_000 }, (_, i) => [`0.${i}`, '']));
   const starts = startReader({ variables: true, timeout: '5m' }, pods)(contentOf(data));
   assert.equal(starts.split('\n').length, 5_000);
+});
+
+test('the keys of a revision are looked at once, however many pods run it', () => {
+  let looks = 0;
+  replacesNow({ startOf: () => `${++looks}`, progress: null, running: Array(300).fill('r1'), hasReleased: false });
+  assert.equal(looks, 1);
 });

@@ -30,13 +30,14 @@ export function isReplacedNow(restartOn: RestartOn, { contents, progress, select
 
 /** The keys of a revision that apps read only as they start, as one value to compare. It has digests of Secrets, so it is never shown. */
 export function startReader({ keys = [], variables }: RestartOn, pods: readonly Pod[]): (content: RevisionContent) => string {
+  const patterns = keys.map(testOf);
   const variablesOf = openVariables(variables ? pods : []);
   return ({ sources, files }) => {
     const filesOf = Map.groupBy(files, ({ source }) => source);
     const starts = sources.flatMap((source) => {
       const isVariable = variablesOf(source);
       const its = filesOf.get(pathOfSource(source)) ?? [];
-      return its.filter(({ key }) => keys.some((pattern) => isLike(key, pattern)) || isVariable(key));
+      return its.filter(({ key }) => patterns.some((isLike) => isLike(key)) || isVariable(key));
     });
     return starts
       .map(({ source, key, sha256 }) => `${source}/${key} ${sha256}`)
@@ -65,8 +66,8 @@ function openVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTest
 }
 
 /** `listen.*`: with one `*` at most. */
-function isLike(key: string, pattern: string): boolean {
+function testOf(pattern: string): KeyTest {
   const [before = '', after] = pattern.split('*');
-  if (after === undefined) return key === pattern;
-  return key.length >= before.length + after.length && key.startsWith(before) && key.endsWith(after);
+  if (after === undefined) return (key) => key === pattern;
+  return (key) => key.length >= before.length + after.length && key.startsWith(before) && key.endsWith(after);
 }

@@ -108,7 +108,7 @@ type Revisions = {
  */
 export function replacesNow({ startOf, progress, running, hasReleased }: Revisions): boolean {
   const inUse = [progress?.stable ?? null, progress?.candidate ?? null, ...running].filter((revision) => revision !== null);
-  return hasReleased || new Set(inUse.map((revision) => startOf(revision) ?? revision)).size > 1;
+  return hasReleased || new Set([...new Set(inUse)].map((revision) => startOf(revision) ?? revision)).size > 1;
 }
 
 /**
