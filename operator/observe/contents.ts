@@ -39,17 +39,22 @@ export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wa
   const { metadata, status } = policy;
   const present = read.kind === 'present' ? read.revision : undefined;
   const alive = [status?.stableRevision, status?.candidateRevision].filter((name) => name !== undefined);
-  const named = [...new Set([...alive, ...wanted.keys()])];
+  const found: RevisionContent[] = [];
+  const missing = new Map<Revision, string>();
   const fitsEarlier = (revision: RevisionContent) =>
-    hasRoom(policy, { kind: 'earlier', revision, beside: world.recall.contentsOf(metadata.uid) }, world);
-  const loaded = await Promise.all(
-    named.map(async (name): Promise<readonly [Revision, RevisionContent | string]> => {
-      const revision = name === present?.name ? present : await loadRevision(policy, name, wanted, world);
-      return [name, typeof revision === 'string' || alive.includes(name) || fitsEarlier(revision) ? revision : NO_ROOM];
-    }),
-  );
-  const found = loaded.flatMap(([, it]) => (typeof it === 'string' ? [] : [it]));
-  const missing = new Map(loaded.flatMap(([name, it]) => (typeof it === 'string' ? [[name, it] as const] : [])));
+    hasRoom(policy, { kind: 'earlier', revision, beside: [...found, ...world.recall.contentsOf(metadata.uid)] }, world);
+  let isFull = false;
+  // One after the other: each revision needs room beside those before it.
+  for (const name of new Set([...alive, ...wanted.keys()])) {
+    const known = name === present?.name ? present : world.recall.content(metadata.uid, name);
+    const revision = known ?? (isFull ? NO_ROOM : await loadRevision(policy, name, wanted, world));
+    if (typeof revision === 'string') missing.set(name, revision);
+    else if (alive.includes(name) || fitsEarlier(revision)) found.push(revision);
+    else {
+      missing.set(name, NO_ROOM);
+      isFull = true;
+    }
+  }
 
   const boots = status?.stableRevision === undefined ? await bootableOf(policy, read, world) : null;
   const others = [...(present ? [present] : []), ...(boots ? [boots] : [])];
@@ -71,15 +76,13 @@ export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wa
   };
 }
 
-/** From recall, or digested again from the objects that keep it; a sentence where they are gone. */
+/** Digested again from the objects that keep it; a sentence where they are gone. */
 async function loadRevision(
   { metadata, status }: ReloadPolicy,
   name: Revision,
   wanted: Wanted,
   world: World,
 ): Promise<RevisionContent | string> {
-  const recalled = world.recall.content(metadata.uid, name);
-  if (recalled !== undefined) return recalled;
   const recorded = status?.revisions?.find((revision) => revision.name === name)?.sources;
   const sources = recorded ?? wanted.get(name);
   if (sources === undefined) return `status.revisions does not say what ${name} is made of`;
@@ -149,6 +152,9 @@ export function wishesOf(
   return { requests, wanted: new Map(first && sources ? [[first.revision, sources]] : []) };
 }
 
+/** Each sidecar may name another revision. A pod on a further one is replaced, and not reloaded. */
+const MOST_RUNNING = 8;
+
 /**
  * Kept revisions that the pass may name though they are neither stable nor the candidate: what a template ran on to which a workload goes back, and, with
  * `restartOn`, what members run. Whether an edit replaces a pod depends on what the pod has.
@@ -161,6 +167,7 @@ export function keptFor(
 ): Wanted {
   const before = newest.flatMap(({ isBack, ranOn }) => (isBack && ranOn !== null ? [ranOn] : []));
   const addresses = policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
-  const names = new Set([...before, ...addresses.flatMap((address) => link.report(address)?.running?.revision ?? [])]);
+  const running = new Set(addresses.flatMap((address) => link.report(address)?.running?.revision ?? []));
+  const names = new Set([...before, ...[...running].slice(0, MOST_RUNNING)]);
   return names.size === 0 ? new Map() : new Map([...keptRevisions(policy, reloads)].filter(([name]) => names.has(name)));
 }

@@ -78,3 +78,15 @@ for (const [others, isHeld, what] of [
     assert.deepEqual([lacksRoom(reading), kept().includes('earlier')], [isHeld, !isHeld]);
   });
 }
+
+test('earlier revisions that are wanted at once share the room, and none is loaded after it is full', async () => {
+  const { policy, world, kept } = aNamespace(60);
+  let loads = 0;
+  const revisions = { load: async () => aRevision(`earlier-${kept().length - 1 + loads++}`) };
+  const wanted = new Map(Array.from({ length: 200 }, (_, i) => [`earlier-${i}`, []]));
+  for (const expected of [8, 1]) {
+    loads = 0;
+    const { missing } = await contentsOf(policy, saying(STABLE), wanted, { ...world, revisions } as unknown as World);
+    assert.deepEqual([loads, kept().length, missing.size], [expected, 8, 193]);
+  }
+});
