@@ -54,6 +54,8 @@ test('what is not understood is named by its field, and nothing throws', () => {
   const now = '2026-01-15T12:00:00Z';
   assert.equal(at(now, utc('61 2 * * *', '1h')), 'spec.windows[0].cron "61 2 * * *" is not understood: Invalid value for minute: 61');
   assert.match(at(now, night, utc('0 2 * * 8', '1h')), /^spec\.windows\[1\]\.cron "0 2 \* \* 8" is not understood/);
+  assert.match(at(now, { ...night, timeZone: '+0001' }), /is not understood/);
+  assert.doesNotMatch(at(now, { ...night, timeZone: '+0530' }), /is not understood/);
   assert.match(at(now, { ...night, timeZone: 'Mars/Phobos' }), /^spec\.windows\[0\]\.timeZone "Mars\/Phobos" is not understood/);
 });
 

@@ -96,7 +96,9 @@ function openingOf({ cron: text, duration, timeZone }: Spec, index: number, now:
 /** Its one name, or null: croner keeps 50 KB for each name, and `europe/BERLIN` is one more way to write the same. */
 function zoneOf(name: string): string | null {
   try {
-    return new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone;
+    const zone = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone;
+    // Offsets such as `+0001` would be 2,880 more names. Real ones are whole quarters of an hour.
+    return /^[+-]\d\d:(?!00|15|30|45)/.test(zone) ? null : zone;
   } catch {
     return null;
   }
