@@ -45,7 +45,8 @@ const TOKEN =
 /** An upper bound for the number of letters, classes and operators, with all counts written out. */
 function expandedLength(text: string): number {
   // In `[+-[:alpha:]`, the second `[` ends a range. TOKEN would miss the end of that class, so assume that each count repeats everything.
-  if (text.includes('-[:'))
+  // A dash that is first in its class makes no range.
+  if ((text.match(TOKEN) ?? []).some((token) => token.replace(/^\[\^?-/, '').includes('-[:')))
     return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce((all, [, least, most]) => all * timesOf(least, most), text.length);
   const openedAt: number[] = [];
   let length = 0;

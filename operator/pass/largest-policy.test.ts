@@ -187,7 +187,7 @@ test('an expression that people write is read', () => {
     '(?i)^größe: \\d{1,6}$',
     '"status":\\s*"(green|yellow)"',
     '[0-9a-f]{64}',
-    '^[-[:alnum:]]{1,63}$',
+    '^[-[:alnum:]]{1,63}\\.[a-z]{2,6}$',
     '^ok: (\\w|-){1,253}$',
     '"status":\\s*"ok"(.|\\n){0,200}"db"',
     '^"status":"ok","digest":"(?:[0-9a-f]{2}){64}"$',
