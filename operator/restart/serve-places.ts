@@ -6,7 +6,7 @@ import { HOLD_PATH, HoldQuestion, PLACE_PATH, PlaceQuestion } from '../inject/we
 import type { Serving } from '../link/certificates.ts';
 import type { Clock } from '../process.ts';
 import { type Limits, openFront } from '../link/entrance.ts';
-import { openBuckets } from '../link/rate-limits.ts';
+import { openBuckets, openExpiring } from '../link/rate-limits.ts';
 import { stopReadingAfter } from '../link/stop-reading.ts';
 import type { Places } from './places.ts';
 
@@ -45,6 +45,8 @@ const LIMITS: Limits = {
 const QUESTIONS = { perSecond: 200, burst: 2_000 };
 /** So many questions of one namespace may wait for a pass. Each one takes one of the webhook's 64 connections. */
 const MOST_WAITING = 32;
+/** The namespaces of policies are remembered: to find one takes a search through all policies. */
+const KNOWN = { most: 10_000, forMs: 60_000 };
 /** The longest names in all fields have 18 KB. */
 const MOST_BYTES = 32 * 1024;
 const TIMES = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 60_000 };
@@ -55,6 +57,7 @@ type Answer = { readonly status: number; readonly body: string };
 export async function servePlaces({ port, serving, token, places, namespaceOf, clock }: PlacePortOptions): Promise<PlacePort> {
   const mayAsk = openBuckets(QUESTIONS, clock);
   const waiting = new Map<string, number>();
+  const namespaces = openExpiring<string>(KNOWN.most, clock.now);
   const isWebhook = ({ headers }: IncomingMessage) => isSame(headers.authorization, `Bearer ${token}`);
   const tls = { minVersion: 'TLSv1.2', handshakeTimeout: 2_000 } as const;
   const server = createServer({ ...TIMES, ...tls, ...serving, maxHeaderSize: 4096 }, (request, response) => {
@@ -99,9 +102,15 @@ export async function servePlaces({ port, serving, token, places, namespaceOf, c
     return await inShare(question, (isHurried) => own.take(policy, { ...asking, isHurried, isGivenUp: () => request.socket.destroyed }));
   }
 
+  function findNamespace(policy: string): string {
+    const namespace = namespaceOf(policy);
+    if (namespace !== undefined) namespaces.set(policy, namespace, clock.now() + KNOWN.forMs);
+    return namespace ?? '';
+  }
+
   /** Answers within the limits of the policy's namespace. */
   async function inShare({ policy, isHurried = false }: HoldQuestion, decide: (isHurried: boolean) => Promise<unknown>): Promise<Answer> {
-    const namespace = namespaceOf(policy) ?? '';
+    const namespace = namespaces.get(policy) ?? findNamespace(policy);
     if (!mayAsk(namespace)) return { status: 429, body: 'too many questions of this namespace' };
     const others = waiting.get(namespace) ?? 0;
     waiting.set(namespace, others + 1);
