@@ -9,8 +9,8 @@ type Parser = { onIncoming: (request: IncomingMessage & { readonly upgrade: bool
 const STOP = 2;
 
 /**
- * Reads nothing of a connection after the head of its last request. That request is answered as usual. By default, the first request is the last one.
- * `nth` counts from 1.
+ * Parses no body of a connection's last request, and serves no further request. If a further one comes in a later write, the connection is cut.
+ * By default, the first request is the last one. `nth` counts from 1.
  *
  * Node parses all bytes of a read at once, also after `socket.destroy()`. One write can hold 2,500 requests, or 10,000 chunks of a body: 50 to 200 ms of CPU.
  */
@@ -23,7 +23,6 @@ export function stopReadingAfter(server: Server, isLast: (request: IncomingMessa
       const next = serve(request, keepAlive);
       if (request.upgrade || !isLast(request, ++requests)) return next;
       parser.onIncoming = () => (socket.destroy(), STOP);
-      socket.pause();
       return STOP;
     };
   });
