@@ -15,7 +15,7 @@ import { isUsage } from './flags.ts';
 import { type Options, parseOptions } from './options.ts';
 import { digestKeyOf } from './sources/content.ts';
 import { sourceReader } from './sources/read.ts';
-import { wordsOf } from './observe/app-log.ts';
+import { openWords } from './observe/app-log.ts';
 import { openRevisions } from './sources/revisions.ts';
 import { openStables } from './sources/stable.ts';
 import { servePlaces } from './restart/serve-places.ts';
@@ -109,7 +109,7 @@ async function run(options: Options): Promise<void> {
       const pod = watches.podAt(address);
       return pod === undefined || pod.managed || pod.sidecars === undefined ? pod : { ...pod, managed: true };
     },
-    wordsOf: (uid, because) => wordsOf(watches, uid, because),
+    wordsOf: openWords(watches, machineClock),
     onChange: lead.linkChanged,
     onAck: lead.acked,
     log,

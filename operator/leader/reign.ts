@@ -33,6 +33,7 @@ import type { Rights } from '../watches/rights.ts';
 import type { Watches } from '../watches/watches.ts';
 import { openEpoch } from './epoch.ts';
 import { openLoop, openTurns } from './loop.ts';
+import { openChangedPods } from './changed-pods.ts';
 import { openRecall } from './recall.ts';
 import { openWebhookPods } from './webhook-pods.ts';
 
@@ -140,6 +141,7 @@ export function openReign(options: ReignOptions): Reign {
   // The sidecars hear of this epoch before the first pass tells them anything.
   link.lead(options.transitions);
   const loop = openLoop(world, forgetPolicy);
+  const podChanged = openChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
   const claims = openClaims();
   const collector = openCollector(world);
   const released = openReleased(world);
@@ -175,7 +177,7 @@ export function openReign(options: ReignOptions): Reign {
     linkChanged: (address) => {
       const pod = watches.podAt(address);
       if (pod === undefined) return;
-      for (const key of watches.policiesOf(pod)) touch(key);
+      podChanged(pod);
       epoch.hear();
     },
     acked: ({ uid: address, namespace }, ack, askedAt) => {

@@ -7,7 +7,7 @@ import type { Observed } from './observe.ts';
 import type { Member } from '../plan/situation.ts';
 import { openRecall } from '../leader/recall.ts';
 import type { World } from '../pass/world.ts';
-import { withAppLogs, wordsOf } from './app-log.ts';
+import { openWords, withAppLogs } from './app-log.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 
 const NOW = 100_000;
@@ -144,12 +144,22 @@ const policy = (source: object) => ({ spec: { sources: [source] } }) as unknown 
 test('a member is quoted where every policy that selects it lets it, and not where none is known', () => {
   const said = (...of: readonly ReloadPolicy[]) => saidBy({}, ...of);
   const saidBy = (pod: object, ...of: readonly ReloadPolicy[]) => {
-    const policies = { get: (key: string) => ({ kind: 'policy', policy: of[Number(key)] }) };
+    const policies = { get: (key: string) => ({ kind: 'policy', policy: of[Number(key)] }), list: () => of };
     const watches = { podAt: () => pod, policiesOf: () => of.map((_, i) => String(i)), policies };
-    return wordsOf(watches as unknown as Parameters<typeof wordsOf>[0], 'u', 'POST :80/ answered 500: hunter2');
+    return openWords(watches as unknown as Parameters<typeof openWords>[0], { now: () => 0 })('u', 'POST :80/ answered 500: hunter2');
   };
   const [plain, secret] = [policy({ configMap: { name: 'web' } }), policy({ secret: { name: 'db' } })];
   assert.equal(said(plain), 'POST :80/ answered 500: hunter2');
   assert.equal(saidBy({ refersTo: ['Secret/db'] }, plain), 'POST :80/ answered 500', 'a Secret that no policy names');
   for (const its of [[secret], [plain, secret], []]) assert.equal(said(...its), 'POST :80/ answered 500');
+});
+
+test('in a flood of refusals among a thousand policies, only the first hundred are compared with them and quoted', () => {
+  const entry = { kind: 'policy', policy: policy({ configMap: { name: 'web' } }) };
+  const policies = { get: () => entry, list: () => Array(1_000).fill(entry) };
+  const watches = { podAt: (namespace: string) => ({ namespace }), policiesOf: () => ['web'], policies };
+  const wordsOf = openWords(watches as unknown as Parameters<typeof openWords>[0], { now: () => 0 });
+  const isQuoted = (namespace: string) => wordsOf(namespace, 'POST :80/ answered 500: why').endsWith('why');
+  assert.equal(Array<string>(500).fill('flood').filter(isQuoted).length, 100);
+  assert.ok(isQuoted('shop'));
 });

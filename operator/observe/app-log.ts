@@ -5,6 +5,8 @@ import type { Kube, Query } from '../kube/client.ts';
 import { hasSecret } from '../kube/references.ts';
 import { matches } from '../kube/selector.ts';
 import type { Pod } from '../kube/pods.ts';
+import { openBuckets } from '../link/rate-limits.ts';
+import type { Clock } from '../process.ts';
 import type { Observed } from './observe.ts';
 import type { Member, Millis } from '../plan/situation.ts';
 import type { World } from '../pass/world.ts';
@@ -100,15 +102,25 @@ async function logOf(kube: Pick<Kube, 'watch'>, path: string, query: Query): Pro
   return (await textOf(log)).replaceAll(COLOUR, '');
 }
 
-/** What may be repeated of a member's reason. Where no policy is known for it, nobody knows whether it has a Secret. */
-export function wordsOf(
+/** How many policies the refusals of one namespace may be compared with. 100,000 take up to 0.3 s. */
+const COMPARED = { perSecond: 20_000, burst: 100_000 };
+
+/**
+ * What may be repeated of a member's reason. Where no policy is known for it, nobody knows whether it has a Secret.
+ * In a flood of refusals the policies are not looked at, and the app is not quoted.
+ */
+export function openWords(
   { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,
-  address: string,
-  because: string,
-): string {
-  const pod = podAt(address);
-  const its = pod === undefined ? [] : policiesOf(pod).map((key) => policies.get(key));
-  const isQuoted =
-    pod !== undefined && !hasSecret(pod) && its.length > 0 && its.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy));
-  return isQuoted ? because : withoutQuotes(because);
+  clock: Pick<Clock, 'now'>,
+): (address: string, because: string) => string {
+  const mayCompare = openBuckets(COMPARED, clock);
+  const isQuoted = (pod: Pod) => {
+    if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length)) return false;
+    const its = policiesOf(pod).map((key) => policies.get(key));
+    return its.length > 0 && its.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy));
+  };
+  return (address, because) => {
+    const pod = podAt(address);
+    return pod !== undefined && isQuoted(pod) ? because : withoutQuotes(because);
+  };
 }

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { copyOf, cut } from '../../crds/because.ts';
-import { type Sources, sourcesOf } from '../../crds/source.ts';
+import type { Sources } from '../../crds/source.ts';
 
 /** The first line of what others wrote: safe in a log, a status and a terminal, and not too long for them. */
 export function firstLine(text: string, max: number): string {
@@ -47,8 +47,8 @@ type Quoted = { readonly spec: { readonly sources: z.output<typeof Sources> }; r
  * or in pieces, and nobody can find all of them in a text. What stable or the candidate is made of counts too: a Secret that was taken out of spec.sources.
  */
 export function mayQuote({ spec, status }: Quoted): boolean {
-  const alive = (status?.revisions ?? []).flatMap(({ sources }) => sources);
-  return [...sourcesOf(spec.sources), ...alive].every(({ kind }) => kind !== 'Secret');
+  if (spec.sources.some(({ secret }) => secret !== undefined)) return false;
+  return (status?.revisions ?? []).every(({ sources }) => sources.every(({ kind }) => kind !== 'Secret'));
 }
 
 /**
