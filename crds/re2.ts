@@ -46,7 +46,12 @@ const TOKEN =
 function expandedLength(text: string): number {
   // In `[+-[:alpha:]`, the second `[` ends a range. TOKEN would miss the end of that class, so assume that each count repeats everything.
   // A dash that is first in its class makes no range.
-  if ((text.match(TOKEN) ?? []).some((token) => token.replace(/^\[\^?-/, '').includes('-[:')))
+  if (
+    (text.match(TOKEN) ?? [])
+      .map((token) => token.replace(/^\[\^?-/, ''))
+      .join('')
+      .includes('-[:')
+  )
     return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce((all, [, least, most]) => all * timesOf(least, most), text.length);
   const openedAt: number[] = [];
   let length = 0;

@@ -172,6 +172,7 @@ for (const text of [
   `(?i)${'\\pL'.repeat(80)}`,
   `(?i)${'[A-𐐀]'.repeat(40)}`,
   `(?i)${'[k-\\x{10ffff}]'.repeat(16)}`,
+  `(${'a?'.repeat(100)}[(-[:alpha:]){500}`,
   `[+-[:alpha:]${'a{0,1000}|'.repeat(20)}]`,
 ])
   test(`an expression that takes long to read is not read: ${text.slice(0, 24)}`, () => {
