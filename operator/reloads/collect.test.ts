@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passingTime } from '../kube/testing/passing-time.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../watches/rights.ts';
-import { type Collecting, collectRevisions, openCollector } from './collect.ts';
+import { type Collecting, collectRevisions, mountedIn, openCollector } from './collect.ts';
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -23,6 +23,13 @@ test('it is looked for orphans when a leader begins, and every ten minutes', asy
   assert.equal(looks(), 1);
   await pass(MINUTE);
   assert.equal(looks(), 2);
+});
+
+test('of the references of pods, only those that are asked about are kept', async () => {
+  const envFrom = ['orphan', 'other'].map((name) => ({ configMapRef: { name } }));
+  const kube = { list: async () => ({ metadata: {}, items: [{ spec: { containers: [{ envFrom }] } }] }) };
+  const among = new Set(['ConfigMap/orphan', 'ConfigMap/unused']);
+  assert.deepEqual([...(await mountedIn('shop', among, { kube } as unknown as Collecting))], ['ConfigMap/orphan']);
 });
 
 test('policies that are gone together are one reason to look, soon after', async () => {

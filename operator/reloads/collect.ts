@@ -98,7 +98,7 @@ async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kep
   }
   // What pods start on is often all there is, and a list of pods is long.
   if (orphans.length === 0) return;
-  const mounted = await mountedIn(namespace, world);
+  const mounted = await mountedIn(namespace, new Set(orphans.map(({ name }) => `${kind}/${name}`)), world);
   for (const { name, uid, resourceVersion } of orphans) {
     if (mounted.has(`${kind}/${name}`)) continue;
     // A pass may have taken it up while we looked; and who leads no more has no say in it.
@@ -145,12 +145,19 @@ const PODS_A_PAGE = 50;
 
 type Mounting = { readonly spec?: Referring; readonly status?: { readonly phase?: string } };
 
-/** Every ConfigMap and Secret that a pod of the namespace mounts, or takes its environment from: `ConfigMap/NAME`. One that ended starts never again. */
-export async function mountedIn(namespace: string, { kube }: Pick<World, 'kube'>): Promise<ReadonlySet<string>> {
+/**
+ * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its environment from. A pod that has ended does not count.
+ * Other references are not kept: pods may have millions.
+ */
+export async function mountedIn(
+  namespace: string,
+  among: ReadonlySet<string>,
+  { kube }: Pick<World, 'kube'>,
+): Promise<ReadonlySet<string>> {
   const mounted = new Set<string>();
   for await (const page of listInPages<Mounting>(kube, `/api/v1/namespaces/${namespace}/pods`, PODS_A_PAGE)) {
     const alive = page.items.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
-    for (const { spec } of alive) for (const name of referencesIn(spec ?? {})) mounted.add(name);
+    for (const { spec } of alive) for (const name of referencesIn(spec ?? {})) if (among.has(name)) mounted.add(name);
   }
   return mounted;
 }

@@ -43,7 +43,7 @@ export async function forgetKept(policy: ReloadPolicy, world: Forgetting): Promi
     const found = await world.kube.get<SourceData>(path);
     if (found === null || !isOurs(kind, found)) continue;
     if (!world.lead.holds()) return false;
-    if (!watched.has(ref)) mounted ??= await mountedIn(namespace, world);
+    if (!watched.has(ref)) mounted ??= await mountedIn(namespace, new Set(kept), world);
     // Pods of a policy that was deleted may run on what is not this policy's. Nobody waits for them.
     if (watched.has(ref) || mounted?.has(ref)) areGone &&= !own.has(ref);
     else await world.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
