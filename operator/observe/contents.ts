@@ -168,6 +168,8 @@ export function keptFor(
   const before = newest.flatMap(({ isBack, ranOn }) => (isBack && ranOn !== null ? [ranOn] : []));
   const addresses = policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
   const running = new Set(addresses.flatMap((address) => link.report(address)?.running?.revision ?? []));
-  const names = new Set([...before, ...[...running].slice(0, MOST_RUNNING)]);
-  return names.size === 0 ? new Map() : new Map([...keptRevisions(policy, reloads)].filter(([name]) => names.has(name)));
+  if (before.length === 0 && running.size === 0) return new Map();
+  const kept = keptRevisions(policy, reloads);
+  const names = new Set([...before, ...[...running].filter((name) => kept.has(name)).slice(0, MOST_RUNNING)]);
+  return new Map([...kept].filter(([name]) => names.has(name)));
 }
