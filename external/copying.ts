@@ -4,6 +4,7 @@ import type { Change } from '../operator/kube/cache.ts';
 import type { Kube } from '../operator/kube/client.ts';
 import { backoffMs } from '../operator/kube/errors.ts';
 import { openQueue } from '../operator/kube/queue.ts';
+import { slotsByKey } from '../operator/slots.ts';
 import type { Log } from '../operator/process.ts';
 import { type Copied, type Edge, look, type Seen } from './look.ts';
 import { openKnocking } from './knocking.ts';
@@ -38,12 +39,16 @@ const AT_ONCE_IN_A_NAMESPACE = 100;
 /** A look that waits for a change holds its worker for a minute. Only this share of the workers may wait: the rest is for new ExternalConfigs and hints. */
 const WAITING_SHARE = 0.8;
 
+/** At once. The API server gets no more than 8 requests at once anyway. */
+const WRITES_IN_A_NAMESPACE = 4;
+
 /** Looks at each ExternalConfig again and again. */
 export function openCopying({ configs, log, ...edge }: Options): Copying {
   const memories = new Map<string, { readonly seen: Seen | null; readonly failures: number; readonly quietUntil: number }>();
   const underWay = new Map<string, AbortController>();
   const knocking = openKnocking();
   const room = openRoom();
+  const writes = slotsByKey(WRITES_IN_A_NAMESPACE);
   const begun = new Map<string, number>();
   /** The looks that wait for a change: the namespace of each, by its key. */
   const waiting = new Map<string, string>();
@@ -91,7 +96,14 @@ export function openCopying({ configs, log, ...edge }: Options): Copying {
     try {
       const server = serverIn(config);
       const heard = server === null ? NO_ADDRESS : knocking.heard(server, key);
-      const result = heard ?? (await look(config, known, { ...edge, fits: place.fits }, ending.signal));
+      const result =
+        heard ??
+        (await look(
+          config,
+          known,
+          { ...edge, fits: place.fits, inWriteSlot: (write) => writes(config.metadata.namespace, write) },
+          ending.signal,
+        ));
       if (ending.signal.aborted) return;
       if (server !== null && heard === null)
         for (const other of knocking.tell(server, key, result)) queue.addAfter(other, Math.random() * RETURN_MS);

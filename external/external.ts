@@ -56,8 +56,9 @@ export function openExternal({ kube, log, signal, namespaces, allow, locate = op
 }
 
 /** Throws on what a newer version wrote: the store then keeps what it had, and the log says why. */
-function readConfig(object: KubeObject): ExternalConfig {
+export function readConfig(object: KubeObject): ExternalConfig {
   const { metadata, ...config } = ExternalConfig.parse(object);
-  const { managedFields: _managedFields, annotations: _annotations, ...kept } = metadata;
-  return { ...config, metadata: kept };
+  // Labels, finalizers and the like may take megabytes.
+  const { name, namespace, uid, resourceVersion, generation, deletionTimestamp } = metadata;
+  return { ...config, metadata: { name, namespace, uid, resourceVersion, generation, deletionTimestamp } };
 }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { machineClock } from '../operator/process.ts';
-import { serveHints } from './hints.ts';
+import { inBatches, serveHints } from './hints.ts';
 import { aConfig, aShop } from './testing/a-shop.ts';
 
 const BODY = '{"ref": "refs/heads/main"}';
@@ -67,10 +68,26 @@ test('however many ask, the Secret is read once', async (t) => {
   assert.equal(reads(), 1);
 });
 
+test('a body that comes byte by byte is searched in a few batches', async () => {
+  const batches = await Readable.from(inBatches(Readable.from(Array(10_000).fill(Buffer.from('a'))))).toArray();
+  assert.deepEqual(
+    batches.map(({ length }: Buffer) => length),
+    [3_072, 3_072, 3_072, 784],
+  );
+});
+
+for (const length of [64, 65, 100_000])
+  test(`a secret of ${length} bytes signs`, async (t) => {
+    const secret = 'k'.repeat(length);
+    const { port } = await aHinted(t, {}, secret);
+    const headers = { 'x-hub-signature-256': signedBy(secret) };
+    assert.equal((await fetch(`http://127.0.0.1:${port}/look/shop/app`, { method: 'POST', headers, body: BODY })).status, 202);
+  });
+
 /** The ExternalConfig app of the namespace shop takes webhooks. */
-async function aHinted(t: { readonly after: (end: () => void) => void }, filter = {}) {
+async function aHinted(t: { readonly after: (end: () => void) => void }, filter = {}, secret = 's3cret') {
   const shop = aShop();
-  shop.put('secrets', 'hook', { data: { webhookSecret: Buffer.from('s3cret').toString('base64') } });
+  shop.put('secrets', 'hook', { data: { webhookSecret: Buffer.from(secret).toString('base64') } });
   const http = { address: 'http://config.example.com', file: 'a' };
   const config = aConfig({ http }, { refreshOn: [{ webhook: { secret: { name: 'hook' }, ...filter } }] });
   const hints: string[] = [];

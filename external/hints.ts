@@ -1,9 +1,10 @@
-import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { unescape } from 'node:querystring';
 import type { ExternalConfig } from '../crds/external-config.ts';
 import { readSecret } from '../operator/gates/secret-keys.ts';
 import type { Kube } from '../operator/kube/client.ts';
+import { openExpiring } from '../operator/link/rate-limits.ts';
 import type { Clock } from '../operator/process.ts';
 import { type Reply, serve, type Served } from './serve.ts';
 
@@ -20,6 +21,7 @@ type Options = {
 export const HINT_KEY = 'webhookSecret';
 /** A Secret is read at most so often, however many ask. */
 const FRESH_MS = 5_000;
+const MOST_SECRETS = 1_000;
 /** The body is not kept, and the text of `contains` may come in two pieces. It has at most 256 characters, and a form writes one in up to 12 bytes. */
 const OVERLAP_BYTES = 256 * 12;
 const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.webhook, or its Secret did not sign this'];
@@ -29,7 +31,7 @@ const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.we
  * that is lost, repeated or forged changes nothing but when the server is asked.
  */
 export async function serveHints({ port, kube, configs, onHint, clock }: Options): Promise<Served> {
-  const secrets = new Map<string, { readonly at: number; readonly value: Promise<string | null> }>();
+  const secrets = openExpiring<Promise<Buffer | null>>(MOST_SECRETS, clock.now);
   return await serve(port, clock, async (request) => {
     const [, key = ''] = /^\/look\/([^/?]+\/[^/?]+)$/.exec(request.url ?? '') ?? [];
     const signature = signatureIn(request.headers);
@@ -42,11 +44,12 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
     }
     const isForm = /^application\/x-www-form-urlencoded\b/i.test(request.headers['content-type'] ?? '');
     let latest = Buffer.alloc(0);
-    for await (const piece of request as AsyncIterable<Buffer>) {
-      latest = Buffer.concat([latest.subarray(-OVERLAP_BYTES), piece]);
+    for await (const batch of inBatches(request)) {
+      latest = Buffer.concat([latest.subarray(-OVERLAP_BYTES), batch]);
+      const form = isForm && checks.some(({ isFound }) => !isFound) ? decodeForm(latest) : '';
       for (const check of checks) {
-        check.mac.update(piece);
-        check.isFound ||= latest.includes(check.contains) || (isForm && decodeForm(latest).includes(check.contains));
+        check.mac.update(batch);
+        check.isFound ||= latest.includes(check.contains) || form.includes(check.contains);
       }
     }
     const signed = checks.filter(({ mac }) => timingSafeEqual(mac.digest(), signature.mac));
@@ -56,16 +59,35 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
     return [202, 'the server will be asked'];
   });
 
-  function secretOf(namespace: string, name: string): Promise<string | null> {
+  function secretOf(namespace: string, name: string): Promise<Buffer | null> {
     const place = `${namespace}/${name}`;
     const known = secrets.get(place);
-    if (known !== undefined && clock.now() - known.at < FRESH_MS) return known.value;
+    if (known !== undefined) return known;
     const value = readSecret(kube, namespace, { secret: { name, key: HINT_KEY } }).then((read) =>
-      read === null || typeof read === 'string' ? null : read.value,
+      read === null || typeof read === 'string' ? null : shortKey(read.value),
     );
-    secrets.set(place, { at: clock.now(), value });
+    secrets.set(place, value, clock.now() + FRESH_MS);
     return value;
   }
+}
+
+/** HMAC takes the digest of a key that is longer than a block (RFC 2104). So the digest signs the same, and a Secret of 1 MB is not kept. */
+function shortKey(secret: string): Buffer {
+  return Buffer.byteLength(secret) > 64 ? hash('sha256', secret, 'buffer') : Buffer.from(secret);
+}
+
+/** Joins small pieces. Each search reads the overlap again, and a stranger may send a body byte by byte. */
+export async function* inBatches(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let batch: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of pieces) {
+    batch.push(piece);
+    bytes += piece.length;
+    if (bytes < OVERLAP_BYTES) continue;
+    yield Buffer.concat(batch);
+    [batch, bytes] = [[], 0];
+  }
+  yield Buffer.concat(batch);
 }
 
 /** GitHub sends a form by default, with `refs%2Fheads%2Fmain`. `unescape` also takes text that is cut off. */

@@ -2,13 +2,18 @@ import type { ExternalConfig } from '../crds/external-config.ts';
 import { dataKey } from '../crds/names.ts';
 import type { Kube } from '../operator/kube/client.ts';
 import { KubeError } from '../operator/kube/errors.ts';
+import { slots } from '../operator/slots.ts';
 import { firstLine } from '../operator/text/one-line.ts';
 import { type Asking, NOT_ASKED, readServer } from './read-server.ts';
-import { type Content, type Refused, refused } from './presets/preset.ts';
+import { type Content, type Refused, refused, refuseIfTooLarge } from './presets/preset.ts';
 import { serverOf } from './presets/table.ts';
 import { isOwned, type Target, targetOf, write } from './target.ts';
 
-export type Edge = Asking & { readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'> };
+export type Edge = Asking & {
+  readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'>;
+  /** A write keeps the whole old object in memory, so few may run at once. Default: no limit. */
+  readonly inWriteSlot?: ReturnType<typeof slots>;
+};
 
 /** What is remembered of a good look. The next one asks only for news, unless somebody changed the ConfigMap or the spec meanwhile. */
 export type Seen = {
@@ -36,14 +41,13 @@ export async function look(config: ExternalConfig, seen: Seen | null, edge: Edge
   const { what, path } = targetOf(config);
   const { name, namespace, generation } = config.metadata;
   try {
-    // Of metadata alone: a thousand looks may wait for a change, and each would keep its ConfigMap for so long.
-    const target = await edge.kube.get<Pick<Target, 'metadata'>>(path, { metadataOnly: true });
-    if (target !== null && !isOwned(target, config))
+    const target = await glanceAt(path, config, edge.kube);
+    if (target?.isOwned === false)
       return refused('TargetTaken', `${what} is there already, and ${name} did not make it: delete it, or name another one in spec.to`);
-    const last = seen?.resourceVersion === target?.metadata.resourceVersion && seen?.generation === generation ? seen : null;
+    const last = seen?.resourceVersion === target?.resourceVersion && seen?.generation === generation ? seen : null;
     const read = await readServer(serverOf(config.spec.from), last?.since ?? null, namespace, edge, signal);
     if (read.kind === 'refused') return read;
-    const next = { resourceVersion: target?.metadata.resourceVersion, generation };
+    const next = { resourceVersion: target?.resourceVersion, generation };
     if (read.kind === 'news') return { kind: 'again', seen: { ...next, since: read.since } };
     const { restMs = 0 } = read;
     if (read.kind === 'same') {
@@ -57,10 +61,14 @@ export async function look(config: ExternalConfig, seen: Seen | null, edge: Edge
     // Anybody who sees the status could try passwords against a digest.
     const isShown = !isEtag || config.spec.to.secret === undefined;
     const content = { data, version: isShown ? wordsOf(version) : null, changedBy: wordsOf(changedBy) };
-    const before = await edge.kube.get<Target>(path);
-    // Somebody wrote it while the server was asked, such as another replica with something newer.
-    if (before?.metadata.resourceVersion !== target?.metadata.resourceVersion) return againOf(config);
-    const { resourceVersion, isWritten } = await write(edge.kube, config, before, content);
+    const { inWriteSlot = slots(1) } = edge;
+    const written = await inWriteSlot(async () => {
+      const before = await edge.kube.get<Target>(path);
+      // Somebody wrote it while the server was asked, such as another replica with something newer.
+      return before?.metadata.resourceVersion === target?.resourceVersion ? await write(edge.kube, config, before, content) : null;
+    });
+    if (written === null) return againOf(config);
+    const { resourceVersion, isWritten } = written;
     return { kind: 'copied', seen: { resourceVersion, generation, since: read.since }, content, isWritten, restMs };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
@@ -71,6 +79,12 @@ export async function look(config: ExternalConfig, seen: Seen | null, edge: Edge
       return refused('NotWritten', `there is no right to ${what}: grant it by the chart's value secrets`);
     return refused('NotWritten', `the API server answered ${error.reason} for what ${name} reads and writes: ${what} stays as it is`);
   }
+}
+
+/** Null where there is no such object. A thousand looks may wait for a change, so they keep no more of it: its metadata alone may take megabytes. */
+async function glanceAt(path: string, config: ExternalConfig, kube: Edge['kube']) {
+  const target = await kube.get<Pick<Target, 'metadata'>>(path, { metadataOnly: true });
+  return target && { resourceVersion: target.metadata.resourceVersion, isOwned: isOwned(target, config) };
 }
 
 /** The next one reads all. */
@@ -85,8 +99,6 @@ function wordsOf(text: string | null): string | null {
   return firstLine(text ?? '', WORDS_MAX) || null;
 }
 
-/** The API server takes 1 MiB, with all metadata. */
-const CONTENT_BYTES = 900 * 1024;
 const Key = dataKey('a key');
 
 function faultIn(data: Content['data']): Refused | null {
@@ -99,7 +111,5 @@ function faultIn(data: Content['data']): Refused | null {
       'Unreadable',
       `${JSON.stringify(strange.slice(0, 60))} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`,
     );
-  if (bytes > CONTENT_BYTES)
-    return refused('TooLarge', `the content has ${Math.ceil(bytes / 1024)} KiB, and at most ${CONTENT_BYTES / 1024} fit`);
-  return null;
+  return refuseIfTooLarge(bytes);
 }

@@ -72,6 +72,7 @@ const mayImport: Record<string, readonly string[]> = {
     'operator/gates/secret-keys.ts',
     'operator/gates/trust.ts',
     'operator/link/entrance.ts',
+    'operator/link/rate-limits.ts',
     'operator/link/stop-reading.ts',
     'operator/slots.ts',
     'operator/metrics/replica-metrics.ts',

@@ -171,3 +171,13 @@ export const ONLY_THERE =
 export function fileKey(example: string) {
   return dataKey('file').describe(`The key in the ConfigMap or Secret that gets the content, such as ${example}.`);
 }
+
+/** The API server takes 1 MiB, with all metadata. */
+const CONTENT_BYTES = 900 * 1024;
+
+/** Null if a content of so many bytes fits into a ConfigMap or Secret. */
+export function refuseIfTooLarge(bytes: number): Refused | null {
+  return bytes > CONTENT_BYTES
+    ? refused('TooLarge', `the content has ${Math.ceil(bytes / 1024)} KiB, and at most ${CONTENT_BYTES / 1024} fit`)
+    : null;
+}

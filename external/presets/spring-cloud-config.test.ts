@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
+import { springCloudConfig as preset } from './spring-cloud-config.ts';
 
 test('the properties of an application become one file, and the version is the Git commit', async (t) => {
   const shop = aShop();
@@ -36,6 +37,12 @@ test('where the server cannot decrypt a property, it leaves it out: the last con
   const result = await aLooker(shop.kube)(aConfig({ springCloudConfig: { address: server.address, application: 'shop' } }));
   assert.equal(result.kind === 'refused' && result.reason, 'Unreadable');
   assert.deepEqual(shop.writes, []);
+});
+
+test('properties that would be too large when they are escaped are refused before that', () => {
+  const server = preset.open(preset.schema.parse({ address: 'http://config', application: 'shop' }));
+  const body = JSON.stringify({ propertySources: [{ source: { a: '\u007f'.repeat(200_000) } }] });
+  assert.partialDeepStrictEqual('read' in server && server.read({ headers: {}, body }, null), { kind: 'refused', reason: 'TooLarge' });
 });
 
 const merges: readonly (readonly [string, readonly string[], string])[] = [

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { matches, ruled } from '../../crds/rule.ts';
 import { headersOf, loginOf } from './http.ts';
-import { address, auth, ca, fileKey, preset, refused } from './preset.ts';
+import { address, auth, ca, fileKey, preset, refused, refuseIfTooLarge } from './preset.ts';
 import { jsonOf } from './tree.ts';
 
 const part = (field: string) =>
@@ -41,6 +41,8 @@ export const springCloudConfig = preset({
           'Unreadable',
           'the server cannot decrypt all properties, and leaves some out: give it the key, or correct their {cipher}',
         );
+      const tooLarge = refuseIfTooLarge([...properties].reduce((sum, [name, value]) => sum + leastLength(name) + leastLength(value), 0));
+      if (tooLarge !== null) return tooLarge;
       const lines = [...properties].map(([name, value]) => `${escaped(name, true)}=${escaped(value, false)}\n`);
       return {
         kind: 'content',
@@ -77,6 +79,17 @@ function merged(sources: z.output<typeof Environment>['propertySources']): Reado
 function splitAtIndex(name: string): { readonly root: string; readonly index: string | null } {
   const found = /\[(\d+)\]/.exec(name);
   return { root: name.slice(0, found?.index), index: found?.[1] ?? null };
+}
+
+/** The text has at least so many bytes when it is escaped. To escape 2 MB would take a second. */
+function leastLength(text: string): number {
+  let length = 0;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    // Tabs and line breaks, 9 to 13, have short escapes.
+    length += code > 0x7e || (code < 0x20 && (code < 9 || code > 13)) ? 6 : 1;
+  }
+  return length;
 }
 
 /** As java.util.Properties reads it, which takes other bytes than ASCII for Latin-1. */

@@ -1,0 +1,12 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readConfig } from './external.ts';
+import { aConfig } from './testing/a-shop.ts';
+
+test('of the metadata of an ExternalConfig only its names and versions are kept', () => {
+  const config = aConfig({ http: { address: 'http://config.example.com', file: 'a' } });
+  const more = { labels: { a: 'large' }, annotations: { a: 'large' }, finalizers: ['large'], ownerReferences: [{ name: 'large' }] };
+  const { metadata } = readConfig({ ...config, metadata: { ...config.metadata, ...more } });
+  assert.equal(metadata.uid, config.metadata.uid);
+  assert.doesNotMatch(JSON.stringify(metadata), /large/);
+});
