@@ -94,6 +94,8 @@ const IMAGE = new Set([
 ]);
 /** Waiting is normal with these. */
 const USUAL = new Set(['ContainerCreating', 'PodInitializing', undefined]);
+/** A busy kubelet has not read a new ConfigMap or Secret within a second. It tries again, and the content is not the reason. */
+const SLOW_CACHE = /^failed to sync (configmap|secret) cache: /;
 const WORDS_MAX = 120;
 
 /** Null while the pod runs, or is only starting. */
@@ -118,7 +120,7 @@ function inContainer({ name, state, lastState }: Status): Trouble | null {
     const why = ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
     return { cause: 'ended', because: `container ${name} ended with exit code ${ended.exitCode}${why}`, words: said(ended.message) };
   }
-  if (!waiting || USUAL.has(waiting.reason)) return null;
+  if (!waiting || USUAL.has(waiting.reason) || SLOW_CACHE.test(waiting.message ?? '')) return null;
   return { cause: 'config', because: `container ${name} does not start (${waiting.reason})`, words: said(waiting.message) };
 }
 
