@@ -83,12 +83,14 @@ test('ten thousand large pods that are made and deleted leave nothing behind', a
       cache.drop(pod);
     }
   };
+  // Other test files share this process, so only growth counts.
+  const start = await heap();
   churn(0, 2_000);
   const before = await heap();
   churn(2_000, 10_000);
   const grown = (await heap()) - before;
   assert.ok(grown < 2, `${grown.toFixed(1)} MB more`);
-  assert.ok(before < 100, `${before.toFixed(1)} MB`);
+  assert.ok(before - start < 50, `the first 2,000 left ${(before - start).toFixed(1)} MB`);
 });
 
 const aText = (i: number) => JSON.parse(JSON.stringify(`${i}€${'x'.repeat(250_000)}`)) as string;
