@@ -70,11 +70,6 @@ export function isExpired(error: unknown): boolean {
   return error instanceof KubeError && (error.status === 410 || error.reason === TOO_LARGE);
 }
 
-/** The server may not know an option of the request. */
-export function isUnsupported(error: unknown): boolean {
-  return error instanceof KubeError && (error.status === 400 || error.status === 422);
-}
-
 /** `what` is the request, such as `GET /api/v1/pods`; `retryAfter` is the header of that name. */
 export function refusalOf(what: string, httpStatus: number, status: Status | null, retryAfter?: string | null): KubeError {
   const code = status?.code ?? httpStatus;

@@ -41,8 +41,6 @@ export type Tuning = {
 export type State = {
   /** The resourceVersion of the copy; null: a list is due. */
   version: string | null;
-  /** The server can list by a watch (WatchList), as far as we know. */
-  streaming: boolean;
   /** Tries in a row that failed. */
   failures: number;
   lastHeardAt: number | null;

@@ -84,6 +84,19 @@ test('a server without WatchList is listed in pages, of one consistent version',
   assert.equal((await server.watched()).query.resourceVersion, '5');
 });
 
+for (const [how, error] of [
+  ['500, since its etcd is too old', { code: 500, message: 'the required storage feature RequestWatchProgress is disabled' }],
+  ['410', { code: 410 }],
+] as const)
+  test(`a server that ends a streaming list with ${how} is listed in pages, without a warning`, async (t) => {
+    const { server, store, told, waits } = start(t);
+    server.pages = [{ metadata: { resourceVersion: '5' }, items: [object('a', '1')] }];
+    (await server.watched()).say({ type: 'ERROR', object: { kind: 'Status', ...error } });
+    await told('added shop/a');
+    assert.equal((await server.watched()).query.resourceVersion, '5');
+    assert.deepEqual([store.isSynced(), waits], [true, []]);
+  });
+
 test('a page that is too heavy is asked for again with fewer objects', async (t) => {
   const { server, store } = start(t, { streaming: false });
   server.mostItems = 10;
@@ -115,13 +128,14 @@ test('a list that breaks off removes nothing', async (t) => {
   assert.equal(store.list().length, 2);
 });
 
-test('a list that ends in order before it is whole is a failure, and begins anew', async (t) => {
+test('a streaming list that ends in order before it is whole is not taken for whole: an ordinary list follows', async (t) => {
   const { server, store } = start(t);
+  server.pages = [{ metadata: { resourceVersion: '5' }, items: [object('a', '1'), object('b', '2')] }];
   const first = await server.watched();
   first.say(put('a', '1'));
   first.end();
-  assert.equal((await server.watched()).query.sendInitialEvents, true);
-  assert.match(store.health().failing ?? '', /ended before its list was whole/);
+  await store.synced;
+  assert.equal(store.list().length, 2);
 });
 
 test('a watch that is silent is renewed, and its connection is given up', async (t) => {

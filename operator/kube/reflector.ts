@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { backoffMs, isExpired, isUnsupported, KubeError } from './errors.ts';
+import { backoffMs, isExpired, KubeError } from './errors.ts';
 import { type Change, openCache } from './cache.ts';
 import { listPages, type ReflectOptions, type Run, type State, type Tuning, watchOnce } from './list-watch.ts';
 import type { KubeObject } from './watch-events.ts';
@@ -40,7 +40,7 @@ const TUNING: Tuning = { stallMs: 60_000, paceMs: 1_000, baseBackoffMs: 1_000, m
 export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>): Store<T> {
   const { path, signal, log } = options;
   const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0, handlerErrors: 0 };
-  const state: State = { version: null, streaming: true, failures: 0, lastHeardAt: null, failing: null, counts };
+  const state: State = { version: null, failures: 0, lastHeardAt: null, failing: null, counts };
   const synced = Promise.withResolvers<void>();
   synced.promise.catch(() => {});
 
@@ -80,12 +80,21 @@ async function follow<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
   }
 }
 
-/** A list where one is due, then a watch to its end. */
+/** Lists if a list is due, and then watches until the stream ends. */
 async function turn<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
-  const { state } = run;
+  const { state, signal, log, path } = run;
   if (state.version !== null) state.counts.reconnects += 1;
-  if (state.version === null && !state.streaming) await listPages(run);
-  await watchOnce(run);
+  try {
+    await watchOnce(run);
+  } catch (error) {
+    const mustWait = error instanceof KubeError && error.retryAfterMs !== null;
+    if (state.version !== null || signal.aborted || mustWait) throw error;
+    // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an etcd that is too old.
+    // So an ordinary list follows any failure, as in client-go.
+    log.debug({ path, err: error }, 'the streaming list failed; an ordinary list follows');
+    await listPages(run);
+    await watchOnce(run);
+  }
 }
 
 /** Notes a failure, and returns the wait before the next try, in ms. */
@@ -96,8 +105,6 @@ function afterFailure<R extends KubeObject, T>({ state, tuning, log, path, onRef
   state.failing = error instanceof Error ? error.message : String(error);
   if (reason === 'Garbled') state.counts.garbled += 1;
   if (reason === 'Stalled') state.counts.stalls += 1;
-  // A server without WatchList refuses its options, or ignores them: then the bookmark after the list never comes.
-  if (state.version === null && (isUnsupported(error) || reason === 'Stalled')) state.streaming = false;
   if (isExpired(error)) state.version = null;
   if (reason === 'Forbidden' && state.counts.lists === 0) onRefused?.();
   const awayMs = retryAfterMs === null ? backoffMs(state.failures, { baseMs, maxMs, random }) : retryAfterMs * (1 + random() / 10);
