@@ -4,7 +4,7 @@
 needs cluster; alone cluster; packages
 cluster_up fleet
 cat <<S
-A one-node Kubernetes 1.35 with our images. Next, and after each change of the code:
+A one-node Kubernetes with our images. Next, and after each change of the code:
   export KUBECONFIG=$KUBECONFIG
   alias kubectl=$KUBECTL
   alias helm=$HELM

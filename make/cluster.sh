@@ -33,8 +33,7 @@ cluster_down() { "$ROOT/test/cluster/down.sh" --name "$1"; }
 cluster_env() {
   export CLUSTER=$1 KUBECONFIG KUBECTL HELM
   KUBECONFIG=$(kubeconfig "$1")
-  KUBECTL=${KUBE_BIN:-$CACHE/kube-v1.35.4}/kubectl
-  HELM=${KUBECTL%/*}/helm
+  KUBECTL=$BIN/kubectl HELM=$BIN/helm
 }
 
 kubeconfig() { echo "${XDG_STATE_HOME:-${HOME:-/root}/.local/state}/fleet-reload/$1/kubeconfig"; }

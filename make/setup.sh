@@ -15,12 +15,10 @@ packages() {
 }
 npm_ci() { cd "$ROOT" && npm ci --no-audit --no-fund --loglevel=error 7<&-; }
 
-# binaries: etcd, Kubernetes, CoreDNS and Helm from the Go module proxy, once a machine.
+# binaries: etcd, Kubernetes, CoreDNS and Helm, once on each machine. Sets BIN to their folder.
 binaries() {
-  if [ -n "${KUBE_BIN:-}" ] || "$ROOT/test/cluster/build.sh" --check; then return 0; fi
-  echo 'Kubernetes 1.35 and Helm 4 are built from source, once on this machine: about 6 minutes on 2 cores (4 GB of cache).'
-  progress 'building Kubernetes and Helm' "$ROOT/test/cluster/build.sh"
+  local what='Kubernetes and Helm from conda-forge'
+  [ "$(. "$ROOT/test/cluster/lib.sh"; echo $FROM)" != go ] || what='building Kubernetes and Helm with Go, once on this machine (6 to 15 minutes)'
+  progress "$what" "$ROOT/test/cluster/binaries.sh"
+  BIN=$("$ROOT/test/cluster/binaries.sh")
 }
-
-# oldest: the program that tells the quick tests what the oldest Kubernetes refuses. Without Go they skip that.
-oldest() { ! command -v go >/dev/null || progress 'building the checks of the oldest Kubernetes' "$ROOT/test/cluster/oldest.sh"; }

@@ -42,7 +42,7 @@ test('that version is the one that the chart names', () => {
 });
 
 function refusals(paths: readonly string[], input = ''): string {
-  const { status, stdout, stderr } = spawnSync('test/cluster/oldest.sh', paths, { input, encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync('test/cluster/go-tool.sh', ['oldest', ...paths], { input, encoding: 'utf8' });
   assert.equal(status, 0, stderr);
   return stdout;
 }

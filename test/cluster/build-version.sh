@@ -1,6 +1,6 @@
 #!/bin/bash
 # build-version.sh VERSION: builds Kubernetes VERSION, such as 1.33.4, from the Go module proxy into the cache, once, and prints the folder: KUBE_BIN for up.sh.
-# etcd, kubectl, CoreDNS and Helm in it are the usual ones, of build.sh. So are kubelet and kube-proxy beside a newer API server: they may be three minor
+# etcd, kubectl, CoreDNS and Helm in it are those that binaries.sh builds with Go. So are kubelet and kube-proxy beside a newer API server: they may be three minor
 # versions older than it, never newer, and the newest kubelet refuses Debian's containerd.
 . "$(dirname "$0")/lib.sh"; options "$@"; want=${ARGS[0]:-}
 [[ $want =~ ^v?(1\.([0-9]+)\.[0-9]+)$ ]] || stop "'$want' is no version of Kubernetes such as 1.33.4"
@@ -14,7 +14,7 @@ if ! there; then
 fi
 if ! there; then
   W=$(mktemp -d "$OUT/.tmp.XXXXXX"); trap 'rm -rf "$W"' EXIT; trap 'exit 130' INT TERM HUP; cd "$W"
-  # Flags as in build.sh.
+  # Flags as in binaries.sh.
   export CGO_ENABLED=0 GOWORK=off GOFLAGS='-mod=mod -trimpath -buildvcs=false'
   say "asking the Go module proxy for Kubernetes $v" >&2
   theirs=$(cd / && go mod download -json "k8s.io/kubernetes@v$v" | sed -n 's/.*"GoMod": "\(.*\)".*/\1/p') || true
@@ -27,5 +27,6 @@ if ! there; then
   go build -ldflags "-s -w -X $X.gitVersion=v$v -X $X.gitMajor=1 -X $X.gitMinor=$minor" -o "$W/" "${built[@]/#/k8s.io/kubernetes/cmd/}" 2>&1 7<&- | { grep -vE '^go: (downloading|found|finding|added)' || true; } >&2 || stop "go build of Kubernetes $v failed"
   for b in "${built[@]}"; do mv "$W/$b" "$OUT/$b"; done
 fi
-for b in $PROGRAMS helm gitops; do [ -x "$OUT/$b" ] || ln -sfn "../kube-$VERSION/$b" "$OUT/$b"; done
+KUBE_BIN='' KUBE_FROM=go "$HERE/binaries.sh" >&2
+for b in $PROGRAMS; do [ -x "$OUT/$b" ] || ln -sfn "../kube-$GO_KUBERNETES/$b" "$OUT/$b"; done
 echo "$OUT"

@@ -52,9 +52,9 @@ function dataOf(what: 'health' | 'actions', { kind }: Thing): string {
 }
 
 async function ask(...questions: readonly Question[]): Promise<readonly Answer[]> {
-  const program = (process.env.KUBECTL ?? '').replace(/kubectl$/, 'gitops');
+  const program = `${import.meta.dirname}/../cluster/go-tool.sh`;
   const answers = await new Promise<string>((resolve, reject) => {
-    const child = execFile(program, (error, stdout, stderr) =>
+    const child = execFile(program, ['gitops'], (error, stdout, stderr) =>
       error === null ? resolve(stdout) : reject(new Error(stderr || error.message, { cause: error })),
     );
     child.stdin?.end(JSON.stringify(questions));
