@@ -7,7 +7,7 @@ help: ## this list
 	@echo
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-13s %s\n", $$1, $$2}' Makefile
 	@echo
-	@echo 'Debian as root, Go 1.25, Node 20 and npm; all else is fetched. KUBE_BIN=dir uses Kubernetes binaries that are there.'
+	@echo 'Debian as root, Node 20 with npm, and micromamba, conda or Go 1.25; all else is fetched. KUBE_BIN=dir uses Kubernetes binaries that are there.'
 
 demo: ## ten nginx pods, good and bad edits, on a real Kubernetes made for it (KEEP=1 keeps it); REGISTRY=… plays it on yours
 	@make/demo.sh
@@ -21,7 +21,7 @@ outages: ## eight large outages that config caused, each played on twenty pods i
 test: ## unit tests, then a story for each promise on a real Kubernetes (KEEP=1 keeps it)
 	@make/test.sh
 
-test-all: ## the same, and all other tests
+test-all: ## the same, and the slow and disruptive tests; needs Go. Not in it: attack, partners, programs, models, dashboard, soak
 	@make/test.sh --all
 
 compat: ## the API tests and the demo on another Kubernetes, built once: VERSION=1.33.4
@@ -39,17 +39,17 @@ programs: ## nginx, PostgreSQL, Envoy and others, as their official images run t
 dashboard: ## the page of `kubectl reload dashboard` in Chromium, on made-up fleets and on a real Kubernetes
 	@make/dashboard.sh
 
-check: ## what CI runs: generate, types, lint, format, test-all
+check: ## what CI runs: generated files, types, lint, format, audit, and `make test`
 	@make/check.sh
 
 unit: ## the quick tests: no cluster, and no root but for a few of them
 	@make/unit.sh
 
 simulate: ## the seeded simulation alone, a million happenings; SEED=… replays one
-	@STEPS=$${STEPS:-1000000} make/npm.sh node test/run.ts simulation
+	@STEPS=$${STEPS:-1000000} make/npm.sh node --test --test-concurrency=2 'test/simulation/*.test.ts'
 
 fuzz: ## a million frames that are nearly right, of sidecars and of operators; FRAMES=… SEED=… replays one
-	@FRAMES=$${FRAMES:-1000000} make/npm.sh node test/run.ts fuzz
+	@FRAMES=$${FRAMES:-1000000} SEED=$${SEED:-$$(date +%s)} make/npm.sh node --test --test-concurrency=2 'test/fuzz/*.test.ts'
 
 mutants: ## does a test notice each small change of operator/plan? ONLY=room for one file of it
 	@make/npm.sh node test/mutants/run.ts $(ONLY)

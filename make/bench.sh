@@ -10,8 +10,7 @@ audit="--audit-policy-file=$ROOT/bench/audit-policy.yaml --audit-log-path=$ROOT/
 if picks 'writes|memory|tenants|link'; then
   mkdir -p dist/bench; rm -f dist/bench/*.log
   cluster_down bench
-  trap 'cluster_end bench' EXIT
-  trap 'exit 130' INT TERM HUP
+  on_exit 'cluster_end bench'
   export APISERVER_FLAGS=$audit
   progress 'starting a control plane' test/cluster/up.sh --name bench --control-plane
   cluster_env bench

@@ -1,5 +1,5 @@
 #!/bin/bash
-# check.sh: all that CI runs. No keyboard, a fresh clone, root.
+# check.sh: all that CI runs: the static checks, and `make test`. No keyboard, a fresh clone, root.
 . "$(dirname "$0")/lib.sh"
 needs cluster; packages
 cd "$ROOT"
@@ -13,4 +13,5 @@ step tsc --noEmit
 step oxlint --type-aware
 step biome format
 step node release/audit.ts
-exec make/test.sh --all
+echo "── static: $(passed $SECONDS)"
+exec make/test.sh

@@ -20,8 +20,7 @@ cluster_start() {
 # cluster_fresh NAME...: the same, from nothing; what a killed run left is cleared. They end with this script unless KEEP=1.
 cluster_fresh() {
   local name; for name; do cluster_down "$name"; done
-  trap "for name in $*; do cluster_end \$name; done" EXIT
-  trap 'exit 130' INT TERM HUP
+  for name; do [[ $AT_EXIT == *"cluster_end $name;"* ]] || on_exit "cluster_end $name"; done
   cluster_up "$@"
 }
 

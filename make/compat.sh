@@ -7,13 +7,13 @@ usage() { echo "$1  Do: make compat VERSION=1.33.4" >&2; exit 2; }
 [ "${BASH_REMATCH[1]}" -ge 30 ] || usage "VERSION=$VERSION is too old: Fleet Reload needs Kubernetes 1.30 or newer."
 # kube-proxy 1.30 has nftables behind a gate, which later ones do not know any more.
 [ "${BASH_REMATCH[1]}" != 30 ] || export PROXY_EXTRA='featureGates: {NFTablesProxyMode: true}'
-needs cluster; alone compat; packages; binaries
-cd "$ROOT"
+needs go; alone compat; packages
+cd "$ROOT"; . make/tiers.sh; begin_tests
 progress "building Kubernetes $VERSION, once on this machine" test/cluster/build-version.sh "$VERSION"
 KUBE_BIN=$(test/cluster/build-version.sh "$VERSION"); export KUBE_BIN
 
 cluster_fresh compat
-node test/run.ts api || { echo "Kubernetes $VERSION: the tests of the API fail." >&2; exit 1; }
+tier api || { echo "Kubernetes $VERSION: the tests of the API fail." >&2; exit 1; }
 cluster_fresh compat
 node demo/main.ts || { echo "Kubernetes $VERSION: the demo fails." >&2; exit 1; }
 echo "Kubernetes $VERSION: the tests of the API and the demo pass."

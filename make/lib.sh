@@ -2,7 +2,7 @@
 set -euo pipefail
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 CACHE=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/fleet-reload
-# Each test file runs in its own process. They share compiled code, which halves their CPU time.
+# The processes of the tests share compiled code, which halves their CPU time.
 export NODE_COMPILE_CACHE=$CACHE/compiled
 . "$ROOT/make/progress.sh"
 . "$ROOT/make/setup.sh"
@@ -10,6 +10,10 @@ export NODE_COMPILE_CACHE=$CACHE/compiled
 
 # What is missing is said before anything is downloaded or locked.
 needs() { "$ROOT/make/needs.sh" "$1"; }
+
+# on_exit CMD: runs CMD when the script ends, however it ends. The command that was added last runs first.
+AT_EXIT=''
+on_exit() { AT_EXIT="$1; $AT_EXIT"; trap "$AT_EXIT" EXIT; trap 'exit 130' INT TERM HUP; }
 
 # alone NAME: one of a kind at a time on this machine; the other waits, and says for what. The kernel lets go of it when we end, however we end.
 alone() {

@@ -1,15 +1,24 @@
 #!/bin/bash
-# test.sh [--all]: unit tests, then those of the API and of each promise on a real Kubernetes; with --all the rest, too. Ends after the first group that fails.
-# The clusters are test1, test2 and so on: CLUSTERS of them, or one for each processor (KEEP=1 keeps them).
-# More clusters than processors starve each other on a slow machine, and leaders then lose their Leases.
+# test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. It ends after the first tier that fails.
+# test.sh --all: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the last cluster, which is named test.
 . "$(dirname "$0")/lib.sh"
-needs cluster; alone test; packages
-[ "${1:-}" != --all ] || oldest
-cd "$ROOT"
-TALLY=dist/tally.json; mkdir -p dist; rm -f "$TALLY"
-node test/run.ts --tally "$TALLY" unit scenarios simulation fuzz
-names=(); for i in $(seq "${CLUSTERS:-$(nproc)}"); do names+=("test$i"); done
-cluster_fresh "${names[@]}"
-on=(); for name in "${names[@]}"; do on+=(--cluster "$name=$(kubeconfig "$name")"); done
-groups=(api promises); [ "${1:-}" != --all ] || groups+=(slow integration e2e hygiene)
-node test/run.ts --tally "$TALLY" "${on[@]}" "${groups[@]}"
+all=''; [ "${1:-}" != --all ] || all=1
+if [ -n "$all" ]; then needs go; export HYGIENE=1; else needs cluster; fi
+alone test; packages
+cd "$ROOT"; . make/tiers.sh; begin_tests
+
+tier units
+tier simulations
+cluster_fresh test
+tier api
+progress 'installing the operator' node test/support/install-shared.ts
+tier promises
+[ -n "$all" ] || { tier new_operator; exit; }
+
+for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
+failed=0
+for name in e2e hygiene slow; do tier $name || failed=1; done
+# Tests that change or kill the operator or the API server get a cluster of their own.
+cluster_fresh test
+for name in integration disruptive hygiene; do tier $name || failed=1; done
+exit $failed

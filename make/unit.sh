@@ -1,5 +1,7 @@
 #!/bin/bash
-# unit.sh: the quick tests. They need no cluster, and no root but for a few of them.
+# unit.sh: the tests that need no cluster. A few of them need root.
 . "$(dirname "$0")/lib.sh"
 needs packages; packages
-cd "$ROOT"; exec node test/run.ts unit scenarios simulation fuzz
+cd "$ROOT"; . make/tiers.sh; begin_tests
+tier units
+tier simulations

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { GROUPS } from './groups.ts';
 import { isIn, rowsOf, testsIn } from './support/named-tests.ts';
 
 // The last cell of a row names tests, or says that it comes `later: …`.
@@ -16,7 +15,7 @@ test('every promise is tested, or says what it waits for', () => {
 });
 
 test('make test has a story for each promise on a real cluster', () => {
-  const files = ['api', 'promises'].flatMap((name) => globSync([...(GROUPS[name]?.files ?? [])]));
+  const files = globSync(['test/{api,promises}/*.test.ts', 'test/disruptive/new-operator.test.ts']);
   const untold = rows.filter(
     ([what = '', , tests = '']) => /^I\d+$/.test(what) && !testsIn(tests).some(({ file }) => files.includes(file)),
   );
@@ -50,7 +49,7 @@ test('every scenario of an outage is in the list', () => {
 });
 
 test('every fault test is in the list', () => {
-  for (const file of globSync('test/{e2e,integration}/faults-*.test.ts'))
+  for (const file of globSync('test/{e2e,integration,disruptive}/faults-*.test.ts'))
     for (const [, title] of readFileSync(file, 'utf8').matchAll(/^(?:story|test)\('(.*)', async/gm))
       assert.ok(
         named.some((it) => it.file === file && it.title === title),

@@ -18,7 +18,7 @@ export async function converseOften<T>(
   play: (said: T) => number | Promise<number>,
   enough = FRAMES,
 ): Promise<{ readonly frames: number; readonly grownMb: number }> {
-  const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 0x7fffffff));
+  const seed = Number(process.env['SEED'] ?? 1);
   let frames = 0;
   let before = 0;
   const live = () => {

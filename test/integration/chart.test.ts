@@ -90,7 +90,7 @@ story('helm test does a real rollout, by injected sidecars, and leaves nothing',
   assert.ok(!left.split('\n').includes('fleet-reload-test'), left);
 });
 
-story('who approves may do what test/integration/charts/may-approver.txt lists, and change no policy', async ({ namespace }) => {
+story('who approves may do what test/api/may-approver.txt lists, and change no policy', async ({ namespace }) => {
   await kubectl(['create', 'rolebinding', 'on-call', '--clusterrole=fleet-reload-approver', '--user=carol', '-n', namespace]);
   isGolden(`${import.meta.dirname}/charts/may-approver.txt`, await may('carol', namespace));
 });

@@ -1,4 +1,14 @@
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+
+/** True if other stories use the same operator and cluster at this moment. */
+export function isShared(): boolean {
+  return process.env['OPERATOR'] === 'shared';
+}
+
+export function assertOwnCluster(action: string): void {
+  assert.ok(!isShared(), `This story runs beside others, so it must not ${action}. Move it to test/disruptive.`);
+}
 
 /** What a user has: `kubectl ARGS`, with what it is to read on stdin. What it printed; throws with what it complained of. */
 export function kubectl(args: readonly string[], input = ''): Promise<string> {
@@ -7,6 +17,7 @@ export function kubectl(args: readonly string[], input = ''): Promise<string> {
 
 /** The verbs of test/cluster/cluster, such as `kill apiserver`, on the cluster that CLUSTER names. */
 export function onCluster(...verb: readonly string[]): Promise<string> {
+  if (verb[0] === 'kill' || verb[0] === 'freeze') assertOwnCluster(verb.join(' '));
   return run(`${import.meta.dirname}/../cluster/cluster`, ['--name', process.env.CLUSTER ?? 'fleet', ...verb], '');
 }
 

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../operator/kube/watch-events.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, linesOf, type Pod, pidOf, restartsOf } from './containers.ts';
-import { kubectl, onCluster } from './kubectl.ts';
+import { assertOwnCluster, isShared, kubectl, onCluster } from './kubectl.ts';
 import { keepLogs } from './said.ts';
 import { until } from './until.ts';
 
@@ -37,9 +37,9 @@ export const USUAL_LEASE = ['lease.duration=15s', 'lease.renewDeadline=10s', 'le
 const ALLOWED = ['secrets.enabled=true'];
 const LEADER = 'fleetreload.dev/leader';
 
-/** Our release: nothing changes where it is installed. */
+/** Installs our release with these values, whatever a story did to it before. An operator that stories share is only followed. */
 export async function installOperator(cluster: Cluster, values: readonly string[] = []): Promise<Operator> {
-  await applyOperator(values);
+  if (!isShared() || values.length > 0) await applyOperator(values);
   return await followOperator(cluster);
 }
 
@@ -74,7 +74,10 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
         await kubectl(['delete', 'pod', '-n', SYSTEM, '--wait=false', ...restarted.map(({ metadata }) => metadata.name)]);
       await until('two replicas are Ready, and one leads', isSettled, 90_000);
     },
-    killLeader: () => process.kill(pidOf(leader(), 'operator'), 'SIGKILL'),
+    killLeader: () => {
+      assertOwnCluster('kill the leader');
+      process.kill(pidOf(leader(), 'operator'), 'SIGKILL');
+    },
     otherLeads: (before) =>
       until(`another process than ${before} leads`, () => identity() !== before && holder()?.metadata.labels?.[LEADER] === 'true', 60_000),
     connected: (namespace) => {
@@ -105,6 +108,7 @@ export async function makeSystem(): Promise<void> {
 
 /** `helm VERB fleet-reload ARGS`. */
 export function helm(verb: string, ...args: readonly string[]): Promise<string> {
+  assertOwnCluster('change the operator');
   return onCluster('helm', verb, 'fleet-reload', ...args, '--namespace', SYSTEM);
 }
 

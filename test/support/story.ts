@@ -1,63 +1,77 @@
-import { after, before, test } from 'node:test';
+/** A story is a test on a real cluster. It has a namespace of its own, so stories run in any order and side by side. */
+
+import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Cluster, openCluster } from './cluster.ts';
-import { isReady, linesOf } from './containers.ts';
-import type { Fleet } from './fleet.ts';
+import { linesOf } from './containers.ts';
+import { type Fleet, type Kind, openFleet } from './fleet.ts';
+import { kubectl } from './kubectl.ts';
 import { installOperator, type Operator } from './operator.ts';
+import { keepWords } from './said.ts';
+
+/** What a story gets. The story creates the namespace, usually with `openFleet`. The namespace is deleted after the story. */
+export type Stage = { readonly namespace: string; readonly cluster: Cluster; readonly operator: Operator; readonly t: TestContext };
+
+/** `values` are for the chart, as `--set` takes them. Only stories in test/disruptive can have values. */
+export type StoryOptions = { readonly values?: readonly string[] };
+
+/** If the story fails, its error also has the state of the namespace and the operator's last lines. */
+export function story(title: string, act: (stage: Stage) => Promise<void>, { values = [] }: StoryOptions = {}): void {
+  void test(title, async (t) => {
+    const file = basename(t.filePath ?? 'story', '.test.ts');
+    const namespace = `${file}-${createHash('sha256').update(title).digest('hex').slice(0, 5)}`;
+    const cluster = await openCluster();
+    t.after(() => cluster.close());
+    const operator = await installOperator(cluster, values);
+    const stage = { namespace, cluster, operator, t };
+    try {
+      await act(stage);
+    } catch (error) {
+      if (error instanceof Error) error.stack = `${error.stack}\n${await describeState(stage)}`;
+      throw error;
+    } finally {
+      // The tier `hygiene` searches these for the bytes of Secrets.
+      if (process.env['HYGIENE'] !== undefined) await keepWords(namespace, operator);
+      await cluster.kube.remove(`/api/v1/namespaces/${namespace}`).catch(() => {});
+    }
+  });
+}
 
 /**
- * Stories that one fleet goes through, one after another. A story that fails tells what an engineer on call would ask for first.
+ * Stories that each begin with a new fleet of one kind.
  *
- *     const story = storiesOf((cluster, operator) => openFleet(…));
+ *     const story = storiesOf(nginxFleet({ replicas: 4, … }));
  *     story('a good edit reaches every pod', async (fleet) => { … });
  */
-export function storiesOf(open: (cluster: Cluster, operator: Operator) => Promise<Fleet>, install = installOperator) {
-  let cluster: Cluster;
-  let fleet: Fleet | undefined;
-  before(async () => {
-    cluster = await openCluster();
-    fleet = await open(cluster, await install(cluster));
-  });
-  after(async () => {
-    await fleet?.close();
-    await cluster.close();
-  });
-  /** `todo`: what it waits for. It is told and shown, and fails nothing. */
-  return (title: string, act: (fleet: Fleet) => Promise<void>, { todo = false }: { readonly todo?: string | false } = {}) =>
-    void test(title, { todo }, async () => {
-      if (!fleet) throw new Error('there is no fleet');
-      try {
-        await act(fleet);
-      } catch (error) {
-        console.log(await briefing(fleet));
-        throw error;
-      }
-    });
+export function storiesOf(kind: Kind, options: StoryOptions = {}) {
+  return (title: string, act: (fleet: Fleet, t: TestContext) => Promise<void>): void =>
+    story(title, async ({ namespace, cluster, operator, t }) => act(await openFleet(namespace, kind, cluster, operator), t), options);
 }
 
-/** How the policy stands, how the pods are, what was rolled out, and the end of the operator's logs. */
-export async function briefing(fleet: Fleet): Promise<string> {
-  const { operator } = fleet;
-  const parts: Readonly<Record<string, () => unknown>> = {
-    status: fleet.status,
-    pods: () => fleet.pods().map((pod) => `${pod.metadata.name} ${pod.status?.podIP} ${isReady(pod) ? 'Ready' : 'not Ready'}`),
-    'told to reload': fleet.told,
-    serving: fleet.serving,
-    'the last Reload': async () => (await fleet.reload(fleet.status().rollout ?? 0))?.status,
-    events: async () => (await fleet.events()).map(({ reason, message }) => `${reason}: ${message}`),
-    'the Lease': operator.identity,
-    'the end of the logs': () => operator.pods().flatMap((pod) => [pod.metadata.name, ...linesOf(pod, 'operator').slice(-25)]),
+/** At most 45 lines: what an engineer on call asks for first. */
+async function describeState({ namespace, cluster, operator }: Stage): Promise<string> {
+  const get = async (...args: readonly string[]) => (await kubectl(['get', ...args, '-n', namespace])).trimEnd().split('\n');
+  const log = () => operator.pods().flatMap((pod) => linesOf(pod, 'operator'));
+  const statuses = async () => {
+    const { items } = await cluster.kube.list<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
+    return items.flatMap(({ metadata, status: { phase, outcome, because, rollout, wave, members, ...rest } = {} }) => [
+      `${metadata.name}: ${JSON.stringify({ phase, outcome, rollout, wave, members })}`,
+      `${metadata.name}: ${because}`,
+      `${metadata.name}: ${JSON.stringify(rest)}`,
+    ]);
   };
-  const told = await Promise.all(
-    Object.entries(parts).map(
-      async ([title, ask]) =>
-        `── ${title}\n${await Promise.resolve()
-          .then(ask)
-          .then(shown, (error) => `not to be had: ${error}`)}`,
-    ),
-  );
-  return told.join('\n');
-}
-
-function shown(answer: unknown): string {
-  return Array.isArray(answer) ? answer.join('\n') : JSON.stringify(answer, null, 1);
+  const parts: readonly (readonly [title: string, maxLines: number, read: () => Promise<readonly string[]> | readonly string[]])[] = [
+    [`the status of the policies in ${namespace}`, 6, statuses],
+    ['the pods', 10, () => get('pods', '-o', 'wide')],
+    ['the last warning Events', 6, () => get('events', '--field-selector=type=Warning', '--sort-by=.lastTimestamp', '--no-headers')],
+    ["the operator's last warnings", 4, () => log().filter((line) => /"level":"(warn|error|fatal)"/.test(line))],
+    ["the operator's last lines about this namespace", 14, () => log().filter((line) => line.includes(namespace))],
+  ];
+  const texts = parts.map(async ([title, maxLines, read]) => {
+    const lines = await Promise.try(read).catch((error: unknown) => [`cannot be read: ${String(error).split('\n')[0]}`]);
+    return [`── ${title}`, ...lines.slice(-maxLines)].join('\n');
+  });
+  return (await Promise.all(texts)).join('\n');
 }

@@ -27,12 +27,12 @@ after(async () => {
 });
 
 for (const [mode, values] of Object.entries(MODES))
-  test(`the operator of ${mode} may do what charts/may/${mode}.txt lists, and no more`, async () => {
+  test(`the operator of ${mode} may do what may/${mode}.txt lists, and no more`, async () => {
     const roles = await rolesOf(values);
     await kubectl(['apply', '-f', '-'], roles);
     try {
       const listed = () => listOf('rights-fleet-reload', NAMESPACES);
-      await isListed(`${import.meta.dirname}/charts/may/${mode}.txt`, listed);
+      await isListed(`${import.meta.dirname}/may/${mode}.txt`, listed);
     } finally {
       await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
     }
@@ -42,7 +42,7 @@ test('the webhook may read policies and delete pods that wait, and in its own na
   const roles = await rolesOf([]);
   await kubectl(['apply', '-f', '-'], roles);
   try {
-    await isListed(`${import.meta.dirname}/charts/may/webhook.txt`, () => listOf('rights-fleet-reload-webhook', NAMESPACES));
+    await isListed(`${import.meta.dirname}/may/webhook.txt`, () => listOf('rights-fleet-reload-webhook', NAMESPACES));
   } finally {
     await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
   }
@@ -51,7 +51,7 @@ test('the webhook may read policies and delete pods that wait, and in its own na
 test('helm test may edit in the namespace that comes and goes with it, and nowhere else', async () => {
   const roles = await rolesOf([], true);
   await kubectl(['apply', '-f', '-'], roles);
-  await isListed(`${import.meta.dirname}/charts/may/helm-test.txt`, () => listOf(TEST, [TEST, OWN, SHOP]));
+  await isListed(`${import.meta.dirname}/may/helm-test.txt`, () => listOf(TEST, [TEST, OWN, SHOP]));
 });
 
 /** The accounts and Roles that Helm would make; of the test's, its namespace too. */

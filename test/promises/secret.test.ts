@@ -5,20 +5,16 @@ import { createHash } from 'node:crypto';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { CANARY } from '../support/canary.ts';
 import { linesOf } from '../support/containers.ts';
-import { counts, each, type Fleet, openFleet, since } from '../support/fleet.ts';
+import { counts, each, type Fleet, since } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 const PASSWORD = CANARY;
+const BAD = appConfig('v3', { password: PASSWORD, refuse: `cannot log in with ${PASSWORD.slice(0, 12)}…` });
 
-const story = storiesOf((cluster, operator) =>
-  openFleet(
-    'e2e-secret',
-    appFleet({ replicas: 3, waves: '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]', maxUnavailable: 2, reloadMs: 0, source: 'Secret' }),
-    cluster,
-    operator,
-  ),
+const story = storiesOf(
+  appFleet({ replicas: 3, waves: '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]', maxUnavailable: 2, reloadMs: 0, source: 'Secret' }),
 );
 
 story('a good edit of a Secret is Confirmed by every app, told once each', async (fleet) => {
@@ -32,14 +28,16 @@ story('a good edit of a Secret is Confirmed by every app, told once each', async
 
 story('an app that answers 500 and repeats its password refuses with the status alone, and goes back', async (fleet) => {
   const old = fleet.told();
-  const reload = await fleet.rollOut(appConfig('v3', { password: PASSWORD, refuse: `cannot log in with ${PASSWORD.slice(0, 12)}…` }));
+  const reload = await fleet.rollOut(BAD);
   assert.equal(reload.status?.outcome, 'RolledBack');
   assert.match(reload.status?.because ?? '', /^web-\S+ refused \S+: POST 127\.0\.0\.1:8080\/-\/reload answered 500; back on \S+$/);
   assert.deepEqual(counts(since(old, fleet.told())), [0, 0, 2]);
-  await fleet.serves('v2');
+  await fleet.serves('v1');
 });
 
 story("the metrics have the field's names and labels, and say the stable revision only", async (fleet) => {
+  await fleet.rollOut(good('v2'));
+  await fleet.rollOut(BAD);
   const text = await fleet.operator.metrics();
   const of = (name: string, reason: string) =>
     Number(
@@ -56,6 +54,7 @@ story("the metrics have the field's names and labels, and say the stable revisio
 });
 
 story('what is in the Secret is in no log, status, event, Reload or metric, nor is any digest of it', async (fleet) => {
+  await fleet.rollOut(BAD);
   // The pods did get it.
   await fleet.edit(good('v4'));
   await until('v4 is everywhere', async () => Object.values(await fleet.serving()).every((version) => version === 'v4'), 30_000);

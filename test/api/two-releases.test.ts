@@ -2,11 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { parseAllDocuments } from 'yaml';
-import { applyDefinitions } from '../support/definitions.ts';
+import { applyDefinitions, renderAdmissionPolicies } from '../support/definitions.ts';
 import { makeAnew } from '../support/fleet.ts';
-import { kubectl, onCluster } from '../support/kubectl.ts';
-import { helm } from '../support/operator.ts';
+import { kubectl } from '../support/kubectl.ts';
 import { until } from '../support/until.ts';
 
 type Release = { readonly name: string; readonly of: string };
@@ -17,11 +15,9 @@ const NAMESPACES = [SHOP.of, BLOG.of];
 let rules = '';
 
 before(async () => {
-  // That of the tests before is of all namespaces.
-  await helm('uninstall', '--ignore-not-found', '--wait');
   await applyDefinitions();
   await Promise.all(NAMESPACES.map(makeAnew));
-  rules = (await Promise.all([SHOP, BLOG].map(rulesOf))).join('\n---\n');
+  rules = (await Promise.all([SHOP, BLOG].map(({ name, of }) => renderAdmissionPolicies(name, of)))).join('\n---\n');
   await kubectl(['apply', '-f', '-'], rules);
 });
 after(async () => {
@@ -49,13 +45,4 @@ async function made(namespace: string, by: string): Promise<string> {
     () => '',
     (error: Error) => error.message,
   );
-}
-
-async function rulesOf({ name, of }: Release): Promise<string> {
-  const rendered = await onCluster('helm', 'template', name, 'charts/fleet-reload', '-n', name, '--set', `namespaces={${of}}`);
-  return parseAllDocuments(rendered)
-    .map((document) => document.toJS() as { readonly kind: string } | null)
-    .filter((object) => object?.kind.startsWith('ValidatingAdmissionPolicy'))
-    .map((object) => JSON.stringify(object))
-    .join('\n---\n');
 }

@@ -1,29 +1,18 @@
-/** Edits of one ConfigMap, good and bad, and a fleet of four nginx pods. What nginx was told is counted in its own log. */
+/** Good edits of one ConfigMap, and a fleet of four nginx pods. What nginx was told is counted in its own log. */
 
 import assert from 'node:assert/strict';
-import { counts, each, type Fleet, openFleet, since } from '../support/fleet.ts';
+import { each, type Fleet } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { badPage, nginxFleet, page, slowPoison } from '../support/nginx-fleet.ts';
-import { applyOperator } from '../support/operator.ts';
+import { nginxFleet, page } from '../support/nginx-fleet.ts';
 import { letsNoRootIn } from '../support/pod-security.ts';
 import { storiesOf } from '../support/story.ts';
 
-const story = storiesOf((cluster, operator) =>
-  openFleet(
-    'e2e-waves',
-    nginxFleet({
-      replicas: 4,
-      waves: [
-        { upTo: 1, bake: '1s' },
-        { upTo: '50%', bake: '1s' },
-        { upTo: '100%', bake: '1s' },
-      ],
-      maxUnavailable: '50%',
-    }),
-    cluster,
-    operator,
-  ),
-);
+const WAVES = [
+  { upTo: 1, bake: '1s' },
+  { upTo: '50%', bake: '1s' },
+  { upTo: '100%', bake: '1s' },
+];
+const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%' }));
 
 story('a new fleet is adopted: it runs what the source says, nobody was signalled, and the policy is Ready', async (fleet) => {
   assert.deepEqual(fleet.told(), each(fleet.told(), 0));
@@ -54,89 +43,10 @@ story('a good edit goes through the waves, and every pod is signalled exactly on
   assert.ok(events.length <= 1 + 3 + 2, events.map(({ reason }) => reason).join(' '));
 });
 
-story('both replicas of the operator are replaced, and nobody is signalled', async (fleet) => {
-  const before = fleet.told();
-  // The next story needs that value.
-  await applyOperator(['podLogs=true']);
-  await fleet.whole(4);
-  await fleet.quiet(before);
-});
-
-story('a bad edit reaches one pod, is refused with what was seen of nginx, and is rolled back', async (fleet) => {
-  const before = fleet.told();
-  const served = new Set<string>();
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  await fleet.edit(badPage('v3'));
-  await fleet.until('the bad edit is rolled back', async () => {
-    for (const version of Object.values(await fleet.serving())) served.add(version);
-    return fleet.status().rollout === rollout && fleet.status().outcome !== undefined;
-  });
-  const reload = await fleet.ended(rollout);
-  // The canary: once for the candidate, and once for the way back.
-  assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
-  assert.deepEqual([...served], ['v2']);
-  assert.equal(reload.status?.outcome, 'RolledBack');
-  assert.match(
-    reload.status?.because ?? '',
-    /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; its log says: \[emerg\] .*unknown directive "keepalive_timeot" in \S+:3$/,
-  );
-  assert.deepEqual(
-    fleet.status().conditions?.map(({ type, status }) => `${type}=${status}`),
-    ['Ready=False', 'Reconciling=False', 'Stalled=True'],
-  );
-});
-
-story('the bad content is refused by quarantine when it is applied again, with the good one in between and without', async (fleet) => {
-  const before = fleet.told();
-  const rollouts = fleet.status().rollout;
-  for (const [content, phase] of [
-    [badPage('v3'), 'Degraded'],
-    [page('v2'), 'Healthy'],
-    [badPage('v3'), 'Degraded'],
-  ] as const) {
-    const version = await fleet.edit(content, { 'example.com/commit': `${Math.random()}` });
-    await fleet.until(
-      `the edit is seen, and the policy is ${phase}`,
-      (status) => status.observedSources?.[0]?.resourceVersion === version && status.phase === phase,
-    );
-  }
-  await fleet.quiet(before);
-  assert.equal(fleet.status().rollout, rollouts);
-});
-
-story('a slow poison is taken by nginx and found in the bake: only the canary ever ran it', async (fleet) => {
-  const before = fleet.told();
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
-  await fleet.edit(slowPoison('v4'));
-  await fleet.until('the canary bakes', (status) => status.rollout === rollout && status.bakeStartedAt !== undefined);
-  // The way back is open all the same.
-  await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze=we look into it']);
-  const reload = await fleet.ended(rollout);
-  assert.equal(reload.status?.outcome, 'RolledBack');
-  assert.match(reload.status?.because ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
-  assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
-  await fleet.serves('v2');
-});
-
-story('while the namespace is frozen the fix reaches nobody, and the policy says why; then it goes through', async (fleet) => {
-  await fleet.applyPolicy();
-  const before = fleet.told();
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  await fleet.edit(page('v5'));
-  await fleet.until('it waits', ({ phase, because }) => phase === 'Paused' && /is frozen: we look into it/.test(because ?? ''));
-  await fleet.quiet(before);
-  await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze-']);
-  const reload = await fleet.ended(rollout);
-  assert.equal(reload.status?.outcome, 'Succeeded');
-  assert.deepEqual(since(before, fleet.told()), each(before, 1));
-  await fleet.serves('v5');
-});
-
 story('an edit of annotations alone is seen, and signals nobody', async (fleet) => {
   const before = fleet.told();
   const { rollout } = fleet.status();
-  const version = await fleet.edit(page('v5'), { 'example.com/commit': 'another' });
+  const version = await fleet.edit(page('v1'), { 'example.com/commit': 'another' });
   await fleet.until('the edit is seen', (status) => status.observedSources?.[0]?.resourceVersion === version);
   await fleet.quiet(before);
   assert.deepEqual([fleet.status().phase, fleet.status().rollout], ['Healthy', rollout]);
@@ -148,9 +58,9 @@ story('a deleted source pauses and says so, the fleet keeps what it has, and the
   await kubectl(['delete', 'configmap', 'web-config', '-n', fleet.namespace]);
   await fleet.until('the policy is Paused', ({ phase }) => phase === 'Paused');
   assert.match(fleet.status().because ?? '', /ConfigMap web-config is not there/);
-  await fleet.serves('v5');
+  await fleet.serves('v1');
 
-  await fleet.edit(page('v5'));
+  await fleet.edit(page('v1'));
   await fleet.until('the policy is Healthy again', ({ phase }) => phase === 'Healthy');
   await fleet.quiet(before);
   assert.equal(fleet.status().rollout, rollout);
@@ -163,6 +73,7 @@ story('the metrics say what a rollout does: two revisions alive in its canary, a
       { upTo: '100%', bake: '0s', approval: 'Required' },
     ],
   });
+  await fleet.until('the metrics have the pods', async () => (await measured(fleet))('config_revisions_running') === 1);
   const before = await measured(fleet);
   assert.deepEqual([before('config_revisions_running'), before('config_skew_seconds')], [1, 0]);
   const rollout = (fleet.status().rollout ?? 0) + 1;
@@ -187,7 +98,7 @@ story('the metrics say what a rollout does: two revisions alive in its canary, a
   assert.equal(after('config_skew_seconds'), 0);
   assert.deepEqual(members(after), [4, 4, 4, 4]);
   const succeeded = (metrics: Measured) => metrics('rollouts_total', 'outcome="Succeeded"');
-  assert.equal(succeeded(after), succeeded(before) + 1);
+  assert.deepEqual([succeeded(before) || 0, succeeded(after)], [0, 1]);
 });
 
 /** A metric of the fleet's policy, by the labels that it has beside. */

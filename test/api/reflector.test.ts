@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
-import { execFile } from 'node:child_process';
 import { after, before, type TestContext, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { Change } from '../../operator/kube/cache.ts';
 import { connect, type Kube } from '../../operator/kube/client.ts';
 import { isExpired, isKube } from '../../operator/kube/errors.ts';
@@ -136,37 +133,6 @@ test('pages tell the same as a stream', async (t) => {
   await until('both are told', () => [whole, paged].every(({ store }) => store.get(`${NAMESPACE}/p-0`) === '99'));
 });
 
-test('an API server that is killed and comes back costs no event, and no change is made up', {
-  skip: process.env['CLUSTER'] ? false : 'CLUSTER is not set',
-}, async (t) => {
-  const { store, told } = follow(t, 'killed', { maxBackoffMs: 500 });
-  await store.synced;
-  await write('killed', 'k', 1);
-  await until('it is told', () => store.get(`${NAMESPACE}/k`) === '1');
-  await cluster('kill', 'apiserver');
-  await until('it fails', () => store.health().failing !== null);
-  await cluster('start', 'apiserver');
-  await cluster('wait');
-  await until('a write works again', () =>
-    write('killed', 'k', 2).then(
-      () => true,
-      () => false,
-    ),
-  );
-  await until('it is told', () => store.get(`${NAMESPACE}/k`) === '2');
-  assert.deepEqual(
-    told.map(({ kind, object }) => `${kind} ${object}`),
-    ['added 1', 'changed 2'],
-  );
-  // The new API server knows nothing older than itself.
-  const read = async () => {
-    const signal = AbortSignal.timeout(10_000);
-    for await (const _ of eventsOf('WATCH', await kube.watch(at(), { query: { resourceVersion: '1' }, signal })))
-      assert.fail('it was told an event');
-  };
-  await assert.rejects(read(), isExpired);
-});
-
 const labelled = (set: string, name: string, n: number) => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
@@ -206,9 +172,4 @@ function follow(
     proxy.resume();
   });
   return { store, told };
-}
-
-async function cluster(...verb: string[]): Promise<void> {
-  const tool = fileURLToPath(new URL('../cluster/cluster', import.meta.url));
-  await promisify(execFile)(tool, ['--name', process.env['CLUSTER'] ?? '', ...verb]);
 }

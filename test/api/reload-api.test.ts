@@ -5,12 +5,11 @@ import { after, test } from 'node:test';
 import { parse } from 'yaml';
 import { Reload } from '../../crds/reload.ts';
 import { anApiUser, eventually } from '../support/api-user.ts';
-import { applyOperator } from '../support/operator.ts';
+import { renderAdmissionPolicies } from '../support/definitions.ts';
 
-/** It may say what others said. */
-const OPERATOR = 'system:serviceaccount:fleet-reload-system:fleet-reload';
-
-const { run, kubectl, create, patch, columns, alike, leave } = await anApiUser();
+const { run, kubectl, create, patch, columns, alike, leave, namespace } = await anApiUser();
+/** The operator's account. It may write what others said. */
+const OPERATOR = `system:serviceaccount:${namespace}-system:${namespace}-system-fleet-reload`;
 after(leave);
 
 test('a Reload is a record: its status can be written, what it records cannot be changed', async () => {
@@ -169,7 +168,9 @@ test("a rollout's Reload is named after it, and a wish is not:", async (t) => {
 });
 
 test('whoever says something says it in their own name:', async (t) => {
-  await applyOperator(['replicas=0', 'injection.replicas=0']);
+  const rules = await renderAdmissionPolicies(`${namespace}-system`, namespace);
+  await kubectl(['apply', '-f', '-'], rules);
+  t.after(() => kubectl(['delete', '-f', '-'], rules));
   const refused = (field: string, user: string) =>
     new RegExp(
       `denied request: ${field} must be your own user name, ${user}, or be left out [(]a merge patch keeps the one that is there: use --type json[)]\\n$`,

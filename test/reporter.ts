@@ -1,0 +1,86 @@
+/**
+ * The reporter of `node --test` in make/tiers.sh. `make test` runs `node --test` several times, so each run appends its failures and its counts to
+ * the file that TEST_RESULTS names. `node test/reporter.ts` prints them after the last run: a CI often shows only the last 100 lines.
+ */
+
+import { appendFileSync, readFileSync } from 'node:fs';
+import { relative } from 'node:path';
+import { Readable } from 'node:stream';
+import { spec, type TestEvent } from 'node:test/reporters';
+import { inspect } from 'node:util';
+
+type Failure = { readonly kind: 'failure'; readonly title: string; readonly details: string };
+type Counts = { readonly kind: 'counts'; readonly counts: Readonly<Record<string, number>> };
+export type Result = Failure | Counts;
+
+/** The name of each count in Node's own summary, and in its event. */
+const COUNTS = {
+  tests: 'tests',
+  suites: 'suites',
+  pass: 'passed',
+  fail: 'failed',
+  cancelled: 'cancelled',
+  skipped: 'skipped',
+  todo: 'todo',
+};
+const MAX_TITLES = 8;
+const MAX_DETAIL_LINES = 72;
+const MAX_LINE_LENGTH = 400;
+
+/** Node's `spec` reporter, without the counts of this one run. */
+export default async function* report(events: AsyncIterable<TestEvent>): AsyncGenerator<string> {
+  yield* Readable.from(recordResults(events)).pipe(new spec());
+}
+
+async function* recordResults(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
+  let isCounted = false;
+  // Tests share this process. One that calls `process.exit(0)` would drop all tests behind it without a word.
+  process.on('exit', () => isCounted || record({ kind: 'failure', title: 'a test ended the process', details: process.argv.join(' ') }));
+  for await (const event of events) {
+    const { type, data } = event;
+    if (type === 'test:fail' && !data.todo && !isOnlyParent(data.details.error))
+      record({ kind: 'failure', title: `${data.name} (${relative('.', data.file ?? '')})`, details: describe(data.details.error) });
+    if (type === 'test:summary' && data.file === undefined) {
+      isCounted = true;
+      record({ kind: 'counts', counts: data.counts });
+    }
+    if (type !== 'test:diagnostic' || data.file !== undefined) yield event;
+  }
+}
+
+function isOnlyParent(error: Error): boolean {
+  return 'failureType' in error && error.failureType === 'subtestsFailed';
+}
+
+function describe({ cause, message }: Error): string {
+  const text = cause instanceof Error ? (cause.stack ?? cause.message) : typeof cause === 'string' ? message : inspect(cause);
+  return text.replaceAll(/^\s+at .*node:.*$/gm, '');
+}
+
+function record(result: Result): void {
+  appendFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', `${JSON.stringify(result)}\n`);
+}
+
+/** At most 95 lines: the failed tests, the details of the first one, and the counts of all runs. */
+export function summarize(results: readonly Result[]): readonly string[] {
+  const failures = results.filter((result) => result.kind === 'failure');
+  const counts = results.flatMap((result) => (result.kind === 'counts' ? [result.counts] : []));
+  const sums = Object.entries(COUNTS).map(([name, field]) => `ℹ ${name} ${counts.reduce((sum, run) => sum + (run[field] ?? 0), 0)}`);
+  const [first] = failures;
+  if (first === undefined) return sums;
+  const titles = failures.slice(0, MAX_TITLES).map(({ title }) => `✖ ${title}`);
+  return [`Failures: ${failures.length}`, ...titles, `The first one: ${first.title}`, ...shorten(first.details), ...sums];
+}
+
+/** Keeps the start, which has the assertion, and the end, which has the state of the cluster. */
+function shorten(details: string): readonly string[] {
+  const lines = details.split('\n').flatMap((line) => (line.trim() === '' ? [] : [`  ${line.slice(0, MAX_LINE_LENGTH)}`]));
+  return lines.length <= MAX_DETAIL_LINES ? lines : [...lines.slice(0, 24), '  …', ...lines.slice(25 - MAX_DETAIL_LINES)];
+}
+
+if (import.meta.main) {
+  const lines = readFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', 'utf8').split('\n');
+  const results = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Result);
+  console.log(`\n${summarize(results).join('\n')}`);
+  if (results.some(({ kind }) => kind === 'failure')) process.exitCode = 1;
+}
