@@ -1,7 +1,8 @@
 #!/bin/bash
-# needs.sh packages|cluster|go: what this machine lacks and what to do about it, within 2 s and before anything is downloaded.
+# needs.sh packages|images|cluster|go: what this machine lacks and what to do about it, within 2 s and before anything is downloaded.
 #   packages  what npm needs: generate, fmt, unit, simulate
-#   cluster   that, and what a real Kubernetes on this machine needs: demo, test, check, cluster, images
+#   images    that, Debian and root
+#   cluster   that, and a way to get Kubernetes: demo, test, check, cluster
 #   go        all that, and Go: test-all, compat
 set -uo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -25,6 +26,9 @@ cluster() {
   fi
   [ "$(id -u)" = 0 ] || lacks+=("root, for namespaces, cgroups and containerd; you are $(id -un).  Do: sudo -E env PATH=\"\$PATH\" make …; \`make simulate\` needs no root")
   . "$root/test/cluster/lib.sh"; set +e
+  local packages; packages=$(lacking $CONTROL_PLANE $NODE_TOO | sort -u | xargs)
+  [ -z "$packages" ] || command -v apt-get >/dev/null || lacks+=("the programs of Debian's packages $packages, and there is no apt-get here.  Do: install them")
+  [ "$1" != images ] || return
   local missing; missing=$(missing_binaries)
   if [ -n "$missing" ] && [ $FROM = user ]; then lacks+=("in KUBE_BIN=$KUBE_BIN: $missing.  Do: put them there, or unset KUBE_BIN"); fi
   if [ -n "$missing" ] && [ $FROM = go ]; then
@@ -32,10 +36,8 @@ cluster() {
     local free; free=$(df -Pk "$(dirname "$(realpath -m "$CACHE")")" 2>/dev/null | awk 'NR==2 {print int($4 / 1048576)}')
     [ "${free:-99}" -ge 6 ] || lacks+=("6 GB of free disk to build Kubernetes with Go: there are $free GB.  Do: free some, or install micromamba")
   fi
-  local packages; packages=$(lacking $CONTROL_PLANE $NODE_TOO | sort -u | xargs)
-  [ -z "$packages" ] || command -v apt-get >/dev/null || lacks+=("the programs of Debian's packages $packages, and there is no apt-get here.  Do: install them")
 }
-[ "${1:-packages}" = packages ] || cluster
+[ "${1:-packages}" = packages ] || cluster "$1"
 [ "${1:-}" != go ] || has_go || lacks+=("Go 1.25 or later.  Do: take it from https://go.dev/dl. \`make test\` and \`make demo\` need no Go if micromamba is there")
 
 [ ${#lacks[@]} -gt 0 ] || exit 0

@@ -41,7 +41,7 @@ simulations() { node_test 10 --test-concurrency="$(nproc)" 'test/{simulation,fuz
 slow() { node_test 15 --import=./test/fixed-seed.ts --test-concurrency="$(nproc)" '{sidecar,test}/*.slow.test.ts'; }
 
 # The tiers below need a cluster. `api` needs one without our chart.
-SIDE_BY_SIDE=--test-concurrency=$(($(nproc) + 1))
+SIDE_BY_SIDE=--test-concurrency=$((2 * $(nproc)))
 api() { node_test 10 $SIDE_BY_SIDE 'test/api/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
 promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/*.test.ts'; }

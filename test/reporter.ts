@@ -11,7 +11,7 @@ import { inspect } from 'node:util';
 
 type Failure = { readonly kind: 'failure'; readonly title: string; readonly details: string };
 type Counts = { readonly kind: 'counts'; readonly counts: Readonly<Record<string, number>> };
-export type Result = Failure | Counts;
+type Result = Failure | Counts;
 
 /** The name of each count in Node's own summary, and in its event. */
 const COUNTS = {
@@ -33,19 +33,21 @@ export default async function* report(events: AsyncIterable<TestEvent>): AsyncGe
 }
 
 async function* recordResults(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
-  let isCounted = false;
-  // Tests share this process. One that calls `process.exit(0)` would drop all tests behind it without a word.
-  process.on('exit', () => isCounted || record({ kind: 'failure', title: 'a test ended the process', details: process.argv.join(' ') }));
   for await (const event of events) {
     const { type, data } = event;
     if (type === 'test:fail' && !data.todo && !isOnlyParent(data.details.error))
-      record({ kind: 'failure', title: `${data.name} (${relative('.', data.file ?? '')})`, details: describe(data.details.error) });
+      record({ kind: 'failure', title: `${data.name} (${testFile(data)})`, details: describe(data.details.error) });
     if (type === 'test:summary' && data.file === undefined) {
-      isCounted = true;
+      process.off('exit', recordEarlyExit);
       record({ kind: 'counts', counts: data.counts });
     }
     if (type !== 'test:diagnostic' || data.file !== undefined) yield event;
   }
+}
+
+/** `file` is where `test()` was called, which may be a helper. `entryFile` is not in Node's types yet. */
+function testFile({ file = '', entryFile = file }: { readonly file?: string | undefined; readonly entryFile?: string }): string {
+  return relative('.', entryFile);
 }
 
 function isOnlyParent(error: Error): boolean {
@@ -57,12 +59,17 @@ function describe({ cause, message }: Error): string {
   return text.replaceAll(/^\s+at .*node:.*$/gm, '');
 }
 
+/** Unit tests share the reporter's process. One that calls `process.exit(0)` would drop all tests behind it without a word. */
+function recordEarlyExit(): void {
+  record({ kind: 'failure', title: 'a test ended the process', details: process.argv.slice(1).join(' ') });
+}
+
 function record(result: Result): void {
   appendFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', `${JSON.stringify(result)}\n`);
 }
 
 /** At most 95 lines: the failed tests, the details of the first one, and the counts of all runs. */
-export function summarize(results: readonly Result[]): readonly string[] {
+function summarize(results: readonly Result[]): readonly string[] {
   const failures = results.filter((result) => result.kind === 'failure');
   const counts = results.flatMap((result) => (result.kind === 'counts' ? [result.counts] : []));
   const sums = Object.entries(COUNTS).map(([name, field]) => `ℹ ${name} ${counts.reduce((sum, run) => sum + (run[field] ?? 0), 0)}`);
@@ -83,4 +90,4 @@ if (import.meta.main) {
   const results = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Result);
   console.log(`\n${summarize(results).join('\n')}`);
   if (results.some(({ kind }) => kind === 'failure')) process.exitCode = 1;
-}
+} else process.on('exit', recordEarlyExit);

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+
+/** Runs each text as a test file in a `node --test` of its own. Returns the closing lines, and their exit code. */
+function runAndSummarize(t: TestContext, ...texts: readonly string[]) {
+  const folder = mkdtempSync(join(tmpdir(), 'reporter-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const options = { env: { TEST_RESULTS: join(folder, 'results') }, encoding: 'utf8' } as const;
+  for (const [i, text] of texts.entries()) {
+    const file = join(folder, `${i}.test.mjs`);
+    writeFileSync(file, `import { test } from 'node:test';\n${text}`);
+    spawnSync(process.execPath, ['--test', '--test-isolation=none', '--test-reporter=./test/reporter.ts', file], options);
+  }
+  const { stdout, status } = spawnSync(process.execPath, ['test/reporter.ts'], options);
+  return { stdout, status };
+}
+
+test('the closing lines count the tests of all runs, and have the start and the end of a long failure within 100 lines', (t) => {
+  const message = ['the assertion', ...Array.from({ length: 500 }, (_, n) => `line ${n}`), 'the last line of the operator'].join('\n');
+  const failing = Array.from({ length: 20 }, (_, n) => `test('bad ${n}', () => { throw new Error(${JSON.stringify(message)}); });`);
+  const { stdout, status } = runAndSummarize(t, `test('good', () => {});`, failing.join('\n'));
+  assert.equal(status, 1);
+  assert.ok(stdout.split('\n').length < 100);
+  assert.match(stdout, /The first one: bad 0 \(.*1\.test\.mjs\)\n.*the assertion\n[^]*the last line of the operator\n/);
+  assert.match(stdout, /^ℹ tests 21\nℹ suites 0\nℹ pass 1\nℹ fail 20$/m);
+});
+
+test('a test that ends the shared process with code 0 is a failure', (t) => {
+  const { stdout, status } = runAndSummarize(t, `test('leaves', () => process.exit(0)); test('never runs', () => {});`);
+  assert.equal(status, 1);
+  assert.match(stdout, /a test ended the process/);
+});
