@@ -1,92 +1,108 @@
-import { parseArgs } from 'node:util';
-import { millis } from '../crds/duration.ts';
+/** The command lines of the operator, the webhook and the program for ExternalConfigs. */
 
-/** An option of a program: `--link-port`, its default, and what it is for. */
-export type Flag = { readonly flag: string; readonly fallback: string; readonly says: string };
+import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 
-/** What the user typed is wrong, or help was asked for: a text to print, and an exit code. */
+/** One flag. `fallback` is the default, as a user would type it. `parse` throws an Error that says what is wrong with a value. */
+export type Flag<T> = { readonly name: string; readonly fallback: string; readonly help: string; readonly parse: (text: string) => T };
+
+type Flags = Readonly<Record<string, Flag<unknown>>>;
+
+/** The parsed value of each flag, under the flag's key in the table. */
+export type FlagValues<F extends Flags> = { readonly [K in keyof F]: ReturnType<F[K]['parse']> };
+
+/** The help, or an error in the command line: a text to print, and an exit code. */
 export type Usage = { readonly text: string; readonly exitCode: number };
 
 export function isUsage(parsed: object): parsed is Usage {
   return 'exitCode' in parsed;
 }
 
-/** Reads values of flags, and collects what is wrong with them. */
-export type Reading = {
-  readonly text: (flag: Flag) => string;
-  readonly port: (flag: Flag) => number;
-  /** `shop,web`; each once. */
-  readonly names: (flag: Flag) => readonly string[];
-  readonly duration: (flag: Flag) => number;
-  readonly logLevel: (flag: Flag) => string;
-  readonly wrong: string[];
+export function flag<T>(name: string, fallback: string, parse: (text: string) => T, help: string): Flag<T> {
+  return { name, fallback, parse, help };
+}
+
+/** Parses `args`, which do not include the program's name. Prints nothing and never exits. */
+export function parseFlags<F extends Flags>(name: string, description: string, flags: F, args: readonly string[]): FlagValues<F> | Usage {
+  let output = '';
+  const write = (text: string) => (output += text);
+  const command = new Command(name)
+    .description(description)
+    .configureOutput({ writeOut: write, writeErr: write })
+    .configureHelp({ helpWidth: Infinity })
+    .showHelpAfterError('See --help')
+    .exitOverride();
+  const options = Object.entries(flags).map(([key, it]) => ({ key, option: createOption(it), flag: it }));
+  for (const { option } of options) command.addOption(option);
+  // commander suggests the nearest flag for `--leas x`, but not for `--leas=x`.
+  const words = args.flatMap((arg) => /^(--[^=]+)=(.*)$/s.exec(arg)?.slice(1) ?? arg);
+  try {
+    command.parse(words, { from: 'user' });
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error;
+    return { text: output.trimEnd(), exitCode: error.exitCode === 0 ? 0 : 2 };
+  }
+  const values = options.map(({ key, option, flag: { parse, fallback } }) => {
+    const text = command.getOptionValue(option.attributeName()) as string | undefined;
+    return [key, parse(text ?? fallback)];
+  });
+  return Object.fromEntries(values) as FlagValues<F>;
+}
+
+/** The option checks a value and keeps its text: commander would turn a parsed null into ''. */
+function createOption({ name, fallback, parse, help }: Flag<unknown>): Option {
+  return new Option(`${name} <value>`, fallback === '' ? help : `${help} (${fallback})`).argParser((text) => {
+    try {
+      parse(text);
+      return text;
+    } catch (error) {
+      throw new InvalidArgumentError((error as Error).message);
+    }
+  });
+}
+
+export function textOrNull(text: string): string | null {
+  return text || null;
+}
+
+export function port(text: string): number {
+  const number = Number(text);
+  if (!Number.isInteger(number) || number < 0 || number > 65535) throw new Error('A port is a number from 0 to 65535.');
+  return number;
+}
+
+/** `a, b` is ['a', 'b']. */
+export function list(text: string): readonly string[] {
+  return text.split(',').flatMap((entry) => entry.trim() || []);
+}
+
+/** Returns each name once. An empty text is an empty list. */
+export function namespaceList(text: string): readonly string[] {
+  const names = list(text);
+  if (names.length === 0 && text !== '') throw new Error('The list names no namespace.');
+  const invalid = names.find((name) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name));
+  if (invalid !== undefined) throw new Error(`${invalid} is not a valid name for a namespace.`);
+  return [...new Set(names)];
+}
+
+/** An empty text is null: all namespaces. */
+export function namespacesOrAll(text: string): readonly string[] | null {
+  return text === '' ? null : namespaceList(text);
+}
+
+function logLevel(text: string): string {
+  if (!['debug', 'info', 'warn', 'error'].includes(text)) throw new Error('The levels are debug, info, warn and error.');
+  return text;
+}
+
+/** The flags that all three programs have. */
+export const COMMON_FLAGS = {
+  httpPort: flag('--http-port', '9090', port, '/metrics, for Prometheus; it asks for the bearer token $METRICS_TOKEN, where there is one'),
+  probePort: flag('--probe-port', '9091', port, '/healthz and /readyz, for the kubelet alone'),
+  logLevel: flag('--log-level', 'info', logLevel, 'debug, info, warn or error'),
+  kubeconfig: flag('--kubeconfig', '', textOrNull, "a file; default: $KUBECONFIG, or the pod's own ServiceAccount"),
 };
 
-const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
-
-/** The command line, or what to tell the user. `title`: the program in a sentence. */
-export function readFlags(title: string, flags: readonly Flag[], args: readonly string[]): Reading | Usage {
-  const config = Object.fromEntries(flags.map(({ flag }) => [flag, { type: 'string' as const }]));
-  const unknown = args
-    .filter((arg) => arg.startsWith('--'))
-    .map((arg) => arg.slice(2).replace(/=.*/s, ''))
-    .find((name) => name !== 'help' && !(name in config));
-  if (args.includes('--help')) return { text: help(title, flags), exitCode: 0 };
-  if (unknown !== undefined)
-    return { text: `no such option: --${unknown}. Did you mean --${nearest(unknown, flags)}? See --help`, exitCode: 2 };
-
-  let values: Record<string, string | boolean | undefined>;
-  try {
-    ({ values } = parseArgs({ args: [...args], options: config, strict: true }));
-  } catch (error) {
-    return { text: `${(error as Error).message}. See --help`, exitCode: 2 };
-  }
-  const text = ({ flag, fallback }: Flag) => String(values[flag] ?? fallback);
-  const wrong: string[] = [];
-  return { text, port, names, duration, logLevel, wrong };
-
-  function port(option: Flag): number {
-    const number = Number(text(option));
-    if (!Number.isInteger(number) || number < 0 || number > 65535) wrong.push(`--${option.flag} ${text(option)} is no port: 0 to 65535`);
-    return number;
-  }
-
-  function names(option: Flag): readonly string[] {
-    const said = text(option)
-      .split(',')
-      .map((name) => name.trim())
-      .filter((name) => name !== '');
-    const bad = said.find((name) => !NAMESPACE.test(name));
-    if (said.length === 0 && text(option) !== '') wrong.push(`--${option.flag} ${text(option)} names nothing`);
-    if (bad !== undefined) wrong.push(`--${option.flag}: ${bad} is no name of a namespace`);
-    return [...new Set(said)];
-  }
-
-  function duration(option: Flag): number {
-    try {
-      return millis(text(option));
-    } catch (error) {
-      wrong.push(`--${option.flag}: ${(error as Error).message}`);
-      return 0;
-    }
-  }
-
-  function logLevel(option: Flag): string {
-    const level = text(option);
-    if (!['debug', 'info', 'warn', 'error'].includes(level)) wrong.push(`--${option.flag} ${level} is none of debug, info, warn, error`);
-    return level;
-  }
-}
-
-function help(title: string, flags: readonly Flag[]): string {
-  const rows = flags.map(({ flag, fallback, says }) => `  --${flag.padEnd(22)} ${says}${fallback ? ` (${fallback})` : ''}`);
-  return [title, '', ...rows].join('\n');
-}
-
-/** The flag that shares the most pairs of letters with what was typed. */
-function nearest(name: string, flags: readonly Flag[]): string {
-  const pairs = (word: string) => new Set(Array.from({ length: word.length - 1 }, (_, i) => word.slice(i, i + 2)));
-  const typed = pairs(name);
-  const score = (flag: string) => [...pairs(flag)].filter((pair) => typed.has(pair)).length / (flag.length + name.length);
-  return flags.map(({ flag }) => flag).toSorted((a, b) => score(b) - score(a))[0] ?? 'help';
+/** The bearer token that /metrics asks for, or null for none. The token is not a flag, because others can read a command line. */
+export function readMetricsToken(env: NodeJS.ProcessEnv): string | null {
+  return env['METRICS_TOKEN']?.trim() || null;
 }

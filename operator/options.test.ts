@@ -5,19 +5,19 @@ import { parseOptions } from './options.ts';
 import { parseWebhookOptions } from './webhook-options.ts';
 
 const wrong: [args: string[], says: RegExp][] = [
-  [['--lease-duraton', '4s'], /no such option: --lease-duraton. Did you mean --lease-duration\?/],
-  [['--link-port', 'https'], /--link-port https is no port: 0 to 65535/],
-  [['--link-groups', 'X25519:MLKEM768'], /--link-groups: no sidecar agrees on a key by "MLKEM768", but by X25519MLKEM768, X25519,/],
-  [['--link-groups='], /--link-groups: no sidecar agrees on a key by ""/],
-  [['--retry-period', 'soon'], /--retry-period: "soon" is no duration such as 30s/],
+  [['--lease-duraton', '4s'], /unknown option '--lease-duraton'\n\(Did you mean --lease-duration\?/],
+  [['--link-port', 'https'], /--link-port .* 'https' is invalid. A port is a number from 0 to 65535/],
+  [['--link-groups', 'X25519:MLKEM768'], /--link-groups .* Sidecars do not offer "MLKEM768". They offer X25519MLKEM768, X25519,/],
+  [['--link-groups='], /--link-groups .* Sidecars do not offer ""/],
+  [['--retry-period', 'soon'], /--retry-period .* "soon" is no duration such as 30s/],
   [['--lease-duration', '2s'], /--lease-duration must be longer than --renew-deadline/],
   [['--serving-life', '30s'], /--serving-life must be a minute at least/],
   [['--ca-life', '30m'], /--ca-life must be an hour at least/],
-  [['--namespaces', 'shop,Blog'], /--namespaces: Blog is no name of a namespace/],
-  [['--namespaces', ','], /--namespaces , names nothing/],
+  [['--namespaces', 'shop,Blog'], /--namespaces .* Blog is not a valid name for a namespace/],
+  [['--namespaces', ','], /--namespaces .* ',' is invalid. The list names no namespace/],
   [['--namespaces', 'shop', '--secrets-in', 'shop,blog'], /--secrets-in names blog, and --namespaces does not/],
-  [['--messages', '{"receivers":[{"name":"team"}]}'], /--messages: receivers.0.kind: /],
-  [['--log-level', 'loud'], /--log-level loud is none of debug, info, warn, error/],
+  [['--messages', '{"receivers":[{"name":"team"}]}'], /--messages .* receivers.0.kind: /],
+  [['--log-level', 'loud'], /--log-level .* 'loud' is invalid. The levels are debug, info, warn and error/],
   [['serve'], /serve/],
 ];
 
