@@ -1,7 +1,6 @@
 import { openCa } from './leader/ca.ts';
 import { METRICS_LIMITS, metricsPages, PROBE_LIMITS, probePages, serveHttp } from './pages.ts';
 import { type CaBundle, keepCaBundle, keepWebhookKeys, type WebhookKeys } from './leader/webhook-keys.ts';
-import { openAsk } from './gates/ask.ts';
 import { connect } from './kube/client.ts';
 import { LIST_WEIGHT } from './kube/list-in-pages.ts';
 import { elect } from './kube/lease.ts';
@@ -56,16 +55,7 @@ async function run(options: Options): Promise<void> {
 
   const endpoint = endpointIn(process.env);
   if (typeof endpoint === 'string') log.warn({ because: endpoint }, 'there are no traces');
-  // Whoever starts this program names the endpoint, which may well be beside it.
-  const traces =
-    endpoint === null || typeof endpoint === 'string'
-      ? null
-      : openTraces(
-          endpoint,
-          openAsk(machineClock, () => true),
-          machineClock,
-          log,
-        );
+  const traces = endpoint instanceof URL ? await openTraces(endpoint, machineClock, log) : null;
   const lead = openLead({
     log,
     metrics,
