@@ -38,6 +38,7 @@ const mayImport: Record<string, readonly string[]> = {
     'crds',
     'sidecar/protocol.ts',
     'node:',
+    'fast-json-patch',
     'undici',
     'zod',
   ],

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import jsonPatch from 'fast-json-patch';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../kube/errors.ts';
 import { openRecall } from '../leader/recall.ts';
@@ -284,14 +285,10 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     return undefined;
   };
   const recordStatus = (operations: readonly Operation[]) => {
-    const stored = (path: string) =>
-      path
-        .split('/')
-        .slice(1)
-        .reduce<unknown>((at, key) => (at as Record<string, unknown> | undefined)?.[key], policy);
     const tests = operations.filter(({ op, path }) => op === 'test' && path.startsWith('/status'));
     assert.ok(tests.length > 0, 'the write tests the status');
-    for (const { path, value } of tests) assert.equal(value, stored(path) ?? null, `${path} is what the API server has`);
+    for (const { path, value } of tests)
+      assert.equal(value, jsonPatch.getValueByPointer(policy, path) ?? null, `${path} is what the API server has`);
     const status = operations.find(({ op }) => op === 'add')?.value as ReloadPolicy['status'];
     const written = { ...given, metadata: { ...given.metadata, resourceVersion: '2' }, status };
     policy = written;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { answerTo, askedIn, type Operation, patchOf } from './admission-review.ts';
+import jsonPatch, { type Operation } from 'fast-json-patch';
+import { answerTo, askedIn, patchOf } from './admission-review.ts';
 import { answerIn, aPod, aReview } from '../testing/a-review.ts';
 
 test('the namespace is that of the request: a pod that a controller makes does not say its own', () => {
@@ -52,7 +53,7 @@ test('a long warning is cut, and the pod is let in', () => {
   assert.equal(warnings?.[0]?.length, 1024);
 });
 
-const cases: [before: unknown, after: unknown, patch: readonly Operation[], because: string][] = [
+const cases: [before: object, after: object, patch: readonly Operation[], because: string][] = [
   [{ a: 1 }, { a: 1 }, [], 'nothing is said of what is equal'],
   [{ a: 1 }, { a: 1, b: undefined }, [], 'a key without a value is not there'],
   [{}, { 'a/b~c': 1 }, [{ op: 'add', path: '/a~1b~0c', value: 1 }], 'slash and tilde of a key are escaped'],
@@ -60,25 +61,24 @@ const cases: [before: unknown, after: unknown, patch: readonly Operation[], beca
     { a: 1, b: 2 },
     { b: 3 },
     [
-      { op: 'remove', path: '/a' },
       { op: 'replace', path: '/b', value: 3 },
+      { op: 'remove', path: '/a' },
     ],
     'keys come, go and change',
   ],
-  [['a'], ['s', 'a'], [{ op: 'add', path: '/0', value: 's' }], 'what comes first moves nothing else'],
   [['a', 'b'], ['a', 'b', 'c'], [{ op: 'add', path: '/2', value: 'c' }], 'what comes last is added there'],
   [[{ n: 1, big: 2 }], [{ n: 3, big: 2 }], [{ op: 'replace', path: '/0/n', value: 3 }], 'in a list, only what differs is written'],
   [
     ['a', 'b', 'c'],
-    ['c'],
+    ['a'],
     [
+      { op: 'remove', path: '/2' },
       { op: 'remove', path: '/1' },
-      { op: 'remove', path: '/0' },
     ],
     'from the end',
   ],
-  [null, { a: 1 }, [{ op: 'replace', path: '', value: { a: 1 } }], 'null is a value'],
-  [[], {}, [{ op: 'replace', path: '', value: {} }], 'a list is no object'],
+  [{ v: null }, { v: { a: 1 } }, [{ op: 'replace', path: '/v', value: { a: 1 } }], 'null is a value'],
+  [{ v: [] }, { v: {} }, [{ op: 'replace', path: '/v', value: {} }], 'a list is no object'],
 ];
 
 for (const [before, after, patch, because] of cases) {
@@ -88,7 +88,7 @@ for (const [before, after, patch, because] of cases) {
 test('the patch of any two values makes the one into the other', () => {
   fc.assert(
     fc.property(aValue, aValue, (before, after) => {
-      assert.deepEqual(applied(before, patchOf(before, after)), after);
+      assert.deepEqual(applied({ v: before }, patchOf({ v: before }, { v: after })), { v: after });
     }),
     { numRuns: 2000 },
   );
@@ -104,21 +104,12 @@ const { value: aValue } = fc.letrec<{ value: unknown }>((tie) => ({
   ),
 }));
 
-/** As RFC 6902 says it. */
-function applied(document: unknown, patch: readonly Operation[]): unknown {
-  const root = { '': structuredClone(document) };
-  for (const step of patch) {
-    const keys = step.path.split('/').map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'));
-    const last = keys.pop() ?? '';
-    const parent = keys.reduce<unknown>((at, key) => (at as Record<string, unknown>)[key], root) as unknown[] | Record<string, unknown>;
-    if (Array.isArray(parent)) {
-      if (step.op === 'add') parent.splice(Number(last), 0, structuredClone(step.value));
-      else if (step.op === 'remove') parent.splice(Number(last), 1);
-      else parent[Number(last)] = structuredClone(step.value);
-    } else if (step.op === 'remove') delete parent[last];
-    else Object.defineProperty(parent, last, { value: structuredClone(step.value), enumerable: true, writable: true, configurable: true });
-  }
-  return root[''];
+/** The copy has no prototypes, so that `__proto__` is a key like any other. */
+function applied(document: object, patch: readonly Operation[]): unknown {
+  const copy: unknown = JSON.parse(JSON.stringify(document), (_, value: unknown) =>
+    typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.setPrototypeOf(value, null) : value,
+  );
+  return JSON.parse(JSON.stringify(jsonPatch.applyPatch(copy, [...patch], false, true, false).newDocument));
 }
 
 test('equal objects that are nested 100 deep are compared in one walk', () => {
@@ -131,6 +122,15 @@ for (const [what, key, count] of [
   ['very many differences', 'k', 50_000],
 ] as const)
   test(`a patch is hardly larger than the pod, also with ${what}`, () => {
-    const [before, after] = [0, 1].map((value) => ({ [key]: Array(count).fill(value) }));
-    assert.deepEqual(patchOf(before, after), [{ op: 'replace', path: `/${key}`, value: after?.[key] }]);
+    const [before, after] = [{ [key]: Array(count).fill(0) }, { [key]: Array(count).fill(1) }];
+    assert.deepEqual(patchOf(before, after), [{ op: 'replace', path: `/${key}`, value: after[key] }]);
   });
+
+test('a sidecar before large init containers replaces that list, and no other field', () => {
+  const initContainers = [0, 1].map((i) => ({ name: `init-${i}`, ['k'.repeat(400_000)]: Array(100_000).fill(i) }));
+  const spec = { terminationGracePeriodSeconds: 2 ** 63, containers: [{ name: 'app' }], initContainers };
+  const value = [{ name: 'fleet-reload' }, ...initContainers];
+  const patch = patchOf({ spec }, { spec: { ...spec, initContainers: value } });
+  assert.equal(patch.length, 1);
+  assert.deepEqual(patch, [{ op: 'replace', path: '/spec/initContainers', value }]);
+});

@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
 import { cut } from '../../../crds/because.ts';
 
@@ -62,81 +64,26 @@ function jsonIn(body: string): unknown {
   }
 }
 
-/** A step of a JSON patch (RFC 6902). */
-export type Operation =
-  | { readonly op: 'add' | 'replace'; readonly path: string; readonly value: unknown }
-  | { readonly op: 'remove'; readonly path: string };
+/** Each operation repeats its path, so a small pod could make a patch of 100 MB. */
+const MAX_OPERATIONS = 1_000;
+const MAX_PATH_LENGTH = 256;
 
 /**
- * The steps from one JSON value to another; none where they are equal. Equal parts are not written again: so a number that is too large for JavaScript stays as
- * the API server has it.
+ * The JSON Patch from one pod to another; empty if they are equal. Equal fields are not written again, so a number that is too large for JavaScript stays as
+ * the API server has it. If the patch would be too large, it replaces whole fields, such as `/spec/initContainers`.
  */
-export function patchOf(before: unknown, after: unknown, path = ''): readonly Operation[] {
-  if (Object.is(before, after)) return [];
-  const whole = [{ op: 'replace', path, value: after } as const];
-  if (path.length > LONGEST_PATH) return isSame(before, after) ? [] : whole;
-  const steps =
-    Array.isArray(before) && Array.isArray(after)
-      ? ofLists(before, after, path)
-      : isObject(before) && isObject(after)
-        ? ofObjects(before, after, path)
-        : whole;
-  return steps.length > MOST_STEPS ? whole : steps;
+export function patchOf(before: object, after: object): readonly Operation[] {
+  const patch = jsonPatch.compare(before, after);
+  if (patch.length <= MAX_OPERATIONS && patch.every(({ path }) => path.length <= MAX_PATH_LENGTH)) return patch;
+  return jsonPatch.compare(blankChangedFields(before, after, 2) as object, after);
 }
 
-/** Each step repeats its path, so a small pod could make a patch of 100 MB. Beyond these limits, a value is replaced as a whole. */
-const LONGEST_PATH = 128;
-const MOST_STEPS = 1_000;
-
-type JsonObject = Readonly<Record<string, unknown>>;
-
-function ofObjects(before: JsonObject, after: JsonObject, path: string): readonly Operation[] {
-  return keysOf(before, after).flatMap((key): readonly Operation[] => {
-    // In JSON there are no undefined values: such a key is not there.
-    const [was, is] = [own(before, key), own(after, key)];
-    const at = `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
-    if (was === undefined) return is === undefined ? [] : [{ op: 'add', path: at, value: is }];
-    return is === undefined ? [{ op: 'remove', path: at }] : patchOf(was, is, at);
-  });
+/** Copies `before`, with NaN for each changed field at `depth`. No JSON value equals NaN, so `compare` replaces such a field as a whole. */
+function blankChangedFields(before: unknown, after: unknown, depth: number): unknown {
+  if (depth === 0 || !isObject(before) || !isObject(after)) return isDeepStrictEqual(before, after) ? before : Number.NaN;
+  return Object.fromEntries(Object.entries(before).map(([key, value]) => [key, blankChangedFields(value, after[key], depth - 1)]));
 }
 
-/** Keeps equal elements at both ends. From [a, b] to [s, a', b], `a` is replaced by `s`, and `a'` is added. */
-function ofLists(before: readonly unknown[], after: readonly unknown[], path: string): readonly Operation[] {
-  const most = Math.min(before.length, after.length);
-  let head = 0;
-  while (head < most && isSame(before[head], after[head])) head += 1;
-  let tail = 0;
-  while (tail < most - head && isSame(before.at(-1 - tail), after.at(-1 - tail))) tail += 1;
-
-  const paired = Array.from({ length: most - head - tail }, (_, i) => head + i);
-  const added = after.slice(most - tail, after.length - tail).map((value, i): Operation => {
-    return { op: 'add', path: `${path}/${most - tail + i}`, value };
-  });
-  // Elements are removed from the end, so that the others keep their index.
-  const removed = Array.from({ length: Math.max(0, before.length - most) }, (_, i): Operation => {
-    return { op: 'remove', path: `${path}/${before.length - tail - 1 - i}` };
-  });
-  return [...paired.flatMap((i) => patchOf(before[i], after[i], `${path}/${i}`)), ...added, ...removed];
-}
-
-/** Whether there is nothing to patch. Stops at the first difference. */
-function isSame(before: unknown, after: unknown): boolean {
-  if (Object.is(before, after)) return true;
-  if (Array.isArray(before) && Array.isArray(after))
-    return before.length === after.length && before.every((was, i) => isSame(was, after[i]));
-  if (!isObject(before) || !isObject(after)) return false;
-  return keysOf(before, after).every((key) => isSame(own(before, key), own(after, key)));
-}
-
-/** Each key once. To visit a key twice would double the time with each level. */
-function keysOf(before: JsonObject, after: JsonObject): readonly string[] {
-  return [...new Set([...Object.keys(before), ...Object.keys(after)])];
-}
-
-function own(object: JsonObject, key: string): unknown {
-  return Object.hasOwn(object, key) ? object[key] : undefined;
-}
-
-function isObject(value: unknown): value is JsonObject {
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -105,8 +105,8 @@ test('a pod that has to wait for the first one of its release gets a gate and a 
   const object = { ...aPod, spec: { ...aPod.spec, schedulingGates: [{ name: 'example.com/quota' }] } };
   const { patch } = answerIn((await answer(aReview({ object }))).body);
   assert.deepEqual(patch, [
-    { op: 'add', path: '/metadata/labels/fleetreload.dev~1held', value: 'true' },
     { op: 'add', path: '/spec/schedulingGates/1', value: { name: 'fleetreload.dev/wave' } },
+    { op: 'add', path: '/metadata/labels/fleetreload.dev~1held', value: 'true' },
   ]);
 });
 
