@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import { isKube } from '../operator/kube/errors.ts';
 import type { Kube } from '../operator/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../operator/kube/pod-marks.ts';
@@ -53,13 +54,7 @@ export async function tokenOf(kube: Kube, { metadata: { namespace, name, uid } }
 
 /** All of them, a few at a time, in their order. */
 export async function each<A, B>(all: readonly A[], work: (one: A, index: number) => Promise<B>): Promise<readonly B[]> {
-  const results: B[] = [];
-  let next = 0;
-  const worker = async () => {
-    for (let i = next++; i < all.length; i = next++) results[i] = await work(all[i] as A, i);
-  };
-  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, worker));
-  return results;
+  return await pLimit(REQUESTS_AT_ONCE).map(all, work);
 }
 
 function ready(...containers: readonly { readonly name: string; readonly image: string }[]): object {

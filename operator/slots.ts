@@ -1,20 +1,10 @@
 /** Limits on work that runs at the same time. */
 
-/** Runs at most `max` pieces of work at once, in the order they came. */
+import pLimit from 'p-limit';
+
+/** Runs at most `max` pieces of work at once, in the order they came. Work starts in a later microtask, even if a slot is free. */
 export function slots(max: number): <T>(work: () => Promise<T>) => Promise<T> {
-  let free = max;
-  const waiting: (() => void)[] = [];
-  return async (work) => {
-    if (free > 0) free -= 1;
-    else await new Promise<void>((resolve) => waiting.push(resolve));
-    try {
-      return await work();
-    } finally {
-      const next = waiting.shift();
-      if (next) next();
-      else free += 1;
-    }
-  };
+  return pLimit(max);
 }
 
 /** `slots` for each key. A key without work is forgotten. */

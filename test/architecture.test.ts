@@ -54,6 +54,7 @@ const mayImport: Record<string, readonly string[]> = {
     'sidecar/handles/access.ts',
     'sidecar/handles/expect.ts',
     'node:',
+    'p-limit',
     'undici',
     're2js',
     'zod',

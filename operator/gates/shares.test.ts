@@ -7,22 +7,24 @@ import { openReads, openShares, REQUESTS } from './shares.ts';
 
 const never = new Promise<never>(() => {});
 
-test('pods that never answer hold the requests of their own namespace, and of no other', () => {
+test('pods that never answer hold the requests of their own namespace, and of no other', async () => {
   const asked: string[] = [];
   const shareOf = openShares(({ path }) => (asked.push(path), never), turnedClock());
   const ask = (namespace: string) => void shareOf(namespace).ask({ path: namespace } as Question, new AbortController().signal);
   for (let i = 0; i < 1_000; i++) ask('silent');
   ask('shop');
+  await new Promise(setImmediate);
   assert.deepEqual(asked, [...Array(REQUESTS.ofNamespace).fill('silent'), 'shop']);
 });
 
-test('the gates of a namespace read one object at a time, of bounded size, and other namespaces do not wait for them', () => {
+test('the gates of a namespace read one object at a time, of bounded size, and other namespaces do not wait for them', async () => {
   const asked: unknown[] = [];
   const read = (path: string, options?: object) => (asked.push([path, options]), never);
   const kubeOf = openReads({ get: read, list: read, create: read, remove: read });
   for (let i = 0; i < 100; i++) void kubeOf('large').get('large');
   void kubeOf('large').list('large');
   void kubeOf('shop').list('shop');
+  await new Promise(setImmediate);
   assert.deepEqual(asked, [
     ['large', { mostWeight: 2 << 20 }],
     ['shop', undefined],
@@ -61,10 +63,11 @@ test('names that are never resolved hold two threads, also after their requests 
   assert.deepEqual(names(), ['silent.invalid', 'silent.invalid', 'shop.invalid', 'shop.invalid']);
 });
 
-test('of a namespace only 16 measurements keep their answers at once', () => {
+test('of a namespace only 16 measurements keep their answers at once', async () => {
   const shareOf = openShares(() => never, turnedClock());
   const begun: string[] = [];
   for (const namespace of [...Array<string>(100).fill('large'), 'shop'])
     void shareOf(namespace).fewAtOnce(() => (begun.push(namespace), never));
+  await new Promise(setImmediate);
   assert.deepEqual(begun, [...Array(16).fill('large'), 'shop']);
 });

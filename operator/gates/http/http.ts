@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net';
+import pLimit from 'p-limit';
 import { z } from 'zod';
 import { RE2JS } from 're2js';
 import { cut } from '../../../crds/because.ts';
@@ -70,7 +71,7 @@ export function httpGate(spec: HttpSpec, edge: Asking): Gate {
           : await fromHere(spec, { policy, expect, expression }, edge);
       if (typeof look === 'string') return mistake(look);
       const pods = reachable(measure, edge.podOf);
-      const wrong = await eachOf(pods, AT_ONCE, async (member) => {
+      const wrong = await pLimit(AT_ONCE).map(pods, async (member) => {
         const because = await look(member, signal);
         return because === null ? [] : [{ member: member.name, because: cut(`${member.name}${because}`, BECAUSE_MAX) }];
       });
@@ -129,17 +130,6 @@ async function dialFor(spec: HttpSpec, { kube, inTurn }: Asking, namespace: stri
     tls: secureContext === null ? tlsFor(undefined) : { secureContext, checkServerIdentity: () => undefined },
     ...(auth !== null && login !== null && { headers: { authorization: authorization(auth.type, login.values) } }),
   };
-}
-
-/** In order, at most so many at once. */
-async function eachOf<T, R>(items: readonly T[], atOnce: number, work: (item: T) => Promise<R>): Promise<readonly R[]> {
-  const results: R[] = [];
-  let next = 0;
-  const worker = async () => {
-    for (let index = next++; index < items.length; index = next++) results[index] = await work(items[index] as T);
-  };
-  await Promise.all(Array.from({ length: Math.min(atOnce, items.length) }, worker));
-  return results;
 }
 
 export type Expression = { readonly look: (text: string) => Promise<Looked> };
