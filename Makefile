@@ -51,8 +51,8 @@ simulate: ## the seeded simulation alone, a million happenings; SEED=… replays
 fuzz: ## a million frames that are nearly right, of sidecars and of operators; FRAMES=… SEED=… replays one
 	@FRAMES=$${FRAMES:-1000000} SEED=$${SEED:-$$(date +%s)} make/npm.sh node --test --test-concurrency=2 'test/fuzz/*.test.ts'
 
-mutants: ## does a test notice each small change of operator/plan? ONLY=room for one file of it
-	@make/npm.sh node test/mutants/run.ts $(ONLY)
+mutants: ## does a test notice each small change of operator/plan? ONLY=order for one file of it
+	@ONLY='$(ONLY)' make/npm.sh npx --yes @stryker-mutator/core@10.1.1 run test/mutants/stryker.config.mjs
 
 coverage: ## how many pods of real charts a policy can manage; PODS=file has other shapes
 	@make/npm.sh node test/coverage/main.ts $(PODS)
