@@ -1,12 +1,6 @@
-/**
- * The programs that have images: what of this repository they are, where they are in their image, and how node runs them there.
- * images/build.ts and the Dockerfiles make the same of them.
- *
- *     node images/programs.ts operator FOLDER    # writes the files of one, bundled, as its image has them
- */
+/** The programs that have images: their source files, their paths in the image, and how node runs them there. */
 
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Base, Image } from './archive.ts';
 import { type Bundle, bundled } from './bundle.ts';
 import { OPERATOR_ENV, OPERATOR_FLAGS } from './operator-process.ts';
@@ -60,14 +54,4 @@ export function imageOf({ path, flags, env }: Program, files: Image['files'], re
     user: '65532',
     dir: '/app',
   };
-}
-
-if (import.meta.main) {
-  const [name = '', folder = ''] = process.argv.slice(2);
-  const program = (PROGRAMS as Readonly<Record<string, Program>>)[name];
-  if (!program || folder === '') throw new Error(`which program goes into which folder? ${Object.keys(PROGRAMS).join(' ')}`);
-  for (const { path, bytes } of await bundledFiles(program)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), bytes);
-  }
 }
