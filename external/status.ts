@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { BECAUSE_MAX, cut } from '../crds/because.ts';
+import { BECAUSE_MAX } from '../crds/because.ts';
+import { cut } from '../operator/text/cut.ts';
 import type { ExternalConfig } from '../crds/external-config.ts';
 import { timeOf } from '../crds/time.ts';
 import type { Copied } from './look.ts';

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 // Who may import whom: a folder and all below it. What is not listed may import anything.
 // The sidecar may take types from anywhere: they are not in its image.
 const mayImport: Record<string, readonly string[]> = {
-  'operator/plan': ['operator/plan', 'node:crypto', 'node:util'],
+  'operator/plan': ['operator/plan', 'operator/text/cut.ts', 'node:crypto', 'node:util'],
   'operator/kube': ['operator/kube', 'operator/process.ts', 'operator/text', 'crds', 'node:', '@kubernetes/client-node', 'undici'],
   'operator/link': [
     'operator/link',
@@ -60,7 +60,7 @@ const mayImport: Record<string, readonly string[]> = {
     'zod',
   ],
   // And re2js, where a policy has an expression: it is imported as it is needed.
-  sidecar: ['sidecar', 'node:', 'ws'],
+  sidecar: ['sidecar', 'operator/text/cut.ts', 'node:', 'ws'],
   // A program of its own. It shares with the operator how the API server and strangers are asked, and nothing of rollouts.
   external: [
     'external',

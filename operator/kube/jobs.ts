@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { cut } from '../../crds/because.ts';
+import { cut } from '../text/cut.ts';
 import type { Kube } from './client.ts';
 import { pathOf } from './paths.ts';
 import { escaped, firstLine } from '../text/one-line.ts';

@@ -1,4 +1,4 @@
-import { cut } from '../../crds/because.ts';
+import { cut } from '../text/cut.ts';
 import {
   boundLabels,
   boundReferences,

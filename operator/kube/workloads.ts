@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { cut } from '../../crds/because.ts';
+import { cut } from '../text/cut.ts';
 import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER } from './pod-marks.ts';
 import type { KubeObject } from './watch-events.ts';
 

@@ -3,7 +3,8 @@ import { Cron } from 'croner';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Millis, Situation, Window } from '../plan/situation.ts';
-import { cut, LISTED_BECAUSE_MAX } from '../../crds/because.ts';
+import { LISTED_BECAUSE_MAX } from '../../crds/because.ts';
+import { cut } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
 
 type Spec = NonNullable<ReloadPolicySpec['windows']>[number];

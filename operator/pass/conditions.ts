@@ -1,4 +1,5 @@
-import { BECAUSE_MAX, cut } from '../../crds/because.ts';
+import { BECAUSE_MAX } from '../../crds/because.ts';
+import { cut } from '../text/cut.ts';
 import type { Condition } from '../../crds/condition.ts';
 import { timeOf } from '../../crds/time.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';

@@ -1,4 +1,5 @@
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { cut } from '../text/cut.ts';
 
 /** 16 KiB, with room for the numbers that grow. */
 const MOST_BYTES = 16_000;
@@ -107,17 +108,9 @@ function forgetReleases(status: ReloadPolicyStatus): ReloadPolicyStatus {
   return releases.length > 0 && isTooLarge(fewer) ? forgetReleases(fewer) : fewer;
 }
 
-/** As much of the text as fits, with an … at its end. */
-function beginning(text: string, most: number): string {
-  if (bytesOf(text) - QUOTES <= most) return text;
-  let left = most - bytesOf('…') + QUOTES;
-  let kept = '';
-  for (const char of text) {
-    left -= bytesOf(char) - QUOTES;
-    if (left < 0) break;
-    kept += char;
-  }
-  return `${kept}…`;
+/** Cuts a text to the bytes that it may take in the status. */
+function beginning(text: string, maxBytes: number): string {
+  return cut(text, maxBytes, (part) => bytesOf(part) - QUOTES);
 }
 
 /** Of JSON, around a text. */

@@ -1,4 +1,5 @@
-import { BECAUSE_MAX, cut, LISTED_BECAUSE_MAX } from '../../crds/because.ts';
+import { BECAUSE_MAX, LISTED_BECAUSE_MAX } from '../../crds/because.ts';
+import { cut } from '../text/cut.ts';
 import { EXEMPTIONS_MAX, OFFENDERS_MAX, OTHER_WORKLOADS_MAX, type ReloadPolicyStatus, USERS_MAX } from '../../crds/reload-policy-status.ts';
 import { APPROVED_BY_MAX } from '../../crds/rollout.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';

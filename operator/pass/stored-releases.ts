@@ -1,4 +1,5 @@
-import { cut, LISTED_BECAUSE_MAX } from '../../crds/because.ts';
+import { LISTED_BECAUSE_MAX } from '../../crds/because.ts';
+import { cut } from '../text/cut.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { timeOf } from '../../crds/time.ts';
 import type { ProvenRelease } from '../plan/situation.ts';

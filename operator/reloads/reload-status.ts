@@ -1,4 +1,5 @@
-import { BECAUSE_MAX, cut } from '../../crds/because.ts';
+import { BECAUSE_MAX } from '../../crds/because.ts';
+import { cut } from '../text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isOn } from '../plan/members/state.ts';

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { copyOf, cut } from '../../crds/because.ts';
+import { copyOf, cut } from './cut.ts';
 import type { Sources } from '../../crds/source.ts';
 
 /** The first line of what others wrote: safe in a log, a status and a terminal, and not too long for them. */

@@ -2,7 +2,7 @@ import { isIPv6 } from 'node:net';
 import pLimit from 'p-limit';
 import { z } from 'zod';
 import { RE2JS } from 're2js';
-import { cut } from '../../../crds/because.ts';
+import { cut } from '../../text/cut.ts';
 import { durationField, millis } from '../../../crds/duration.ts';
 import { access, caNeedsHttps, httpPath, port } from '../../../crds/http.ts';
 import { isLaborious } from '../../../crds/re2.ts';

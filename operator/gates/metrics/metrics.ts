@@ -6,7 +6,7 @@ import type { Measure } from '../../plan/situation.ts';
 import { type Edge, type Gate, gateName, mistake, type Outcome, type PodOf, severalOf, unknown } from '../gate.ts';
 import { readSecret, readSecretFor } from '../secret-keys.ts';
 import { trustIn } from '../trust.ts';
-import { cut } from '../../../crds/because.ts';
+import { cut } from '../../text/cut.ts';
 import type { Answer } from '../ask.ts';
 import { firstLine } from '../../text/one-line.ts';
 

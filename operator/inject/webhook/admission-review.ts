@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
-import { cut } from '../../../crds/because.ts';
+import { cut } from '../../text/cut.ts';
 
 /** The API server's question about a pod that somebody creates. The pod is as it was sent. */
 export type Asked = {

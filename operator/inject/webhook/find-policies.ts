@@ -1,4 +1,4 @@
-import { copyOf } from '../../../crds/because.ts';
+import { copyOf } from '../../text/cut.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isJob } from '../../kube/pods.ts';
 import { openBucket, openExpiring } from '../../link/rate-limits.ts';

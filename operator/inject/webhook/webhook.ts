@@ -1,4 +1,4 @@
-import { cut } from '../../../crds/because.ts';
+import { cut } from '../../text/cut.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { escaped, firstLine } from '../../text/one-line.ts';
 import type { Log } from '../../process.ts';

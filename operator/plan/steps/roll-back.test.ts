@@ -2,13 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as status from '../../../crds/because.ts';
 import { aFleet, askedMembers, apply, pass, refuse } from '../../../test/support/fake-fleet.ts';
-import { BECAUSE_MAX, cut, LISTED_BECAUSE_MAX } from './roll-back.ts';
+import { cut } from '../../text/cut.ts';
+import { BECAUSE_MAX, LISTED_BECAUSE_MAX } from './roll-back.ts';
 import { sayReasons } from '../reasons.ts';
 
-test('a reason is cut to what status keeps of one, and in the same way', () => {
+test('a reason is cut to what status keeps of one', () => {
   assert.deepEqual([BECAUSE_MAX, LISTED_BECAUSE_MAX], [status.BECAUSE_MAX, status.LISTED_BECAUSE_MAX]);
-  for (const text of ['short', 'x'.repeat(180), 'x'.repeat(181), `${'x'.repeat(178)}🦊 and more`])
-    assert.equal(cut(text, 180), status.cut(text, 180));
 });
 
 test('a long reason stands whole in what the rollout says, also when its members are back; quarantine keeps its beginning', () => {

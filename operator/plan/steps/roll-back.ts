@@ -1,3 +1,4 @@
+import { cut } from '../../text/cut.ts';
 import { isQuarantined } from '../progress.ts';
 import type { Failure, Millis, Progress, Reason, Revision } from '../situation.ts';
 import { sayStart } from '../words.ts';
@@ -60,9 +61,4 @@ export function recallFailure({ reasons }: Progress, failed: Failure & { readonl
 
 export function cutFailure({ reason, because }: Failure): Failure {
   return { reason, because: cut(because, BECAUSE_MAX) };
-}
-
-/** Cuts the text to `max` characters with … at its end, and not through the middle of an emoji. */
-export function cut(text: string, max: number): string {
-  return text.length <= max ? text : `${text.slice(0, max - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
 }

@@ -1,0 +1,22 @@
+/** This file imports nothing, so that the planner and the sidecar can use it. */
+
+/**
+ * Returns a copy of the text, or of as much as fits into `max` with … at its end. Never cuts through an emoji: half of one is not valid UTF-8.
+ * `sizeOf` gives the unit of `max`. The default is UTF-16 code units.
+ */
+export function cut(text: string, max: number, sizeOf = (part: string) => part.length): string {
+  if (sizeOf(text) <= max) return copyOf(text);
+  let left = max - sizeOf('…');
+  let end = 0;
+  for (const char of text) {
+    left -= sizeOf(char);
+    if (left < 0) break;
+    end += char.length;
+  }
+  return copyOf(`${text.slice(0, end)}…`);
+}
+
+/** Copies a text. V8 keeps all of a long text for as long as a slice of it lives. Newer versions of Node do not copy a string in `structuredClone`. */
+export function copyOf(text: string): string {
+  return JSON.parse(JSON.stringify(text)) as string;
+}
