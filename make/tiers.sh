@@ -30,7 +30,7 @@ units() {
   local shards=$((2 * $(nproc))) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
   for shard in $(seq $shards); do
     node_test 10 --import=./test/fixed-seed.ts --test-isolation=none --test-shard="$shard/$shards" \
-      "$PROGRAMS_WITH_TESTS/**/$name" "test/$name" "test/{fleet,mutants,old-sidecars,outages,scenarios,support}/**/$name" &
+      "$PROGRAMS_WITH_TESTS/**/$name" "test/$name" "test/{fleet,old-sidecars,outages,scenarios,support}/**/$name" &
     pids+=($!)
   done
   for shard in "${pids[@]}"; do wait "$shard" || failed=1; done

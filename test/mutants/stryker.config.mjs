@@ -8,14 +8,15 @@ const files = globSync('operator/plan/**/*.ts').filter(
 );
 if (files.length === 0) throw new Error(`No file in operator/plan matches ONLY=${process.env.ONLY}`);
 
-const test = 'node --test --test-isolation=none --test-force-exit --test-reporter=dot --import=./test/mutants/same-seed.ts';
+const test = 'node --test --test-isolation=none --test-force-exit --test-reporter=dot --import=./test/fixed-seed.ts';
 
 export default {
   mutate: files,
   testRunner: 'command',
   // The quick tests run first: the first failure ends the run for a mutant.
   commandRunner: {
-    command: `${test} 'test/scenarios/*.test.ts' && ${test} 'operator/plan/**/*.test.ts' && node test/mutants/short-simulation.ts`,
+    // A mutant may allocate without end. The limit of 3 GB ends it before the kernel ends other programs.
+    command: `ulimit -d 3000000 && ${test} 'test/scenarios/*.test.ts' && ${test} 'operator/plan/**/*.test.ts' && node test/mutants/short-simulation.ts`,
   },
   timeoutMS: 30_000,
   reporters: ['clear-text', 'progress-append-only'],
