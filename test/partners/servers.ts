@@ -12,8 +12,8 @@ type Server = {
   readonly name: string;
   readonly args: (folder: string) => readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** It answers this address as soon as it is ready, or takes a connection at tcp://. */
-  readonly ready: string;
+  /** It answers this address as soon as it is ready, or takes a connection at tcp://. Or a function that asks it. */
+  readonly ready: string | (() => Promise<{ readonly ok: boolean }>);
 };
 
 /** On the loopback, in a folder of its own. It ends with the test, or by `stop`. */
@@ -29,7 +29,7 @@ export async function startServer(t: TestContext, { name, args, env, ready }: Se
     rmSync(folder, { recursive: true });
   });
   const answers = () =>
-    (ready.startsWith('tcp:') ? accepts(new URL(ready)) : fetch(ready)).then(
+    (typeof ready === 'function' ? ready() : ready.startsWith('tcp:') ? accepts(new URL(ready)) : fetch(ready)).then(
       ({ ok }) => ok,
       () => false,
     );

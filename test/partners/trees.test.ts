@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { aProgram } from '../../external/testing/a-program.ts';
@@ -56,7 +58,13 @@ after(() => child?.kill());
 const zookeeper = {
   name: 'zookeeper',
   address: 'tcp://127.0.0.1:12181',
-  ready: 'tcp://127.0.0.1:12181',
+  // ZooKeeper opens its port before it serves, and closes each connection until then. Its shell does not repeat a command that was lost this way.
+  ready: async () => {
+    // A very early connection may get no answer at all, and stay open.
+    const socket = connect({ host: '127.0.0.1', port: 12181, signal: AbortSignal.timeout(1_000) });
+    socket.write('srvr');
+    return { ok: (await text(socket)).includes('Mode: standalone') };
+  },
   args: (folder: string) => {
     const config = `dataDir=${folder}\nclientPort=12181\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n`;
     writeFileSync(`${folder}/zoo.cfg`, config);
@@ -75,8 +83,7 @@ for (const { name, address, put, empty, says, ...server } of [consul, etcd, zook
     const data = () => shop.read('configmaps', 'app')?.data;
     const saysSo = (reason: string) => until(`the status says ${reason}`, () => statuses.at(-1)?.conditions?.[0]?.reason === reason);
     apply(aConfig({ [name]: { address, prefix: 'shop/' } }));
-    // The client of ZooKeeper is a Java program, which may be slow to start.
-    await until('the ConfigMap is there', () => data() !== undefined, 120_000);
+    await until('the ConfigMap is there', () => data() !== undefined);
 
     const took: number[] = [];
     for (const value of ['limit: 1', 'limit: 2', 'limit: 3', 'limit: 4', 'limit: 5']) {
