@@ -3,6 +3,7 @@ import type { Change } from '../operator/kube/cache.ts';
 import { backoffMs } from '../operator/kube/errors.ts';
 import type { Clock, Log } from '../operator/process.ts';
 import { reasonOf } from '../operator/text/one-line.ts';
+import { createBrokerWorker } from './events/broker-worker.ts';
 import type { EventKind } from './events/event.ts';
 import { eventsOf } from './events/table.ts';
 import { type Asking, reach, readServer } from './read-server.ts';
@@ -31,6 +32,7 @@ type Listener = {
 export function openListening({ log, clock, lookNow, ...edge }: Options): Listening {
   const listeners = new Map<string, Listener>();
   const room = openRoom();
+  const runJob = createBrokerWorker();
   return {
     onChange: ({ kind, key, object }) => {
       const wanted = kind === 'removed' ? new Map<string, Wanted>() : wantedBy(object);
@@ -89,6 +91,7 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
             const place = room(namespace);
             return readServer(asked, last, namespace, { ...edge, fits: place.fits }, signal).finally(place.leave);
           },
+          runJob,
           said,
           fits: unfinished.fits,
           signal,

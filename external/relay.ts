@@ -6,7 +6,9 @@ import { isElsewhere, type MayAsk, openAsk } from '../operator/gates/ask.ts';
 import { readReceiverKeys, signed } from '../operator/messages/receiver-secret.ts';
 import type { Clock } from '../operator/process.ts';
 import { reasonOf } from '../operator/text/one-line.ts';
-import { MessageRefused, type Outgoing, type Publisher } from './events/event.ts';
+import { createBrokerWorker } from './events/broker-worker.ts';
+import { MessageRefused, type Publisher } from './events/event.ts';
+import type { Outgoing } from './events/job.ts';
 import { EVENTS } from './events/table.ts';
 import { located } from './locate.ts';
 import { type Reply, serve, type Served } from './serve.ts';
@@ -36,6 +38,8 @@ const FRESH_MS = 5 * 60_000;
  */
 export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isElsewhere }: Options): Promise<Served> {
   const ask = openAsk(clock, mayAsk);
+  // A thread of its own: a tenant's broker can stop the thread of the listeners.
+  const runJob = createBrokerWorker();
   return serve(port, clock, async (request) => {
     const receiver = request.url?.slice(1) ?? '';
     const publisher = brokers.get(receiver);
@@ -57,6 +61,7 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
         login: login.some(Boolean) ? login : [],
         placeOf: async (address) => placeOf(located(new URL(address), mayAsk), tls),
         post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_MS, maxBytes: MOST_BYTES }, signal),
+        runJob,
         signal,
       });
       return [202, 'the broker has the message'];

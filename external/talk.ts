@@ -14,7 +14,7 @@ export function placeOf({ origin, servername, mayAsk = isElsewhere }: Located, t
 export type Place = ReturnType<typeof placeOf>;
 
 /** It ends with the signal. */
-export function openSocket({ isPlain, ...where }: Place, signal: AbortSignal): Socket {
+function openSocket({ isPlain, ...where }: Place, signal: AbortSignal): Socket {
   signal.throwIfAborted();
   const socket = isPlain ? connectPlain(where) : connectTls(where);
   signal.addEventListener('abort', () => socket.destroy(), { once: true });

@@ -33,6 +33,8 @@ export async function bundled(entry: string, format: 'cjs' | 'esm', variables: R
     minifyWhitespace: true,
     minifySyntax: true,
     logLevel: 'silent',
+    // The main file of this package reads its WebAssembly from a file beside it.
+    alias: { '@platformatic/wasm-utils': '@platformatic/wasm-utils/bundled' },
     // client-node's files ask for `require` and `import.meta.url` by turns: each format lacks one of them.
     ...(format === 'esm'
       ? { banner: { js: "import { createRequire as $require } from 'node:module'; const require = $require(import.meta.url);" } }

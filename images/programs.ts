@@ -25,6 +25,7 @@ export const PROGRAMS = {
       'app/schema-program.mjs': () => bundled(source('operator/preflight/schema-program.ts'), 'esm'),
       'app/webhook.mjs': () => bundled(source('operator/webhook-main.ts'), 'esm'),
       'app/external.mjs': () => bundled(source('external/main.ts'), 'esm'),
+      'app/broker-thread.mjs': () => bundled(source('external/events/broker-thread.ts'), 'esm'),
     },
     path: 'app/operator.mjs',
     flags: OPERATOR_FLAGS,

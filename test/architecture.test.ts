@@ -84,6 +84,8 @@ const mayImport: Record<string, readonly string[]> = {
     'sidecar/handles/model/aws-signature.ts',
     'crds',
     'node:',
+    '@platformatic/kafka',
+    'amqplib',
     'prom-client',
     'zod',
   ],

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { Answer, Question } from '../../operator/gates/ask.ts';
 import type { HttpServer, Read, Reached } from '../presets/preset.ts';
 import type { Place } from '../talk.ts';
+import type { Job, Outgoing } from './job.ts';
 
 /** Who may say that a server should be asked now, such as a topic of Kafka: a file beside this one, and a line in table.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
@@ -27,16 +28,14 @@ export type Publisher = {
 /** The broker refuses this one message, for its size or content. It may take the next one. */
 export class MessageRefused extends Error {}
 
-/** A message about a rollout. `headers` has its id and its signature. */
-export type Outgoing = {
-  readonly id: string;
-  readonly contentType: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: string;
-};
+/** Runs a job in the thread for brokers. Resolves when a message is confirmed. Throws MessageRefused, the signal's reason, or why the job failed. */
+export type RunJob = (
+  job: Job,
+  world: Pick<World, 'login' | 'placeOf' | 'fits' | 'signal'> & Partial<Pick<World, 'said'>>,
+) => Promise<void>;
 
 /** The signal ends all connections of one message. */
-export type Publishing = Pick<World, 'login' | 'placeOf' | 'signal'> & {
+export type Publishing = Pick<World, 'login' | 'placeOf' | 'runJob' | 'signal'> & {
   readonly post: (request: Pick<Question, 'origin' | 'path' | 'headers' | 'body'>) => Promise<Answer>;
 };
 
@@ -46,6 +45,7 @@ export type World = {
   readonly placeOf: (address: string) => Promise<Place>;
   /** Whether the listener may keep so many bytes of unfinished messages, on all its connections together. Default: any number. */
   readonly fits?: (bytes: number) => boolean;
+  readonly runJob: RunJob;
   /** One request. */
   readonly read: (server: HttpServer, since: string | null) => Promise<Read>;
   /** Somebody said this. Null: it is not known what, or what was said before anybody listened. */

@@ -1,85 +1,22 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { Duplex } from 'node:stream';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { until } from '../../test/support/until.ts';
-import { framed, int, long, onEachMessage, text } from '../framed.ts';
+import { framed, int } from '../framed.ts';
+import { located } from '../locate.ts';
+import { placeOf } from '../talk.ts';
+import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { aRelay } from '../testing/a-relay.ts';
+import { aWorld } from '../testing/a-world.ts';
+import { createBrokerWorker } from './broker-worker.ts';
 import type { World } from './event.ts';
-import { openBroker } from './kafka-broker.ts';
+import { findEnds, openBroker } from './kafka-client.ts';
 import { kafka } from './kafka.ts';
 
-const short = (value: number) => int(value).subarray(2);
-const word = (value: string) => Buffer.concat([short(value.length), Buffer.from(value)]);
-
-/** A batch of one message, as Kafka keeps it. */
-const batch = (offset: number, words: string, isCompressed = false) => {
-  const [head, records] = [Buffer.alloc(61), Buffer.from(words)];
-  head.writeBigInt64BE(BigInt(offset));
-  head.writeInt32BE(49 + records.length, 8);
-  head.writeInt16BE(isCompressed ? 2 : 0, 21);
-  return Buffer.concat([head, records]);
-};
-
-type Traits = {
-  readonly brokers?: number;
-  /** Whether the last partition has no leader now. */
-  readonly lacksLeader?: () => boolean;
-  /** The partition that a fetch is answered with. */
-  readonly fetched?: number;
-  readonly writeError?: number;
-  /** Of SCRAM. */
-  readonly rounds?: number;
-};
-
-/** One broker with the topic config: `test/partners` has the real one. It says each of the batches, and then nothing. */
-async function aKafka(t: TestContext, batches: readonly Buffer[], traits: Traits = {}) {
-  const { brokers = 1, lacksLeader = () => false, fetched = 0, writeError = 0, rounds = 4096 } = traits;
-  const offsets: bigint[] = [];
-  const sockets: Socket[] = [];
-  const server = createServer((socket) => {
-    sockets.push(socket);
-    const take = (message: Buffer) => {
-      const { port } = server.address() as AddressInfo;
-      const each = Array.from({ length: brokers }, (_, at) => at);
-      const broker = [int(brokers), ...each.flatMap((id) => [int(id), word('127.0.0.1'), int(port), short(-1)])];
-      const partitions = each.flatMap((id) => {
-        const [error, leader] = id === brokers - 1 && lacksLeader() ? [5, -1] : [0, id];
-        return [short(error), int(id), int(leader), int(1), int(id), int(1), int(id)];
-      });
-      const topic = [int(1), short(0), word('config'), Buffer.of(0), int(brokers), ...partitions];
-      const answers: Readonly<Record<number, () => readonly Buffer[] | null>> = {
-        0: () => [int(1), word('config'), int(1), int(0), short(writeError)],
-        17: () => [short(0)],
-        36: () => [short(0), short(-1), text(`r=${message.toString().split(',r=')[1]}x,s=c2FsdA==,i=${rounds}`)],
-        3: () => [int(0), ...broker, short(-1), int(1), ...topic],
-        2: () => [int(1), word('config'), int(1), int(0), short(0), long(0n), long(7n)],
-        1: () => {
-          const offset = message.readBigInt64BE(message.length - 12);
-          offsets.push(offset);
-          const next = batches[Number(offset) - 7];
-          return next === undefined
-            ? null
-            : [int(0), int(1), word('config'), int(1), int(fetched), short(0), long(0n), long(0n), int(-1), text(next)];
-        },
-      };
-      const body = answers[message.readInt16BE()]?.();
-      if (body) socket.write(framed([message.subarray(4, 8), ...body]));
-    };
-    onEachMessage(socket, take, () => {});
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => {
-    server.close();
-    for (const socket of sockets) socket.destroy();
-  });
-  return { address: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`, offsets };
-}
-
 test('what is written from now on is heard, and the server is asked once before that', async (t) => {
-  const { address, offsets } = await aKafka(t, [batch(7, '{"changed":"shop/app.yaml"}'), batch(8, '?', true)]);
+  const { address, offsets } = await aKafka(t, [aBatch(7, '{"changed":"shop/app.yaml"}'), aBatch(8, 'next')]);
   const heard: (string | null)[] = [];
   const ending = new AbortController();
   const listening = listen(address, ending.signal, (words) => heard.push(words));
@@ -87,8 +24,7 @@ test('what is written from now on is heard, and the server is asked once before 
   ending.abort();
   await assert.rejects(listening);
   assert.deepEqual(offsets, [7n, 8n, 9n]);
-  // A batch that is compressed may say anything.
-  assert.deepEqual(heard, [null, '{"changed":"shop/app.yaml"}', null]);
+  assert.deepEqual(heard, [null, '{"changed":"shop/app.yaml"}', 'next']);
 });
 
 test('a server that names very many brokers does not have all of them asked', async (t) => {
@@ -111,7 +47,7 @@ test('a partition without a leader does not stop the others, and the listener st
 });
 
 test('a listener ends if its namespace has no room for an unfinished answer', async (t) => {
-  const { address } = await aKafka(t, [batch(7, 'x'.repeat(200_000))]);
+  const { address } = await aKafka(t, [aBatch(7, 'x'.repeat(200_000))]);
   await assert.rejects(
     listen(
       address,
@@ -129,21 +65,30 @@ test('a topic without any leader is not heard', async (t) => {
 });
 
 test('a server cannot add partitions to a fetch: each would be kept', { timeout: 10_000 }, async (t) => {
-  const { address } = await aKafka(t, [batch(7, 'a')], { fetched: 99 });
+  const { address } = await aKafka(t, [aBatch(7, 'a')], { fetched: 99 });
   await assert.rejects(listen(address, t.signal), /a partition that was not asked for/);
 });
 
-test('requests do not pile up for a server that answers without reading them', async () => {
-  const socket = Object.assign(new Duplex({ read: () => {}, write: () => {} }), { setTimeout: () => {} });
-  const broker = openBroker(socket as unknown as Socket);
-  const partitions = Array.from({ length: 50_000 }, (_, at) => at);
-  const askEnds = (asked: number) => {
-    const ends = broker.endsOf('config', partitions);
-    socket.push(framed([int(asked), int(0)]));
-    return ends;
-  };
-  await askEnds(1);
-  await assert.rejects(askEnds(2), /requests that it has not read/);
+test('requests do not pile up for a server that answers without reading them', async (t) => {
+  const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const accepted = once(server, 'connection');
+  const { port } = server.address() as AddressInfo;
+  const ignore = () => {};
+  const locate = async () => ({ ip: '127.0.0.1', port, tls: null });
+  const context = { login: [], locate, onMessage: ignore, onBuffered: ignore, fail: ignore, signal: t.signal };
+  const broker = await openBroker({ address: '', topic: 'config', mechanism: 'PLAIN' }, context);
+  const [socket] = (await accepted) as [Socket];
+  t.after(() => void (socket.destroy(), server.close()));
+  const partitions = Array.from({ length: 20_000 }, (_, at) => at);
+  await assert.rejects(async () => {
+    // The kernel takes the first megabytes.
+    for (let asked = 1; asked < 100; asked += 1) {
+      const ends = findEnds(broker, 'config', partitions);
+      socket.write(framed([int(asked), int(0)]));
+      await ends;
+    }
+  }, /requests that it has not read/);
 });
 
 for (const [writeError, status] of [
@@ -158,7 +103,7 @@ for (const [writeError, status] of [
   });
 
 for (const [rounds, says] of [
-  [16_384, /does not know the password/],
+  [16_384, /Invalid server signature/],
   [16_385, /asks for 16385 rounds of SCRAM/],
 ] as const)
   test(`a login takes no more rounds than Kafka allows: ${rounds}`, async (t) => {
@@ -171,13 +116,13 @@ test('a listener logs in to one broker at a time', async (t) => {
   const { address, offsets } = await aKafka(t, [], { brokers: 5 });
   const { hostname: host, port } = new URL(address);
   let [now, most] = [0, 0];
-  const placeOf = async () => {
+  const slowly = async () => {
     most = Math.max(most, ++now);
     await setImmediate();
     now -= 1;
     return { isPlain: true, host, port: Number(port), lookup: () => {} };
   };
-  const world = { login: [], placeOf, read: () => assert.fail(), said: () => {}, signal: t.signal };
+  const world = aWorld({ placeOf: slowly, signal: t.signal });
   kafka
     .open({ address, topic: 'config', mechanism: 'PLAIN' })
     .listen(world)
@@ -186,14 +131,71 @@ test('a listener logs in to one broker at a time', async (t) => {
   assert.equal(most, 1);
 });
 
-function listen(address: string, signal: AbortSignal, said: World['said'] = () => {}, fits: World['fits'] = () => true): Promise<void> {
-  const { hostname: host, port } = new URL(address);
-  return kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen({
-    login: [],
-    placeOf: async () => ({ isPlain: true, host, port: Number(port), lookup: () => {} }),
-    read: () => Promise.reject(new Error('not asked for')),
-    said,
-    fits,
-    signal,
+for (const compression of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {
+  test(`a batch that is compressed by ${compression} is read`, async (t) => {
+    const { address } = await aKafka(t, [aBatch(7, 'shop/app.yaml', compression)]);
+    assert.deepEqual(await hear(address, 2), [null, 'shop/app.yaml']);
   });
+
+  test(`a batch that ${compression} unpacks to 2 MiB may say anything, and the listener goes on behind it`, async (t) => {
+    const { address } = await aKafka(t, [aBatch(7, 'x'.repeat(2 << 20), compression)]);
+    assert.deepEqual(await hear(address, 2), [null, null]);
+  });
+}
+
+test('an answer of more than 512 KiB ends the listener', async (t) => {
+  const { address } = await aKafka(t, [aBatch(7, 'x'.repeat(600_000))]);
+  await assert.rejects(listen(address, t.signal), /more than 512 KiB/);
+});
+
+for (const advertised of ['127.0.0.2', 'localhost'])
+  test(`the rules for addresses hold for a broker that the cluster advertises: ${advertised}`, async (t) => {
+    const { address, offsets } = await aKafka(t, [], { advertised });
+    const onlyFirst = async (url: string) =>
+      placeOf(
+        located(new URL(url), () => url === address),
+        {},
+      );
+    const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aWorld({ placeOf: onlyFirst }));
+    await assert.rejects(listening, { code: 'ERR_NEVER_ASKED' });
+    assert.deepEqual(offsets, []);
+  });
+
+test('if the library throws outside of any promise, only that listener ends', async (t) => {
+  const good = await aKafka(t, []);
+  const other = listen(good.address, t.signal).catch((error: Error) => error.message);
+  await until('the other listener waits', () => good.offsets.length === 1);
+  const { address } = await aKafka(t, [], { challenge: 'nonsense' });
+  const listening = kafka.open({ address, topic: 'config', mechanism: 'SCRAM-SHA-512' }).listen(aWorld({ login: ['a', 'b'] }));
+  await assert.rejects(listening, /Malformed SCRAM parameter/);
+  assert.equal(await Promise.race([other, setImmediate('listens')]), 'listens');
+});
+
+/** The second record has a value of the length -7, which leads the library back to the end of the first record. */
+const ENDLESS = aForgedBatch(0, 2 ** 31 - 1, Buffer.of(0, 0, 0, 0, 1, 1, 0, 0, 0, 0, 0, 1, 13));
+
+test('a batch that fills the heap stops the thread, and the next listener gets a new one', async (t) => {
+  const { address } = await aKafka(t, [ENDLESS]);
+  await assert.rejects(listen(address, t.signal), /the thread for brokers was stopped: .*memory/);
+  const next = await aKafka(t, [aBatch(7, 'a')]);
+  assert.deepEqual(await hear(next.address, 2), [null, 'a']);
+});
+
+test('a thread that is too busy to answer is stopped', async (t) => {
+  const { address } = await aKafka(t, [ENDLESS]);
+  const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aWorld({ runJob: createBrokerWorker(20) }));
+  await assert.rejects(listening, /the thread for brokers was stopped: it does not answer/);
+});
+
+/** The first messages that a listener reports. */
+async function hear(address: string, count: number): Promise<readonly (string | null)[]> {
+  const heard: (string | null)[] = [];
+  const ending = new AbortController();
+  const listening = listen(address, ending.signal, (text) => heard.push(text) === count && ending.abort());
+  await assert.rejects(listening, { name: 'AbortError' });
+  return heard;
+}
+
+function listen(address: string, signal: AbortSignal, said: World['said'] = () => {}, fits: World['fits'] = () => true): Promise<void> {
+  return kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aWorld({ said, fits, signal }));
 }

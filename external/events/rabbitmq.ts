@@ -1,8 +1,6 @@
 import { z } from 'zod';
 import { ca, password, passwordKeys, socketAddress } from '../presets/preset.ts';
-import { openSocket } from '../talk.ts';
 import { contains, eventKind, type Publisher } from './event.ts';
-import { hear, publish } from './rabbitmq-broker.ts';
 
 const Exchange = z.object({
   address: socketAddress('tcp://rabbitmq:5672'),
@@ -18,20 +16,19 @@ const Exchange = z.object({
 export const rabbitmq = eventKind({
   describe: 'An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue for it is made, and goes with the connection.',
   schema: Exchange,
-  open: ({ address, login, ca: authority, ...exchange }) => ({
+  open: ({ address, login, ca: authority, vhost, exchange, routingKey }) => ({
     address,
     ca: authority,
     login: passwordKeys(login),
-    listen: async ({ login: values, placeOf, said, signal }) => hear(openSocket(await placeOf(address), signal), exchange, values, said),
+    listen: (world) => world.runJob({ rabbitmq: { address, vhost, exchange, routingKey } }, world),
   }),
   publisher: Exchange.pick({ address: true, vhost: true, exchange: true })
     .extend({ routingKey: z.string().max(255).default('fleet-reload') })
     .strict()
     .transform(
-      ({ address, ...exchange }): Publisher => ({
+      (exchange): Publisher => ({
         loginKeys: ['username', 'password'],
-        publish: async (message, { login, placeOf, signal }) =>
-          publish(openSocket(await placeOf(address), signal), exchange, login, message),
+        publish: (message, world) => world.runJob({ rabbitmq: exchange, message }, world),
       }),
     ),
 });

@@ -13,17 +13,7 @@ import { installed, startServer } from './servers.ts';
 
 test('a message of Kafka has the server asked, also behind a login, and others do not', async (t) => {
   await startServer(t, kafka);
-  const shell = spawn(
-    installed('kafka'),
-    [...'org.apache.kafka.tools.ConsoleProducer --topic config --bootstrap-server'.split(' '), KAFKA.slice(6)],
-    {
-      stdio: ['pipe', 'ignore', 'ignore'],
-    },
-  );
-  t.after(() => shell.kill());
-  const say = (text: string) => void shell.stdin.write(`${text}\n`);
-  // It makes the topic.
-  say('the first one');
+  const say = openProducer(t, 'config');
   const login = (mechanism: string) => ({ address: 'tcp://127.0.0.1:19094', mechanism, login: { secret: { name: 'broker' } } });
   for (const by of [{ address: KAFKA }, login('PLAIN'), login('SCRAM-SHA-512')])
     await hears(
@@ -33,6 +23,30 @@ test('a message of Kafka has the server asked, also behind a login, and others d
       () => say('{"changed": "other"}'),
     );
 });
+
+test('a compressed batch of Kafka is read: a message with the text has the server asked, and others do not', async (t) => {
+  await startServer(t, kafka);
+  for (const codec of ['gzip', 'snappy', 'lz4', 'zstd'])
+    await t.test(codec, async (one) => {
+      const say = openProducer(one, codec, '--compression-codec', codec);
+      await hears(
+        one,
+        { kafka: { address: KAFKA, topic: codec, contains: 'shop/app.yaml' } },
+        () => say('{"changed": "shop/app.yaml"}'),
+        () => say('{"changed": "other"}'),
+      );
+    });
+});
+
+/** Kafka's own producer. The function sends one message. */
+function openProducer(t: TestContext, topic: string, ...flags: readonly string[]): (text: string) => void {
+  const args = ['org.apache.kafka.tools.ConsoleProducer', '--topic', topic, '--bootstrap-server', new URL(KAFKA).host, ...flags];
+  const shell = spawn(installed('kafka'), args, { stdio: ['pipe', 'ignore', 'ignore'] });
+  t.after(() => shell.kill());
+  // It makes the topic.
+  shell.stdin.write('the first one\n');
+  return (text) => void shell.stdin.write(`${text}\n`);
+}
 
 test('a message of RabbitMQ has the server asked, and others do not', async (t) => {
   const address = 'tcp://127.0.0.1:15672';

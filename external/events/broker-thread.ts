@@ -1,0 +1,64 @@
+/** The main file of the thread that broker-worker.ts starts. It loads a library with the first job that needs it. */
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { once, setMaxListeners } from 'node:events';
+import { parentPort } from 'node:worker_threads';
+import { reasonOf } from '../../operator/text/one-line.ts';
+import { MessageRefused, MOST_BYTES } from './event.ts';
+import { type Endpoint, type Job, type JobContext, type Report, type Start, weigh } from './job.ts';
+
+const currentJob = new AsyncLocalStorage<JobContext>();
+
+// A library may throw in a handler of its socket. That ends the job of this socket, and no other job.
+process.on('uncaughtException', (error) => {
+  const context = currentJob.getStore();
+  if (context === undefined) throw error;
+  context.fail(error);
+});
+
+parentPort?.on('message', (message: Start | 'ping') => (message === 'ping' ? parentPort?.postMessage('pong') : start(message)));
+
+function start({ job, login, port, unread }: Start): void {
+  const ending = new AbortController();
+  const { signal } = ending;
+  setMaxListeners(0, signal);
+  const report = (what: Report) => signal.aborted || port.postMessage(what);
+  const end = (what: Report) => {
+    report(what);
+    ending.abort();
+  };
+  let buffered = 0;
+  let isDropping = false;
+  const context: JobContext = {
+    login,
+    locate: async (address) => {
+      report({ kind: 'locate', address });
+      const [endpoint] = await once(port, 'message', { signal });
+      return endpoint as Endpoint;
+    },
+    onMessage: (text) => {
+      // The queue of a port has no limit. While the program is behind, one null stands for all further messages.
+      const isBehind = Atomics.load(unread, 0) > MOST_BYTES;
+      if (isBehind && isDropping) return;
+      isDropping = isBehind;
+      const kept = isBehind ? null : text;
+      Atomics.add(unread, 0, weigh(kept));
+      report({ kind: 'message', text: kept });
+    },
+    onBuffered: (bytes) => report({ kind: 'buffered', bytes: (buffered += bytes) }),
+    fail: (error) => end({ kind: 'failed', message: reasonOf(error), isRefused: error instanceof MessageRefused }),
+    signal,
+  };
+  // The listener for `message` starts the port. Without it, `close` would wait behind an unread message.
+  port.on('message', () => {}).on('close', () => currentJob.run(context, () => ending.abort()));
+  currentJob.run(context, () => void run(job, context).then(() => end({ kind: 'done' }), context.fail));
+}
+
+async function run({ message, ...job }: Job, context: JobContext): Promise<void> {
+  if ('kafka' in job) {
+    const { listen, publish } = await import('./kafka-client.ts');
+    return message === undefined ? listen(job.kafka, context) : publish(job.kafka, message, context);
+  }
+  const { listen, publish } = await import('./rabbitmq-client.ts');
+  return message === undefined ? listen(job.rabbitmq, context) : publish(job.rabbitmq, message, context);
+}

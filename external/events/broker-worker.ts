@@ -1,0 +1,97 @@
+/**
+ * Runs the libraries for Kafka and RabbitMQ in a worker thread. A hostile broker can make them throw outside of any promise, fill the heap, or loop for ever.
+ * That may end the thread, but not the program. broker-thread.ts is the other side.
+ */
+
+import { ADDRCONFIG } from 'node:dns';
+import { isIP } from 'node:net';
+import { extname } from 'node:path';
+import { MessageChannel, Worker } from 'node:worker_threads';
+import { reasonOf } from '../../operator/text/one-line.ts';
+import { NO_ROOM } from '../room.ts';
+import type { Place } from '../talk.ts';
+import { MessageRefused, type RunJob } from './event.ts';
+import { type Endpoint, type Report, type Start, weigh } from './job.ts';
+
+/** A .ts file in a checkout, and an .mjs file in the image. */
+const THREAD = new URL(`broker-thread${extname(import.meta.url)}`, import.meta.url);
+const MAX_HEAP_MB = 96;
+/** The thread is stopped if it has not answered a ping, or has had no job, for so long. */
+const CHECK_MS = 60_000;
+
+/** All jobs share one thread, which starts with the first job. If the thread ends, all its jobs throw, and the next job starts a new one. */
+export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
+  let thread: Thread | null = null;
+  return async (job, { login, placeOf, said = () => {}, fits = () => true, signal }) => {
+    signal.throwIfAborted();
+    if (thread === null || thread.isOver) thread = startThread(checkMs);
+    const { worker, jobs } = thread;
+    const { port1: port, port2 } = new MessageChannel();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const unread = new Int32Array(new SharedArrayBuffer(4));
+    const answer = (endpoint: Endpoint) => port.postMessage(endpoint);
+    port.on('message', (report: Report) => {
+      switch (report.kind) {
+        case 'locate':
+          return void placeOf(report.address).then(resolveName).then(answer, reject);
+        case 'message':
+          Atomics.sub(unread, 0, weigh(report.text));
+          return said(report.text);
+        case 'buffered':
+          return fits(report.bytes) ? undefined : reject(new Error(NO_ROOM));
+        case 'done':
+          return resolve();
+        case 'failed':
+          return reject(report.isRefused ? new MessageRefused(report.message) : new Error(report.message));
+      }
+    });
+    const onAbort = () => reject(signal.reason);
+    signal.addEventListener('abort', onAbort);
+    jobs.add(reject);
+    thread.isIdle = false;
+    worker.postMessage({ job, login, port: port2, unread } satisfies Start, [port2]);
+    try {
+      await promise;
+    } finally {
+      jobs.delete(reject);
+      signal.removeEventListener('abort', onAbort);
+      // Reports may still be queued, and must not take budget that nobody gives back.
+      port.removeAllListeners('message');
+      // The thread then closes the connections of this job.
+      port.close();
+    }
+  };
+}
+
+type Thread = { readonly worker: Worker; readonly jobs: Set<(error: Error) => void>; isOver: boolean; isIdle: boolean };
+
+function startThread(checkMs: number): Thread {
+  const worker = new Worker(THREAD, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB, maxYoungGenerationSizeMb: 8 } });
+  const thread: Thread = { worker, jobs: new Set(), isOver: false, isIdle: false };
+  let hasAnswered = true;
+  const stop = (why: string) => {
+    thread.isOver = true;
+    clearInterval(checking);
+    void worker.terminate();
+    for (const fail of thread.jobs) fail(new Error(`the thread for brokers was stopped: ${why}`));
+  };
+  const checking = setInterval(() => {
+    if (!hasAnswered || thread.isIdle) return stop('it does not answer');
+    [hasAnswered, thread.isIdle] = [false, thread.jobs.size === 0];
+    worker.postMessage('ping');
+  }, checkMs).unref();
+  worker.on('message', () => (hasAnswered = true));
+  worker.on('error', (error) => stop(reasonOf(error)));
+  worker.on('exit', () => stop('it has ended'));
+  worker.unref();
+  return thread;
+}
+
+/** The libraries get an IP address that has passed the rules for addresses, and never a name. */
+async function resolveName({ isPlain, host, port, lookup, ...tls }: Place): Promise<Endpoint> {
+  const ip = await new Promise<string>((resolve, reject) => {
+    if (isIP(host) !== 0) return resolve(host);
+    lookup(host, { hints: ADDRCONFIG }, (error, found) => (error === null ? resolve(found as string) : reject(error)));
+  });
+  return { ip, port, tls: isPlain ? null : { ...(ip !== host && { servername: host }), ...tls } };
+}

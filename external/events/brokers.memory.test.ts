@@ -1,0 +1,44 @@
+/** The memory of the whole process counts here: the heap limit of a thread does not count Buffers and WebAssembly. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
+import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
+import { ANSWERS, deliver, frame, header, heardOf } from '../testing/a-rabbit.ts';
+import { aWorld } from '../testing/a-world.ts';
+import { kafka } from './kafka.ts';
+
+const MAX_GROWTH_MB = 60;
+const peakMb = () => process.resourceUsage().maxRSS / 1024;
+
+/** Until the second report: the first one says that the listener has started. */
+async function hearBatch(address: string): Promise<void> {
+  const ending = new AbortController();
+  let reports = 0;
+  const world = aWorld({ said: () => ++reports === 2 && ending.abort(), signal: ending.signal });
+  await assert.rejects(kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(world));
+}
+
+const repeat = (bytes: Buffer, times: number) => Buffer.concat(Array<Buffer>(times).fill(bytes));
+const ZEROS = Buffer.alloc(1_000_000);
+
+for (const [title, bomb] of [
+  ['gzip of 400 MB', aForgedBatch(1, 0, repeat(gzipSync(ZEROS), 400))],
+  ['Snappy that claims 1 GiB', aForgedBatch(2, 0, Buffer.of(0x80, 0x80, 0x80, 0x80, 4, 0, 0))],
+  ['1,000 batches of zstd with 1 MB each', repeat(aForgedBatch(4, 1, zstdCompressSync(ZEROS)), 1_000)],
+] as const)
+  test(`an answer of Kafka takes little memory: ${title}`, async (t) => {
+    await hearBatch((await aKafka(t, [aBatch(7, 'loads the library')])).address);
+    const before = peakMb();
+    await hearBatch((await aKafka(t, [bomb])).address);
+    assert.ok(peakMb() - before < MAX_GROWTH_MB, `${peakMb() - before} MB`);
+  });
+
+test('a message of RabbitMQ that comes in tiny frames between large ones takes little memory', async (t) => {
+  const pair = Buffer.concat([frame(3, 1), frame(3, 1, Buffer.from('a')), frame(3, 1, Buffer.alloc(100_000))]);
+  const flood = Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), deliver, header(2 ** 30), ...Array<Buffer>(1_000).fill(pair)]);
+  const before = peakMb();
+  const { because } = await heardOf(t, { '60.20': flood });
+  assert.equal(because, 'a message has more than 512 KiB');
+  assert.ok(peakMb() - before < MAX_GROWTH_MB, `${peakMb() - before} MB`);
+});

@@ -1,0 +1,206 @@
+/**
+ * Kafka by @platformatic/kafka. Runs in the thread for brokers. The library's Consumer and Producer connect wherever a broker sends them, so this file uses the
+ * layer below them: its connections and requests, in the oldest versions that Kafka 4 takes.
+ */
+
+import { Connection, listOffsetsV1, metadataV4, produceV3, ResponseError, type SASLOptions, saslScramSha } from '@platformatic/kafka';
+import { slots } from '../../operator/slots.ts';
+import { MessageRefused, MOST_BYTES, pause } from './event.ts';
+import { type JobContext, type Outgoing, type Topic, weigh } from './job.ts';
+import { boundedFetch, TooLargeToUnpack } from './kafka-fetch.ts';
+
+/** Each takes a connection, and the server says how many there are. */
+const MAX_BROKERS = 50;
+/** All messages about rollouts go there, so that they stay in order. */
+const FIRST_PARTITION = 0;
+const [ALL_REPLICAS, NO_REPLICA, NO_EPOCH, LATEST] = [-1, -1, -1, -1n];
+const REPLICAS_MS = 5_000;
+const WAIT_MS = 20_000;
+const FETCH_BYTES = MOST_BYTES / 2;
+
+/** Listens to all partitions of a topic, from their ends, until the job ends. */
+export async function listen(spec: Topic, context: JobContext): Promise<void> {
+  const { topic } = spec;
+  const { onMessage, signal } = context;
+  // A login by SCRAM takes a thread of the pool that all namespaces share with DNS.
+  const oneAtATime = slots(1);
+  const first = await openBroker(spec, context);
+  const { leaders, leaderless } = await findLeaders(first, spec);
+  if (leaders.length === 0) throw new Error(`the topic ${topic} has no leader`);
+  if (leaders.length > MAX_BROKERS)
+    throw new Error(`the topic ${topic} is led by ${leaders.length} brokers, and at most ${MAX_BROKERS} are heard`);
+  const listening = leaders.map(async ({ address, partitions }) => {
+    const broker = await oneAtATime(() => openBroker({ ...spec, address }, context));
+    while (!signal.aborted) {
+      const offsets = await findEnds(broker, topic, partitions);
+      // Messages are heard from here on. Earlier ones are not known.
+      onMessage(null);
+      while (await fetchOnce(broker, topic, offsets, onMessage)) await pause(signal);
+      await pause(signal);
+    }
+  });
+  // Partitions without a leader are not heard. When one of them gets a leader, the listener has to start again.
+  const watchLeaders = async () => {
+    while ((await findLeaders(first, spec)).leaderless >= leaderless) await pause(signal);
+    throw new Error(`a partition of the topic ${topic} has a leader again: connecting to it`);
+  };
+  await Promise.all([...listening, ...(leaderless === 0 ? [] : [watchLeaders()])]);
+}
+
+/** Resolves when all replicas that are in sync have the message. */
+export async function publish(spec: Topic, { id, contentType, headers, body }: Outgoing, context: JobContext): Promise<void> {
+  const { topic } = spec;
+  const { leaders } = await findLeaders(await openBroker(spec, context), spec);
+  const leader = leaders.find(({ partitions }) => partitions.includes(FIRST_PARTITION));
+  if (leader === undefined) throw new Error(`partition ${FIRST_PARTITION} of the topic ${topic} has no leader`);
+  const broker = await openBroker({ ...spec, address: leader.address }, context);
+  const pairs = Object.entries({ 'content-type': contentType, ...headers });
+  const record = {
+    topic,
+    partition: FIRST_PARTITION,
+    key: Buffer.from(id),
+    value: Buffer.from(body),
+    headers: new Map(pairs.map(([name, value]) => [Buffer.from(name), Buffer.from(value)])),
+  };
+  const answer = await broker((connection) => produceV3.api.async(connection, ALL_REPLICAS, REPLICAS_MS, [record], {}));
+  const [confirmed] = typeof answer === 'boolean' ? [] : answer.responses;
+  if (confirmed?.name !== topic || confirmed.partitionResponses[0]?.index !== FIRST_PARTITION)
+    throw new Error('the server did not confirm the message');
+}
+
+/** Sends one request, and throws its error in our words. */
+type Broker = <T>(request: (connection: Connection) => Promise<T>) => Promise<T>;
+
+/** Connects and logs in. The connection ends with the job. */
+export async function openBroker({ address, topic, mechanism }: Topic, context: JobContext): Promise<Broker> {
+  const { ip, port, tls } = await context.locate(address);
+  const connection = new Connection('fleet-reload', {
+    connectTimeout: WAIT_MS,
+    requestTimeout: WAIT_MS + 10_000,
+    ...(tls !== null && { tls }),
+    ...(context.login.length > 0 && { sasl: saslOptions(mechanism, context.login) }),
+  });
+  // The request that is under way, or the next one, fails too.
+  connection.on('error', () => {});
+  const connected = connection.connect(ip, port);
+  const { socket } = connection;
+  context.signal.addEventListener('abort', () => socket.destroy(), { once: true });
+  // The library collects an answer of any size.
+  let buffered = 0;
+  socket.on('data', (piece: Buffer) => {
+    buffered += weigh(piece);
+    context.onBuffered(weigh(piece));
+    if (buffered > MOST_BYTES) context.fail(new Error(`an answer has more than ${MOST_BYTES / 1024} KiB`));
+  });
+  const broker: Broker = async (request) => {
+    if (socket.writableLength > MOST_BYTES) throw new Error('the server answers requests that it has not read');
+    try {
+      return await request(connection);
+    } catch (error) {
+      throw explain(error as Error, topic);
+    } finally {
+      context.onBuffered(-buffered);
+      buffered = 0;
+    }
+  };
+  await broker(async () => await connected);
+  return broker;
+}
+
+/** Kafka's own limit. The server chooses the number, and a million rounds take a second of our CPU. */
+const MAX_SCRAM_ROUNDS = 16_384;
+
+function saslOptions(mechanism: Topic['mechanism'], [username = '', password = '']: readonly string[]): SASLOptions {
+  if (mechanism === 'PLAIN') return { mechanism, username, password, lazyReauthentication: true };
+  const crypto: saslScramSha.ScramCryptoModule = {
+    ...saslScramSha.defaultCrypto,
+    hi: async (definition, text, salt, rounds) => {
+      if (rounds > MAX_SCRAM_ROUNDS) throw new Error(`the server asks for ${rounds} rounds of SCRAM, and Kafka allows ${MAX_SCRAM_ROUNDS}`);
+      return await saslScramSha.hi(definition, text, salt, rounds);
+    },
+  };
+  const hash = mechanism === 'SCRAM-SHA-256' ? 'SHA-256' : 'SHA-512';
+  return {
+    mechanism,
+    lazyReauthentication: true,
+    authenticate: (_mechanism, connection, api, _username, _password, _token, done) =>
+      saslScramSha.authenticate(api, connection, hash, username, password, crypto, done),
+  };
+}
+
+/** `leaderless`: how many partitions have no leader now. A leader's address has TLS if the first address has. */
+async function findLeaders(broker: Broker, { address, topic }: Topic) {
+  const { brokers, topics } = await broker((connection) =>
+    metadataV4.api.async(connection, [topic], false).catch((error: unknown) => {
+      // The error of one partition does not concern the others.
+      const response = error instanceof ResponseError ? (error.response as metadataV4.MetadataResponse) : null;
+      if (response?.topics[0]?.errorCode !== 0) throw error;
+      return response;
+    }),
+  );
+  const { protocol } = new URL(address);
+  const addresses = new Map(
+    brokers.map(({ nodeId, host, port }) => [nodeId, `${protocol}//${host.includes(':') ? `[${host}]` : host}:${port}`]),
+  );
+  const partitions = topics[0]?.partitions ?? [];
+  const led = partitions.filter(({ leaderId }) => addresses.has(leaderId));
+  const leaders = [...Map.groupBy(led, ({ leaderId }) => leaderId)].map(([id, its]) => ({
+    address: addresses.get(id) ?? '',
+    partitions: its.map(({ partitionIndex }) => partitionIndex),
+  }));
+  return { leaders, leaderless: partitions.length - led.length };
+}
+
+/** By partition, the offset of the next message. */
+export async function findEnds(broker: Broker, name: string, indexes: readonly number[]): Promise<Map<number, bigint>> {
+  const partitions = indexes.map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch: NO_EPOCH, timestamp: LATEST }));
+  const { topics } = await broker((connection) => listOffsetsV1.api.async(connection, NO_REPLICA, 0, [{ name, partitions }]));
+  const wanted = new Set(indexes);
+  const ends = (topics[0]?.partitions ?? []).filter(({ partitionIndex }) => wanted.has(partitionIndex));
+  return new Map(ends.map(({ partitionIndex, offset }) => [partitionIndex, offset]));
+}
+
+/** Waits for batches, reports each as one text of its keys, values and headers, and moves the offsets behind them. False if they are too large to unpack. */
+async function fetchOnce(
+  broker: Broker,
+  topic: string,
+  offsets: Map<number, bigint>,
+  onMessage: JobContext['onMessage'],
+): Promise<boolean> {
+  const limits = { currentLeaderEpoch: NO_EPOCH, lastFetchedEpoch: NO_EPOCH, partitionMaxBytes: FETCH_BYTES };
+  const topics = [{ topicId: topic, partitions: [...offsets].map(([partition, fetchOffset]) => ({ partition, fetchOffset, ...limits })) }];
+  const answer = await broker((connection) =>
+    boundedFetch.async(connection, WAIT_MS, 1, FETCH_BYTES, 0, 0, NO_EPOCH, topics, [], ''),
+  ).catch((error: unknown) => (error instanceof TooLargeToUnpack ? null : Promise.reject(error)));
+  if (answer === null) return false;
+  // A negative length makes the library read the same bytes again, so the records can have far more bytes than the answer.
+  let bytes = 0;
+  for (const { partitionIndex, records: batches } of answer.responses.flatMap(({ partitions }) => partitions)) {
+    if (!offsets.has(partitionIndex)) throw new Error('the server answered a partition that was not asked for');
+    for (const { firstOffset, lastOffsetDelta, records } of batches ?? []) {
+      offsets.set(partitionIndex, firstOffset + BigInt(lastOffsetDelta) + 1n);
+      const parts = records.flatMap(({ key, value, headers }) => [key, value, ...headers.flat()]).filter((part) => part !== null);
+      bytes += parts.reduce((sum, { length }) => sum + length, 0);
+      if (bytes > 4 * MOST_BYTES) return false;
+      onMessage(parts.join('\n'));
+    }
+  }
+  return true;
+}
+
+/** By Kafka's error code. */
+const ERRORS: Readonly<Record<number, (topic: string) => Error>> = {
+  3: (topic) => new Error(`the topic ${topic} is not there`),
+  10: () => new MessageRefused('Kafka finds it larger than max.message.bytes'),
+  18: () => new MessageRefused('Kafka finds it larger than a segment of the log'),
+  19: (topic) => new Error(`the topic ${topic} has too few replicas in sync`),
+  29: (topic) => new Error(`the topic ${topic} is not allowed to this user`),
+  58: () => new Error('the login is refused'),
+  87: () => new MessageRefused('Kafka finds the record invalid'),
+};
+
+/** The library wraps an error several times. The innermost one says what is wrong. */
+function explain(error: Error & { readonly errors?: readonly unknown[]; readonly apiCode?: number }, topic: string): Error {
+  const inner = error.errors?.[0] ?? error.cause;
+  return inner instanceof Error ? explain(inner, topic) : (ERRORS[error.apiCode ?? 0]?.(topic) ?? error);
+}

@@ -1,0 +1,101 @@
+/** RabbitMQ by amqplib. Runs in the thread for brokers. */
+
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import { type ChannelModel, connect } from 'amqplib';
+import { MessageRefused, MOST_BYTES } from './event.ts';
+import type { Exchange, JobContext, Outgoing } from './job.ts';
+
+const HEARTBEAT_S = 20;
+const OPEN_MS = 30_000;
+/** RabbitMQ's default. Without a limit of ours, amqplib takes frames of 64 MiB. */
+const MAX_FRAME_BYTES = 128 * 1024;
+
+/** Listens to an exchange by a queue of our own, until the job ends. */
+export async function listen(spec: Exchange, context: JobContext): Promise<void> {
+  const { onMessage, fail, signal } = context;
+  const { connection, resetCount } = await open(spec, context);
+  const channel = await connection.createChannel();
+  channel.on('error', (error: Error) => fail(explain(error)));
+  const { queue } = await channel.assertQueue('', { exclusive: true, autoDelete: true, durable: false });
+  await channel.bindQueue(queue, spec.exchange, spec.routingKey);
+  // The queue gets messages from now on. Earlier ones are not known.
+  onMessage(null);
+  await channel.consume(
+    queue,
+    (message) => {
+      if (message === null) return fail(new Error('RabbitMQ has deleted our queue'));
+      resetCount();
+      onMessage(message.content.toString());
+    },
+    { noAck: true },
+  );
+  await once(signal, 'abort');
+}
+
+/** Resolves when RabbitMQ confirms that a queue has the message. */
+export async function publish(spec: Exchange, { id, contentType, headers, body }: Outgoing, context: JobContext): Promise<void> {
+  const { connection } = await open(spec, context);
+  const channel = await connection.createConfirmChannel();
+  channel.on('error', (error: Error) => context.fail(explain(error)));
+  channel.on('return', () => context.fail(new Error('RabbitMQ has no queue for this routing key: bind one to the exchange')));
+  channel.publish(spec.exchange, spec.routingKey, Buffer.from(body), {
+    messageId: id,
+    contentType,
+    headers,
+    persistent: true,
+    mandatory: true,
+  });
+  await channel.waitForConfirms().catch(() => {
+    throw new Error('RabbitMQ did not take the message: is a queue full?');
+  });
+  // Without this, RabbitMQ logs a warning for each message. The message is safe, whatever the answer is.
+  connection.removeAllListeners('close').removeAllListeners('error');
+  await Promise.race([connection.close(), once(connection, 'close')]).catch(() => {});
+}
+
+/** amqplib collects a message of any size. So the job fails after MOST_BYTES without a call of `resetCount`. */
+async function open({ address, vhost }: Exchange, { login, locate, fail, signal }: JobContext) {
+  const { ip, port, tls } = await locate(address);
+  const [username = 'guest', password = 'guest'] = login;
+  const server = { protocol: tls === null ? 'amqp' : 'amqps', hostname: ip, port, vhost: encodeURIComponent(vhost), username, password };
+  const socketOptions = { ...tls, signal, timeout: OPEN_MS, clientProperties: { product: 'fleet-reload' } };
+  const connection = await connect({ ...server, heartbeat: HEARTBEAT_S, maxFrameSize: MAX_FRAME_BYTES }, socketOptions).catch(
+    (error: Error) => {
+      throw explain(error);
+    },
+  );
+  connection.on('error', (error: Error) => fail(explain(error)));
+  connection.on('close', (error?: Error) => fail(explain(error ?? new Error('the server ended the connection'))));
+  let [bytes, since] = [0, performance.now()];
+  findSocket(connection).on('data', (piece: Buffer) => {
+    bytes += piece.length;
+    // Heartbeats take less than one byte a second.
+    const heartbeatBytes = (performance.now() - since) / 1000;
+    if (bytes > MOST_BYTES + heartbeatBytes) fail(new Error(`a message has more than ${MOST_BYTES / 1024} KiB`));
+  });
+  return { connection, resetCount: () => void ([bytes, since] = [0, performance.now()]) };
+}
+
+/** The types of amqplib leave this field out. */
+function findSocket({ connection }: ChannelModel): Socket {
+  return (connection as unknown as { readonly stream: Socket }).stream;
+}
+
+const CODES: Readonly<Record<number, string>> = {
+  403: 'refuses the login, or the user has no right to this exchange',
+  404: 'has no such exchange',
+  530: 'has no such vhost, or refuses it',
+};
+
+/** The answer to a message that is larger than max_message_size. */
+const PRECONDITION_FAILED = 406;
+
+/** Puts AMQP's reply code into words. While a connection opens, amqplib has the code only in its message. */
+function explain(error: Error & { readonly code?: unknown }): Error {
+  if (error.message.startsWith('Expected ConnectionOpenOk; got <ConnectionClose')) return new Error(`RabbitMQ ${CODES[530]}`);
+  const code = typeof error.code === 'number' ? error.code : Number(/^Handshake terminated by server: (\d+)/.exec(error.message)?.[1]);
+  if (Number.isNaN(code)) return error;
+  const message = `RabbitMQ ${CODES[code] ?? `ended the connection with ${code}`}`;
+  return code === PRECONDITION_FAILED ? new MessageRefused(message) : new Error(message);
+}

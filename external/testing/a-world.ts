@@ -1,0 +1,24 @@
+import { createBrokerWorker } from '../events/broker-worker.ts';
+import type { World } from '../events/event.ts';
+import { located } from '../locate.ts';
+import { placeOf } from '../talk.ts';
+
+/** One thread for all tests, as the program has one for all listeners. */
+const runJob = createBrokerWorker();
+
+/** What a listener gets. It may connect to any address. */
+export function aWorld(traits: Partial<World> = {}): World {
+  return {
+    login: [],
+    placeOf: async (address) =>
+      placeOf(
+        located(new URL(address), () => true),
+        {},
+      ),
+    runJob,
+    read: () => Promise.reject(new Error('not asked for')),
+    said: () => {},
+    signal: new AbortController().signal,
+    ...traits,
+  };
+}
