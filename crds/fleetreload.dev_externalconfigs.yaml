@@ -770,10 +770,8 @@ spec:
                               minLength: 1
                               maxLength: 256
                         credentials:
-                          description: "What requests are signed with. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: "What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com."
                           type: object
-                          required:
-                            - secret
                           properties:
                             secret:
                               description: With the keys accessKeyId and secretAccessKey.
@@ -789,6 +787,23 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
+                            serviceAccount:
+                              description: A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.
+                              type: object
+                              required:
+                                - name
+                              properties:
+                                name:
+                                  description: The ServiceAccount's name.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  x-kubernetes-validations:
+                                    - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                          x-kubernetes-validations:
+                            - rule: has(self.secret) != has(self.serviceAccount)
+                              message: credentials must be exactly one of secret, serviceAccount
                     gcs:
                       description: One object of a bucket of Google Cloud Storage, with an HMAC key. Only a changed object is sent again.
                       type: object
@@ -966,10 +981,8 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         credentials:
-                          description: "What requests are signed with. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: "What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com."
                           type: object
-                          required:
-                            - secret
                           properties:
                             secret:
                               description: With the keys accessKeyId and secretAccessKey.
@@ -985,6 +998,23 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
+                            serviceAccount:
+                              description: A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.
+                              type: object
+                              required:
+                                - name
+                              properties:
+                                name:
+                                  description: The ServiceAccount's name.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  x-kubernetes-validations:
+                                    - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                          x-kubernetes-validations:
+                            - rule: has(self.secret) != has(self.serviceAccount)
+                              message: credentials must be exactly one of secret, serviceAccount
                         ca:
                           description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
                           type: object
@@ -1487,10 +1517,8 @@ spec:
                               - rule: self.matches("^[a-z0-9-]+$")
                                 message: region must be the name of a region, such as eu-central-1
                           credentials:
-                            description: "What requests are signed with. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                            description: "What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com."
                             type: object
-                            required:
-                              - secret
                             properties:
                               secret:
                                 description: With the keys accessKeyId and secretAccessKey.
@@ -1506,6 +1534,23 @@ spec:
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
+                              serviceAccount:
+                                description: A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.
+                                type: object
+                                required:
+                                  - name
+                                properties:
+                                  name:
+                                    description: The ServiceAccount's name.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                            x-kubernetes-validations:
+                              - rule: has(self.secret) != has(self.serviceAccount)
+                                message: credentials must be exactly one of secret, serviceAccount
                           contains:
                             description: Only messages with this text count, such as shop/app.yaml. Without it, all do.
                             type: string

@@ -6,6 +6,7 @@ import type { Copy } from '../operator/kube/reflector.ts';
 import type { KubeObject } from '../operator/kube/watch-events.ts';
 import { type Log, machineClock } from '../operator/process.ts';
 import { openReflectors } from '../operator/watches/reflectors.ts';
+import { createAssumeRole } from './aws-roles.ts';
 import { AT_ONCE, type Copying, openCopying } from './copying.ts';
 import { openListening } from './listening.ts';
 import { type Locate, openLocate } from './locate.ts';
@@ -33,8 +34,9 @@ export type External = {
 /** Watches ExternalConfigs, and copies what they name. */
 export function openExternal({ kube, log, signal, namespaces, allow, locate = openLocate(kube, allow) }: Options): External {
   const ask = openAsk(machineClock, undefined, AT_ONCE);
-  const copying: Copying = openCopying({ kube, log, ask, locate, configs: (key) => store.get(key) });
-  const listening = openListening({ kube, log, ask, locate, clock: machineClock, lookNow: copying.lookNow });
+  const assumeRole = createAssumeRole({ kube, ask, locate });
+  const copying: Copying = openCopying({ kube, log, ask, locate, assumeRole, configs: (key) => store.get(key) });
+  const listening = openListening({ kube, log, ask, locate, assumeRole, clock: machineClock, lookNow: copying.lookNow });
   const reflectors = openReflectors({ kube, log, signal });
   const store = reflectors.watch<KubeObject, ExternalConfig>({
     name: EXTERNAL_CONFIGS.plural,

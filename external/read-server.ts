@@ -6,16 +6,21 @@ import { readKeys, readSecretFor } from '../operator/gates/secret-keys.ts';
 import { caFault } from '../operator/gates/trust.ts';
 import type { Kube } from '../operator/kube/client.ts';
 import { keysOf } from '../sidecar/handles/access.ts';
+import type { AssumeRole } from './aws-roles.ts';
 import type { Locate } from './locate.ts';
-import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, type Server } from './presets/preset.ts';
+import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server } from './presets/preset.ts';
 import { TooManyValues } from './presets/tree.ts';
 import { NO_ROOM, type Place } from './room.ts';
 import { talk } from './talk.ts';
 
-export type Asking = { readonly kube: Pick<Kube, 'get'>; readonly ask: Ask; readonly locate: Locate; readonly fits?: Place['fits'] };
+export type Asking = {
+  readonly kube: Pick<Kube, 'get'>;
+  readonly ask: Ask;
+  readonly locate: Locate;
+  readonly assumeRole: AssumeRole;
+  readonly fits?: Place['fits'];
+};
 
-/** On a Secret: the origin that its content may be sent to. */
-const SEND_TO = 'fleetreload.dev/send-to';
 const TIMEOUT_MS = 10_000;
 /** Consul answers in Base64, which is a third more. */
 const ANSWER_BYTES = 2 * 1024 * 1024;
@@ -28,7 +33,9 @@ export async function reach(server: Reached, namespace: string, edge: Omit<Askin
   const credentials = await credentialsOf(server, originOf(url), namespace, edge.kube);
   if ('reason' in credentials) return credentials;
   const located = await edge.locate(url, namespace);
-  return typeof located === 'string' ? refused('AddressRefused', located) : { url, credentials, located };
+  if (typeof located === 'string') return refused('AddressRefused', located);
+  const login = server.role === undefined ? credentials.login : await edge.assumeRole(server.role, originOf(url), namespace);
+  return 'reason' in login ? login : { url, credentials: { ...credentials, login }, located };
 }
 
 /** Asks once. `since`: as for `Server.request`. */
@@ -61,7 +68,7 @@ export async function readServer(
     method = body === undefined ? 'GET' : 'POST',
     waitMs = 0,
     isEnough,
-  } = server.request(since, credentials.login);
+  } = await server.request(since, credentials.login);
   const { servername, ...where } = located;
   let answered: IncomingHttpHeaders = {};
   let isText = true;

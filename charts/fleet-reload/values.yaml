@@ -75,6 +75,8 @@ externalConfig:
   enabled: false
   # What ExternalConfigs may ask beside public addresses and Services of their own namespace, such as [consul.infra.svc, 10.20.0.0/16].
   allow: []
+  # The ServiceAccounts whose AWS roles ExternalConfigs of the same namespace may use, such as [{namespace: shop, name: config-reader}]. See docs/external-config.md.
+  awsServiceAccounts: []
   # Its bounds.
   resources:
     requests: { cpu: 10m, memory: 96Mi }

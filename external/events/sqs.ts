@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { matches, ruled } from '../../crds/rule.ts';
-import { signed, SIGNING_KEYS } from '../../sidecar/handles/model/aws-signature.ts';
-import { credentials, keysIn, region } from '../presets/aws.ts';
+import { SIGNING_KEYS } from '../../sidecar/handles/model/aws-signature.ts';
+import { awsLogin, credentials, region, sign } from '../presets/aws.ts';
 import { ca, type HttpServer, refused } from '../presets/preset.ts';
 import { jsonOf } from '../presets/tree.ts';
 import { contains, eventKind, MessageRefused, pause, type Publisher } from './event.ts';
@@ -34,16 +34,16 @@ export const sqs = eventKind({
   }),
   open: (spec) => {
     const { origin: address } = new URL(spec.queue);
-    const login = keysIn(spec.credentials);
+    const login = awsLogin(spec);
     /** `since`: what is to be deleted. */
     const server: HttpServer = {
       address,
-      login,
+      ...login,
       ca: spec.ca,
-      request: (since, values) => {
+      request: async (since, values) => {
         const action = since === null ? 'ReceiveMessage' : 'DeleteMessageBatch';
         const asked = since === null ? { MaxNumberOfMessages: 10, WaitTimeSeconds: WAIT_S } : { Entries: JSON.parse(since) as unknown };
-        return { ...signRequest(spec, values, action, asked), waitMs: WAIT_S * 1000 };
+        return { ...(await signRequest(spec, values, action, asked)), waitMs: WAIT_S * 1000 };
       },
       read: ({ body }, since) => {
         if (since !== null) return { kind: 'same' };
@@ -58,7 +58,7 @@ export const sqs = eventKind({
     };
     return {
       address,
-      login,
+      ...login,
       ca: spec.ca,
       listen: async ({ read, said, signal }) => {
         for (let since: string | null = null; !signal.aborted; ) {
@@ -84,7 +84,7 @@ export const sqs = eventKind({
           MessageAttributes: Object.fromEntries(attributes),
           ...(spec.queue.endsWith('.fifo') && { MessageGroupId: 'fleet-reload', MessageDeduplicationId: id }),
         };
-        const answer = await post({ origin: new URL(spec.queue).origin, ...signRequest(spec, login, 'SendMessage', fields) });
+        const answer = await post({ origin: new URL(spec.queue).origin, ...(await signRequest(spec, login, 'SendMessage', fields)) });
         if (answer.kind !== 'answer') throw new Error(`SQS ${answer.because}`);
         if (jsonOf(Sent, answer.body) !== null) return;
         const failure = jsonOf(Failure, answer.body)?.__type ?? 'no MessageId';
@@ -95,9 +95,14 @@ export const sqs = eventKind({
   ),
 });
 
-function signRequest(spec: { readonly queue: string; readonly region: string }, login: readonly string[], action: string, fields: object) {
+async function signRequest(
+  spec: { readonly queue: string; readonly region: string },
+  login: readonly string[],
+  action: string,
+  fields: object,
+) {
   const body = JSON.stringify({ QueueUrl: spec.queue, ...fields });
   const headers = { 'content-type': 'application/x-amz-json-1.0', 'x-amz-target': `AmazonSQS.${action}` };
-  const signing = { service: 'sqs', region: spec.region, login, at: new Date() } as const;
-  return { path: '/', headers: signed(new URL('/', spec.queue), signing, headers, body), body };
+  const signing = { service: 'sqs', region: spec.region, login, method: 'POST', headers, body } as const;
+  return { path: '/', headers: await sign(new URL('/', spec.queue), signing), body };
 }

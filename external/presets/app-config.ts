@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { signed } from '../../sidecar/handles/model/aws-signature.ts';
-import { credentials, keysIn, region } from './aws.ts';
+import { awsLogin, credentials, region, sign } from './aws.ts';
 import { address, ca, fileKey, preset, refused } from './preset.ts';
 import { jsonOf } from './tree.ts';
 
@@ -28,23 +27,24 @@ export const appConfig = preset({
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,
-    login: keysIn(spec.credentials),
-    request: (since, login) => {
+    ...awsLogin(spec),
+    request: async (since, login) => {
       const body = JSON.stringify({
         ApplicationIdentifier: spec.application,
         EnvironmentIdentifier: spec.environment,
         ConfigurationProfileIdentifier: spec.profile,
         RequiredMinimumPollIntervalInSeconds: LEAST_S,
       });
-      const signing = { service: 'appconfig', region: spec.region, login, at: new Date() } as const;
+      const signing = { service: 'appconfig', region: spec.region, login } as const;
       const url = (path: string) => new URL(`${spec.address.replace(/\/+$/, '')}${path}`);
       const token = tokenIn(since);
       if (token === null) {
         const path = '/configurationsessions';
-        return { path, headers: signed(url(path), signing, { 'content-type': 'application/json' }, body), body };
+        const headers = { 'content-type': 'application/json' };
+        return { path, headers: await sign(url(path), { ...signing, method: 'POST', headers, body }), body };
       }
       const path = `/configuration?configuration_token=${encodeURIComponent(token)}`;
-      return { path, headers: signed(url(path), signing) };
+      return { path, headers: await sign(url(path), { ...signing, method: 'GET' }) };
     },
     read: ({ headers, body }) => {
       const token = headers['next-poll-configuration-token'];

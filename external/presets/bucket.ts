@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { matches, ruled } from '../../crds/rule.ts';
-import { escaped, signed } from '../../sidecar/handles/model/aws-signature.ts';
-import { credentials, keysIn } from './aws.ts';
+import { escaped } from '../../sidecar/handles/model/aws-signature.ts';
+import { type AwsCredentials, awsLogin, sign } from './aws.ts';
 import { type Answered, type ca, fileKey, type Refused, refused, type Server } from './preset.ts';
 
 const Model = z.object({
@@ -10,7 +10,7 @@ const Model = z.object({
 });
 
 /** Of each kind of bucket. `own`: what it has besides. */
-export function objectFields<Own extends z.ZodRawShape>(own: Own) {
+export function objectFields<Own extends z.ZodRawShape, Credentials extends z.ZodType>(own: Own, credentials: Credentials) {
   return z.object({
     ...own,
     bucket: ruled(z.string().max(63), matches(/^[a-z0-9][a-z0-9._-]+$/, 'bucket must be the name of a bucket')).describe(
@@ -21,7 +21,7 @@ export function objectFields<Own extends z.ZodRawShape>(own: Own) {
     model: Model.optional().describe(
       'For an object that is too large for a ConfigMap: the file is the model.json that handle.model reads, with address, size and sha256 of the object. The sidecar fetches it.',
     ),
-    credentials: credentials(),
+    credentials,
   });
 }
 
@@ -32,7 +32,7 @@ type Spec = {
   readonly key: string;
   readonly file: string;
   readonly model?: z.output<typeof Model> | undefined;
-  readonly credentials: z.output<ReturnType<typeof credentials>>;
+  readonly credentials: AwsCredentials;
   readonly ca?: z.output<ReturnType<typeof ca>>;
 };
 
@@ -43,11 +43,14 @@ export function objectServer(spec: Spec): Server {
   return {
     address: spec.address,
     ca: spec.ca,
-    login: keysIn(spec.credentials),
-    request: (since, login) => {
-      const method = model === undefined ? {} : ({ method: 'HEAD' } as const);
-      const headers = signed(url, { service: 's3', region, login, at: new Date(), ...method });
-      return { path, ...method, headers: { ...headers, ...(since !== null && { 'if-none-match': since }) } };
+    ...awsLogin(spec),
+    request: async (since, login) => {
+      const headers = await sign(url, { service: 's3', region, login, method: model === undefined ? 'GET' : 'HEAD' });
+      return {
+        path,
+        ...(model !== undefined && { method: 'HEAD' }),
+        headers: { ...headers, ...(since !== null && { 'if-none-match': since }) },
+      };
     },
     read: (answer) => {
       const { etag = null } = answer.headers;

@@ -32,11 +32,19 @@ export type Reached = {
   readonly certificate?: { readonly secret: { readonly name: string } } | undefined;
   /** Keys of Secrets that are sent to the server, in the order in which `request` gets them. */
   readonly login: readonly KeyIn[];
+  /** In place of `login`: `request` gets the credentials of this role. */
+  readonly role?: Role;
 };
+
+/** The AWS role of a ServiceAccount of the ExternalConfig's namespace. */
+export type Role = { readonly serviceAccount: string; readonly region: string };
+
+/** On a Secret or ServiceAccount: the origin that its login may be sent to. */
+export const SEND_TO = 'fleetreload.dev/send-to';
 
 export type HttpServer = Reached & {
   /** `since`: what the last answer said in `since`. Null: the whole content is wanted. */
-  readonly request: (since: string | null, login: readonly string[]) => Request;
+  readonly request: (since: string | null, login: readonly string[]) => Request | Promise<Request>;
   /** The content of an answer with the status 200. */
   readonly read: (answer: Answered, since: string | null) => Read;
 };

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { located, openLocate } from '../locate.ts';
 import { readServer } from '../read-server.ts';
-import { aConfig, aLooker, aShop } from '../testing/a-shop.ts';
+import { aConfig, aLooker, aShop, noRoles } from '../testing/a-shop.ts';
 import { zookeeper } from './zookeeper.ts';
 
 const int = (value: number) => Buffer.from([value >> 24, value >> 16, value >> 8, value]);
@@ -147,7 +147,13 @@ test('a server cannot fill the memory with paths: each child repeats the long na
 test('a large node waits if its namespace has no room for it', async (t) => {
   const { address } = await aZooKeeper(t, { '/a': { data: 'x'.repeat(200_000), at: 1 } });
   const locate = async (url: URL) => located(url, () => true);
-  const edge = { kube: aShop().kube, ask: () => assert.fail('no HTTP'), locate, fits: (bytes: number) => bytes < 100_000 };
+  const edge = {
+    kube: aShop().kube,
+    ask: () => assert.fail('no HTTP'),
+    locate,
+    assumeRole: noRoles,
+    fits: (bytes: number) => bytes < 100_000,
+  };
   const read = await readServer(zookeeper.open({ address, key: 'a' }), null, 'shop', edge, t.signal);
   assert.match(JSON.stringify(read), /too much is read at this moment/);
 });

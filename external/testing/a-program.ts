@@ -5,10 +5,10 @@ import { machineClock } from '../../operator/process.ts';
 import { originOf } from '../presets/preset.ts';
 import { AT_ONCE, openCopying } from '../copying.ts';
 import { openListening } from '../listening.ts';
-import { aShop } from './a-shop.ts';
+import { aShop, noRoles } from './a-shop.ts';
 
 /** The program beside an API server in memory, with the ExternalConfigs that are applied. It asks servers on the loopback, too. */
-export function aProgram(t: TestContext) {
+export function aProgram(t: TestContext, assumeRole = noRoles) {
   const applied = new Map<string, ExternalConfig>();
   const statuses: NonNullable<ExternalConfig['status']>[] = [];
   const patch = async (_path: string, body: object) => {
@@ -22,6 +22,7 @@ export function aProgram(t: TestContext) {
     kube: { ...shop.kube, patch },
     ask: openAsk(machineClock, () => true, AT_ONCE),
     locate: async (url: URL) => ({ origin: originOf(url), headers: { host: url.host }, servername: '', mayAsk: () => true }),
+    assumeRole,
     log: { debug: silent, info: silent, warn: (fields: object, says: string) => warnings.push({ ...fields, says }), error: silent },
   };
   const copying = openCopying({ ...edge, configs: (key) => applied.get(key) });

@@ -8,6 +8,7 @@ import { machineClock } from '../../operator/process.ts';
 import { originOf } from '../presets/preset.ts';
 import { type Edge, look, type Seen } from '../look.ts';
 
+type Plural = 'configmaps' | 'secrets' | 'serviceaccounts';
 type Stored = {
   readonly metadata: { readonly name: string; readonly resourceVersion: string; readonly annotations?: Readonly<Record<string, string>> };
   readonly data?: Readonly<Record<string, string>>;
@@ -17,6 +18,7 @@ type Stored = {
 export function aShop() {
   const objects = new Map<string, Stored>();
   const writes: string[] = [];
+  const tokenRequests: object[] = [];
   let version = 0;
   const put = (path: string, body: object): never => {
     version += 1;
@@ -28,6 +30,10 @@ export function aShop() {
     get: async <T>(path: string) => (objects.get(path) ?? null) as T | null,
     list: () => Promise.reject(new Error('not asked for')),
     create: async (path: string, body: object) => {
+      if ('kind' in body && body.kind === 'TokenRequest' && 'spec' in body) {
+        tokenRequests.push({ path, spec: body.spec });
+        return { status: { token: `token-of-${path.split('/').at(-2)}` } } as never;
+      }
       const { name } = (body as Stored).metadata;
       writes.push(`create ${name}`);
       return put(`${path}/${name}`, body);
@@ -39,12 +45,13 @@ export function aShop() {
       return put(path, body);
     },
   };
-  const at = (kind: 'configmaps' | 'secrets', name: string) => `/api/v1/namespaces/shop/${kind}/${name}`;
+  const at = (kind: Plural, name: string) => `/api/v1/namespaces/shop/${kind}/${name}`;
   return {
     kube,
     writes,
-    put: (kind: 'configmaps' | 'secrets', name: string, body: object) => put(at(kind, name), { metadata: { name }, ...body }),
-    read: (kind: 'configmaps' | 'secrets', name: string) => objects.get(at(kind, name)),
+    tokenRequests,
+    put: (kind: Plural, name: string, body: object) => put(at(kind, name), { metadata: { name }, ...body }),
+    read: (kind: Plural, name: string) => objects.get(at(kind, name)),
   };
 }
 
@@ -60,12 +67,14 @@ export function aConfig(from: object, spec: object = {}): ExternalConfig {
 
 const here: Edge['locate'] = async (url) => ({ origin: originOf(url), headers: { host: url.host }, servername: '', mayAsk: () => true });
 
+export const noRoles: Edge['assumeRole'] = () => Promise.reject(new Error('not asked for'));
+
 /** Looks again and again, as the program does, with servers on the loopback. */
-export function aLooker(kube: Edge['kube'], locate = here, clock = machineClock) {
+export function aLooker(kube: Edge['kube'], locate = here, clock = machineClock, assumeRole = noRoles) {
   const ask = openAsk(clock, () => true);
   let seen: Seen | null = null;
   return async (config: ExternalConfig) => {
-    const result = await look(config, seen, { kube, ask, locate }, new AbortController().signal);
+    const result = await look(config, seen, { kube, ask, locate, assumeRole }, new AbortController().signal);
     if (result.kind !== 'refused') ({ seen } = result);
     return result;
   };

@@ -95,6 +95,20 @@ test('externalConfig.enabled adds what is in test/integration/charts/external-co
   isGolden(join(import.meta.dirname, 'charts/external-config.diff'), difference(before, after));
 });
 
+const awsAccount = (at: number, namespace: string, name: string) =>
+  [`namespace=${namespace}`, `name=${name}`].map((field) => `externalConfig.awsServiceAccounts[${at}].${field}`);
+
+test('externalConfig.awsServiceAccounts adds what is in test/integration/charts/aws-roles.diff', async () => {
+  const accounts = [...awsAccount(0, 'shop', 'reader'), ...awsAccount(1, 'shop', 'models')];
+  const [before, after] = await Promise.all([render('externalConfig.enabled=true'), render('externalConfig.enabled=true', ...accounts)]);
+  isGolden(join(import.meta.dirname, 'charts/aws-roles.diff'), difference(before, after));
+});
+
+test('no ExternalConfig gets the AWS role of a ServiceAccount of Fleet Reload', async () => {
+  const own = awsAccount(0, 'fleet-reload-system', 'fleet-reload-external');
+  await assert.rejects(render('externalConfig.enabled=true', ...own), /may not use the identities of Fleet Reload/);
+});
+
 test('a namespace may be named like a number, or like nothing', async () => {
   const named = ['--set-json', 'namespaces=["123","null"]', '--set', 'secrets.enabled=true'];
   const rendered = await onCluster('helm', 'template', 'fleet-reload', CHART, '-n', 'fleet-reload-system', ...named);

@@ -1,10 +1,14 @@
-/** S3 and AppConfig as ministack plays them. It does not look at signatures: `external/presets/aws.test.ts` has the examples of AWS for that. */
+/** S3 and AppConfig as ministack plays them. It does not look at signatures: `external/presets/aws.test.ts` does. */
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
+import { createAssumeRole } from '../../external/aws-roles.ts';
+import { located } from '../../external/locate.ts';
 import { aProgram } from '../../external/testing/a-program.ts';
-import { aConfig } from '../../external/testing/a-shop.ts';
+import { aConfig, aShop } from '../../external/testing/a-shop.ts';
+import { openAsk } from '../../operator/gates/ask.ts';
+import { machineClock } from '../../operator/process.ts';
 import { until } from '../support/until.ts';
 import { AWS, ministack, send } from './aws.ts';
 import { startServer } from './servers.ts';
@@ -41,6 +45,24 @@ test('an object of S3 and a deployment of AppConfig are copied, and so are their
   await has('profile', 'limit: 1');
   await deploy('limit: 2');
   await has('profile', 'limit: 2');
+});
+
+test('an object of S3 is copied with the role of a ServiceAccount', async (t) => {
+  await startServer(t, ministack);
+  await send('s3', 'PUT', '/config');
+  await send('s3', 'PUT', '/config/app.yaml', 'limit: 5');
+  const accounts = aShop();
+  const annotations = { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::000000000000:role/shop', 'fleetreload.dev/send-to': AWS };
+  accounts.put('serviceaccounts', 'reader', { metadata: { name: 'reader', annotations } });
+  // The host of STS leads to ministack.
+  const locate = async () => located(new URL(AWS), () => true);
+  const { apply, shop, statuses } = aProgram(t, createAssumeRole({ kube: accounts.kube, ask: openAsk(machineClock), locate }));
+  const object = { address: AWS, region: 'us-east-1', bucket: 'config', key: 'app.yaml', file: 'app.yaml' };
+  apply(aConfig({ s3: { ...object, credentials: { serviceAccount: { name: 'reader' } } } }));
+  await until('there is a status', () => statuses.length > 0);
+  assert.equal(statuses[0]?.conditions?.[0]?.message, 'ConfigMap app has what the server has');
+  assert.deepEqual(shop.read('configmaps', 'app')?.data, { 'app.yaml': 'limit: 5' });
+  assert.equal(accounts.tokenRequests.length, 1);
 });
 
 /** Into a ConfigMap of the same name. */

@@ -7,7 +7,7 @@ export const ministack = {
   name: 'ministack',
   ready: `${AWS}/_ministack/health`,
   args: () => [],
-  env: { GATEWAY_PORT: PORT, BIND_HOST: '127.0.0.1', SERVICES: 'appconfig,appconfigdata,s3,sns,sqs', LOG_LEVEL: 'WARNING' },
+  env: { GATEWAY_PORT: PORT, BIND_HOST: '127.0.0.1', SERVICES: 'appconfig,appconfigdata,s3,sns,sqs,sts', LOG_LEVEL: 'WARNING' },
 };
 
 export async function send(service: string, method: string, path: string, body?: string, more: object = {}): Promise<unknown> {

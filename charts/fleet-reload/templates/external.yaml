@@ -266,6 +266,78 @@ metadata:
 spec:
   policyName: {{ $name }}-external
   validationActions: [Deny]
+{{- $awsAccounts := dict }}
+{{- range .Values.externalConfig.awsServiceAccounts }}
+{{- if eq .namespace $.Release.Namespace }}
+{{- fail "externalConfig.awsServiceAccounts names the namespace of this release: ExternalConfigs may not use the identities of Fleet Reload" }}
+{{- end }}
+{{- if and $.Values.namespaces (not (has .namespace $.Values.namespaces)) }}
+{{- fail (printf "externalConfig.awsServiceAccounts names %s, and namespaces does not" .namespace) }}
+{{- end }}
+{{- $_ := set $awsAccounts .namespace (append (get $awsAccounts .namespace | default list) .name) }}
+{{- end }}
+{{- range $namespace, $accounts := $awsAccounts }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-external-aws
+  namespace: {{ $namespace | quote }}
+  labels: {{- $labels | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: {{ toJson $accounts }}
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [serviceaccounts/token]
+    resourceNames: {{ toJson $accounts }}
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-external-aws
+  namespace: {{ $namespace | quote }}
+  labels: {{- $labels | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-external-aws
+{{ $subjects }}
+{{- end }}
+{{- if $awsAccounts }}
+---
+# RBAC cannot limit the audience of a token, so this rule does. The API server does not accept such a token as a login.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-external-aws
+  labels: {{- $labels | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-program-for-external-configs
+      expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ $name }}-external'
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [serviceaccounts/token]
+  validations:
+    - expression: object.spec.audiences == ['sts.amazonaws.com'] && object.spec.expirationSeconds <= 600
+      message: this account gets only tokens for sts.amazonaws.com that are valid for 10 minutes
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}-external-aws
+  labels: {{- $labels | nindent 4 }}
+spec:
+  policyName: {{ $name }}-external-aws
+  validationActions: [Deny]
+{{- end }}
 {{- if .Values.roles.create }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
