@@ -9,6 +9,7 @@ import { configAt } from '../../external/target.ts';
 import { aSource } from '../../external/testing/a-shop.ts';
 import { connect, connectAs, type Kube } from '../../operator/kube/client.ts';
 import { findCredentials } from '../../operator/kube/credentials.ts';
+import { eventually } from '../support/api-user.ts';
 import { applyDefinitions } from '../support/definitions.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
@@ -103,6 +104,19 @@ test('its account writes no ConfigMap that belongs to no ExternalConfig, and mak
   await assert.rejects(program.remove(at('configmaps', 'theirs')), /cannot delete/);
 });
 
+test('its account gets tokens only of the listed ServiceAccount, only for STS, and the API server accepts none of them', async () => {
+  for (const name of ['reader', 'other']) await admin.create(at('serviceaccounts'), { metadata: { name } });
+  const requestToken = (name: string, spec: object) =>
+    program.create<{ readonly status: { readonly token: string } }>(`${at('serviceaccounts', name)}/token`, { spec });
+  const forSts = { audiences: ['sts.amazonaws.com'], expirationSeconds: 600 };
+  const refusal = /gets only tokens for sts\.amazonaws\.com/;
+  await eventually(() => assert.rejects(requestToken('reader', { expirationSeconds: 600 }), refusal));
+  await assert.rejects(requestToken('reader', { ...forSts, expirationSeconds: 3600 }), refusal);
+  await assert.rejects(requestToken('other', forSts), /cannot create resource "serviceaccounts\/token"/);
+  const { status } = await requestToken('reader', forSts);
+  await assert.rejects(kubectl(['get', '--raw=/api', `--token=${status.token}`]), /must be logged in/);
+});
+
 async function apply(name: string, spec: object): Promise<void> {
   const object = { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ExternalConfig', metadata: { name, namespace: SHOP }, spec };
   await kubectl(['apply', '-f', '-'], JSON.stringify(object));
@@ -127,7 +141,8 @@ async function asProgram(): Promise<Kube> {
 
 async function partsOfChart(): Promise<string> {
   const values = ['--set', 'externalConfig.enabled=true,secrets.enabled=true', '--show-only', 'templates/external.yaml'];
-  const rendered = await onCluster('helm', 'template', 'external', 'charts/fleet-reload', '-n', OWN, ...values);
+  const role = `--set-json=externalConfig.awsServiceAccounts=${JSON.stringify([{ namespace: SHOP, name: 'reader' }])}`;
+  const rendered = await onCluster('helm', 'template', 'external', 'charts/fleet-reload', '-n', OWN, ...values, role);
   const items = parseAllDocuments(rendered)
     .map((document) => document.toJS() as { readonly kind: string } | null)
     .filter((object) => object !== null && NEEDED.test(object.kind));
