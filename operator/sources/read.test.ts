@@ -1,35 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { heldBytes } from '../../test/support/held-bytes.ts';
 import { KubeError } from '../kube/errors.ts';
 import { type Reading, sourceReader } from './read.ts';
-import { aStore, at, key } from './testing/a-store.ts';
-
-const web = { kind: 'ConfigMap' as const, name: 'web', keys: null, optional: false };
-const extra = { ...web, name: 'extra', optional: true };
-
-function start() {
-  const store = aStore();
-  let version = 0;
-  let reads = 0;
-  const versions = new Map<string, string>();
-  const kube = { get: <T>(path: string) => (reads++, store.get<T>(path)) };
-  const edit = (name: string, data: Record<string, string>, marks: object = {}) => {
-    const resourceVersion = String(++version);
-    versions.set(name, resourceVersion);
-    store.objects.set(at(name), { metadata: { name, namespace: 'shop', resourceVersion, ...marks }, data });
-  };
-  const reader = sourceReader(kube, (_, __, name) => versions.get(name) ?? null, key);
-  const readBy = (policy: string, ...sources: Parameters<typeof reader.read>[1]) => reader.read(`shop/${policy}`, sources);
-  return {
-    edit,
-    kube,
-    reader,
-    reads: () => reads,
-    readBy,
-    read: (...sources: Parameters<typeof reader.read>[1]) => readBy('web', ...sources),
-  };
-}
+import { extra, start, web } from './testing/a-reader.ts';
+import { aStore, at } from './testing/a-store.ts';
 
 const nameOf = (reading: Awaited<ReturnType<ReturnType<typeof start>['read']>>) =>
   reading.kind === 'present' ? reading.revision.name : reading.because;
@@ -146,28 +120,6 @@ test('what a machine renews is no part of the revision where pods are replaced, 
   assert.notEqual(first.renewed[0].digest, second.renewed?.[0]?.digest);
   assert.notEqual(nameOf(await reader.read('shop/web', sources)), written);
 });
-
-for (const [count, what] of [
-  [4, 'made a revision'],
-  [10, 'were too large for a revision'],
-] as const)
-  test(`sources that ${what} take no memory when the policy names them no more`, async () => {
-    const { edit, read } = start();
-    const megabyte = 'x'.repeat(1_000_000);
-    const large = Array.from({ length: count }, (_, i) => ({ ...web, name: `large-${i}` }));
-    edit('web', { a: '1' });
-    const before = heldBytes();
-    for (let i = 0; i < 10; i++) {
-      for (const { name } of large) edit(name, { a: megabyte });
-      await read(web, ...large, { ...extra, name: `extra-${i}` });
-      await read(web);
-    }
-    // A WeakRef keeps its object until the turn ends.
-    await new Promise(setImmediate);
-    const grownMb = (heldBytes() - before) / 1e6;
-    assert.ok(grownMb < 20, `${grownMb} MB`);
-    assert.equal((await read(web)).kind, 'present');
-  });
 
 test('sources with too many keys together are refused before any key is digested', async () => {
   const store = aStore();

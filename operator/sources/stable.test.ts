@@ -1,25 +1,12 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { heldBytes } from '../../test/support/held-bytes.ts';
 import { KubeError } from '../kube/errors.ts';
 import { digestOf, type RevisionContent, revisionOf, type SourceKind } from './content.ts';
-import { openStables, type Owner } from './stable.ts';
+import { openStables } from './stable.ts';
 import { aStore, at, contentOf, key } from './testing/a-store.ts';
+import { owner, versionsOf, web } from './testing/stable-objects.ts';
 
-/** `second`: an older policy has that source too. */
-const owner = (policy: string, second?: string): Owner => ({ namespace: 'shop', policy, isSecondOn: ({ name }) => name === second });
-
-const web = { kind: 'ConfigMap' as const, name: 'web', keys: null, optional: false };
 const tls = { kind: 'Secret' as const, name: 'tls', keys: null, optional: false };
-
-/** A watch that knows what the store has. */
-function versionsOf({ objects }: ReturnType<typeof aStore>) {
-  return (kind: SourceKind, _: string, name: string) => {
-    const object = objects.get(at(name, kind === 'Secret' ? 'secrets' : 'configmaps')) as { metadata: { resourceVersion: string } };
-    return object?.metadata.resourceVersion ?? null;
-  };
-}
 
 function bothOf(text: string, secret = text): RevisionContent {
   const of = (kind: SourceKind, name: string, said: string) => {
@@ -119,21 +106,6 @@ test('a required source that has none makes it none, an optional one is empty', 
   assert.equal(await loadStable(owner('a'), [{ ...tls, optional: true }]), null, 'nothing at all is no stable');
 });
 
-test("a tenant's large objects that are named like ours are not kept, and only the first one is read", async () => {
-  let reads = 0;
-  const get = async () =>
-    (reads++, { metadata: { name: 'a', resourceVersion: '1' }, data: { a: randomBytes(500_000).toString('hex') } }) as never;
-  const { loadStable } = openStables({ ...aStore(), get }, key, () => '1');
-  const before = heldBytes();
-  for (let policy = 0; policy < 20; policy++) {
-    const sources = Array.from({ length: 4 }, (_, i) => ({ ...web, name: `web-${policy}-${i}` }));
-    assert.equal(await loadStable(owner(`p${policy}`), sources), null);
-  }
-  const keptMb = (heldBytes() - before) / 1e6;
-  assert.ok(keptMb < 5, `${keptMb} MB are kept`);
-  assert.equal(reads, 20);
-});
-
 test('of a policy that is gone, neither what it read nor what it wrote is remembered', async () => {
   const store = aStore();
   const { writeStable, loadStable, isStableWritten, forgetStable } = openStables(store, key, versionsOf(store));
@@ -227,16 +199,3 @@ test('in place of a source that is not there an empty object is kept, so that no
 function throws(status: number | null, reason: string): () => Promise<never> {
   return () => Promise.reject(new KubeError(`${status} ${reason}`, { status, reason }));
 }
-
-test('what forty policies have read of the objects that pods start on is not kept for each of them', async () => {
-  const store = aStore();
-  const { loadStable, writeStable } = openStables(store, key, versionsOf(store));
-  await writeStable(owner('a'), contentOf('x'.repeat(1_000_000)));
-  const before = heldBytes();
-  for (let i = 0; i < 40; i++) assert.equal(await loadStable(owner(`other-${i}`), [web]), null);
-  // A WeakRef keeps its object until the turn ends.
-  await new Promise(setImmediate);
-  const grownMb = (heldBytes() - before) / 1e6;
-  assert.ok(grownMb < 10, `${grownMb} MB`);
-  assert.notEqual(await loadStable(owner('a'), [web]), null);
-});

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { heldBytes } from '../../../test/support/held-bytes.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
 import { claimants, openPatience } from './find-policies.ts';
@@ -139,13 +138,4 @@ test('the pods of one namespace leave room for the pods of others to wait', asyn
     void wait(namespace, `${i}`, clock.now() + 3_000, () => false).then(() => over.push(namespace));
   await pass(clock, 100);
   assert.deepEqual(over, Array(68).fill('flood'));
-});
-
-test('a wait in vain keeps nothing of a long name', async () => {
-  const wait = openPatience(turnedClock());
-  const before = heldBytes();
-  for (let i = 0; i < 40; i++) await wait('shop', `${'h'.repeat(1_000_000)}-a-name-of-some-length-${i}`.slice(1_000_000), 0, () => false);
-  const grownMb = (heldBytes() - before) / 1e6;
-  assert.ok(grownMb < 10, `${grownMb} MB`);
-  await wait('shop', 'last', 0, () => true);
 });

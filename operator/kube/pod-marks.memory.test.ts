@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { openCache, openOnce } from './cache.ts';
+import { type Pod, type RawPod, stripPod } from './pods.ts';
+import { aLargePod, many } from './testing/large-pod.ts';
+import { stripWorkload } from './workloads.ts';
+
+const LONG = 'x'.repeat(20_000);
+
+test('ten thousand large pods that are made and deleted leave nothing behind', async () => {
+  const once = openOnce();
+  const cache = openCache<RawPod, Pod>(
+    (raw, before) => once(stripPod(raw, before), 'labels', 'owner', 'refersTo', 'startsOn', 'optional', 'variables', 'leftOut'),
+    () => {},
+  );
+  const churn = (from: number, to: number) => {
+    for (let i = from; i < to; i++) {
+      const pod = aLargePod(i, LONG, 10);
+      cache.put(pod);
+      cache.drop(pod);
+    }
+  };
+  const start = await heap();
+  churn(0, 2_000);
+  const before = await heap();
+  churn(2_000, 10_000);
+  const grown = (await heap()) - before;
+  assert.ok(grown < 2, `${grown.toFixed(1)} MB more`);
+  assert.ok(before - start < 50, `the first 2,000 left ${(before - start).toFixed(1)} MB`);
+});
+
+const aText = (i: number) => JSON.parse(JSON.stringify(`${i}€${'x'.repeat(250_000)}`)) as string;
+const META = { name: 'web', namespace: 'shop', uid: '1', resourceVersion: '1' };
+
+for (const [what, keep] of [
+  ['annotations', (i) => stripPod(aLargePod(i, aText(i), 1))],
+  ['why no node takes a pod', (i) => stripPod({ metadata: META, status: { conditions: [aCondition('PodScheduled', 'False', i)] } })],
+  [
+    'why a Deployment makes no pod',
+    (i) => stripWorkload('Deployment', { metadata: META, status: { conditions: [aCondition('ReplicaFailure', 'True', i)] } }),
+  ],
+] satisfies readonly (readonly [string, (i: number) => object])[])
+  test(`a text that is cut does not keep the whole text in memory: ${what}`, async () => {
+    const before = await heap();
+    const kept = many<object>(100, keep);
+    const grown = (await heap()) - before;
+    assert.ok(grown < 10, `${kept.length} texts of half a megabyte take ${grown.toFixed(1)} MB`);
+  });
+
+function aCondition(type: string, status: string, i: number) {
+  return { type, status, message: aText(i) };
+}
+
+/** In MB. */
+async function heap(): Promise<number> {
+  setFlagsFromString('--expose-gc');
+  // What a WeakRef gave out stays until the turn ends.
+  await setImmediate();
+  (runInNewContext('gc') as () => void)();
+  return process.memoryUsage().heapUsed / 1e6;
+}

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+import { heldBytes } from '../../test/support/held-bytes.ts';
+import { openStables } from './stable.ts';
+import { aStore, contentOf, key } from './testing/a-store.ts';
+import { owner, versionsOf, web } from './testing/stable-objects.ts';
+
+test("a tenant's large objects that are named like ours are not kept, and only the first one is read", async () => {
+  let reads = 0;
+  const get = async () =>
+    (reads++, { metadata: { name: 'a', resourceVersion: '1' }, data: { a: randomBytes(500_000).toString('hex') } }) as never;
+  const { loadStable } = openStables({ ...aStore(), get }, key, () => '1');
+  const before = heldBytes();
+  for (let policy = 0; policy < 20; policy++) {
+    const sources = Array.from({ length: 4 }, (_, i) => ({ ...web, name: `web-${policy}-${i}` }));
+    assert.equal(await loadStable(owner(`p${policy}`), sources), null);
+  }
+  const keptMb = (heldBytes() - before) / 1e6;
+  assert.ok(keptMb < 5, `${keptMb} MB are kept`);
+  assert.equal(reads, 20);
+});
+
+test('what forty policies have read of the objects that pods start on is not kept for each of them', async () => {
+  const store = aStore();
+  const { loadStable, writeStable } = openStables(store, key, versionsOf(store));
+  await writeStable(owner('a'), contentOf('x'.repeat(1_000_000)));
+  const before = heldBytes();
+  for (let i = 0; i < 40; i++) assert.equal(await loadStable(owner(`other-${i}`), [web]), null);
+  // A WeakRef keeps its object until the turn ends.
+  await new Promise(setImmediate);
+  const grownMb = (heldBytes() - before) / 1e6;
+  assert.ok(grownMb < 10, `${grownMb} MB`);
+  assert.notEqual(await loadStable(owner('a'), [web]), null);
+});

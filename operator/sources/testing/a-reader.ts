@@ -1,0 +1,29 @@
+import { sourceReader } from '../read.ts';
+import { aStore, at, key } from './a-store.ts';
+
+export const web = { kind: 'ConfigMap' as const, name: 'web', keys: null, optional: false };
+export const extra = { ...web, name: 'extra', optional: true };
+
+/** A reader over a store that the test edits. */
+export function start() {
+  const store = aStore();
+  let version = 0;
+  let reads = 0;
+  const versions = new Map<string, string>();
+  const kube = { get: <T>(path: string) => (reads++, store.get<T>(path)) };
+  const edit = (name: string, data: Record<string, string>, marks: object = {}) => {
+    const resourceVersion = String(++version);
+    versions.set(name, resourceVersion);
+    store.objects.set(at(name), { metadata: { name, namespace: 'shop', resourceVersion, ...marks }, data });
+  };
+  const reader = sourceReader(kube, (_, __, name) => versions.get(name) ?? null, key);
+  const readBy = (policy: string, ...sources: Parameters<typeof reader.read>[1]) => reader.read(`shop/${policy}`, sources);
+  return {
+    edit,
+    kube,
+    reader,
+    reads: () => reads,
+    readBy,
+    read: (...sources: Parameters<typeof reader.read>[1]) => readBy('web', ...sources),
+  };
+}
