@@ -1,7 +1,7 @@
 import { plan } from '../operator/plan/plan.ts';
 import { sayReasons } from '../operator/plan/reasons.ts';
 import type { Member, Situation } from '../operator/plan/situation.ts';
-import { aFleet, aPolicy, apply, askedMembers, type FakeFleet, join, pass, refuse, situationOf } from '../test/support/fake-fleet.ts';
+import { aFleet, aPolicy, apply, askedMembers, type Fleet, join, refuse } from '../test/fleet/index.ts';
 import { median, p99 } from './median.ts';
 import type { Findings } from './table.ts';
 
@@ -45,70 +45,70 @@ function timesOf(situation: Situation): readonly Took[] {
 function moments(): readonly Moment[] {
   const found: Moment[] = [];
   const fleet = openFleet('100%');
-  const note = (name: string) => void found.push({ name, situation: situationOf(fleet) });
+  const note = (name: string) => void found.push({ name, situation: fleet.situation() });
   note('at rest');
 
   fleet.source = { kind: 'present', revision: 'r2' };
   note('an edit is seen');
-  pass(fleet);
-  pass(fleet);
+  fleet.reconcile();
+  fleet.reconcile();
   note('canary asked');
   answerAll(fleet, apply);
   baked(fleet);
   note('wave 2: 5,000 to ask');
-  pass(fleet);
+  fleet.reconcile();
   note('wave 2: 5,000 asked');
   for (const member of askedMembers(fleet).slice(0, MEMBERS / 4)) apply(fleet, member);
   note('wave 2: half answered');
   answerAll(fleet, apply);
-  pass(fleet);
+  fleet.reconcile();
   note('wave 2 bakes');
   baked(fleet);
   note('wave 3: 5,000 to ask');
-  pass(fleet);
+  fleet.reconcile();
   note('wave 3: 5,000 asked');
   answerAll(fleet, (it, member) => refuse(it, member, `unknown key "timeout" in line ${it.members.size}`));
   note('wave 3: all refused');
-  pass(fleet);
+  fleet.reconcile();
   note('way back: 10,000 to ask');
-  pass(fleet);
+  fleet.reconcile();
   note('way back: asked');
 
   const tight = openFleet('25%');
   tight.source = { kind: 'present', revision: 'r2' };
-  pass(tight);
-  pass(tight);
+  tight.reconcile();
+  tight.reconcile();
   answerAll(tight, apply);
   baked(tight);
-  pass(tight);
-  found.push({ name: 'wave 2: 2,500 asked, no room for more', situation: situationOf(tight) });
+  tight.reconcile();
+  found.push({ name: 'wave 2: 2,500 asked, no room for more', situation: tight.situation() });
   return found;
 }
 
 /** Its members run r1, which is stable. Names and uids are as long as real ones. */
-function openFleet(maxUnavailable: '25%' | '100%'): FakeFleet {
+function openFleet(maxUnavailable: '25%' | '100%'): Fleet {
   const fleet = aFleet(0, aPolicy({ maxUnavailable }));
-  pass(fleet);
+  fleet.reconcile();
   for (let i = 0; i < MEMBERS; i++) {
     const hex = (i * 2_654_435_761).toString(16).padStart(12, '0').slice(-12);
     join(fleet, `checkout-7d4b9c6f58-${hex.slice(-5)}-${i}`, { uid: `0f8fad5b-d9cb-469f-a165-${hex}` });
   }
-  pass(fleet);
+  fleet.reconcile();
   fleet.now += 1000;
   return fleet;
 }
 
-function answerAll(fleet: FakeFleet, answer: (fleet: FakeFleet, member: Member) => void): void {
+function answerAll(fleet: Fleet, answer: (fleet: Fleet, member: Member) => void): void {
   fleet.now += 1000;
   for (const member of askedMembers(fleet)) answer(fleet, member);
 }
 
 /** The open wave's bake is over, and the next one open, with nobody asked yet. */
-function baked(fleet: FakeFleet): void {
+function baked(fleet: Fleet): void {
   const wave = fleet.progress?.wave ?? 0;
   for (let tries = 0; fleet.progress?.wave === wave; tries++) {
     if (tries === 5) throw new Error(`wave ${wave + 1} does not end: ${sayReasons(fleet.progress.reasons)}`);
     fleet.now += 30_000;
-    fleet.progress = plan(situationOf(fleet)).progress;
+    fleet.progress = plan(fleet.situation()).progress;
   }
 }

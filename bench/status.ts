@@ -5,7 +5,7 @@ import { bytesOf } from '../operator/pass/fit-status.ts';
 import { plan } from '../operator/plan/plan.ts';
 import type { Heard, Plan, Progress, WaveRecord } from '../operator/plan/situation.ts';
 import { statusOf } from '../operator/pass/status.ts';
-import { aFleet, aPolicy, askedMembers, type FakeFleet, join, pass, refuse, situationOf } from '../test/support/fake-fleet.ts';
+import { aFleet, aPolicy, askedMembers, type Fleet, join, refuse } from '../test/fleet/index.ts';
 import type { Findings } from './table.ts';
 
 const MEMBERS = 10_000;
@@ -59,7 +59,7 @@ export function statusBench(): Findings {
 function sizesOf({ member, source, reason, full }: Case) {
   const fleet = refusedBy((i) => `${i}`.padStart(member, 'p'), reason);
   const names = Array.from({ length: 16 }, (_, i) => `${i}`.padStart(source, 's'));
-  const shown = factsOf(fleet, plan(situationOf(fleet)), names);
+  const shown = factsOf(fleet, plan(fleet.situation()), names);
   const facts = full ? { ...shown, ...fullOf(shown.progress, reason) } : { ...shown, progress: { ...shown.progress, because: reason } };
   const status = ReloadPolicyStatus.parse(statusOf(facts, undefined));
   if (status.members?.refused !== MEMBERS) throw new Error('the members did not all refuse');
@@ -75,14 +75,14 @@ function sizesOf({ member, source, reason, full }: Case) {
 }
 
 /** They may all fail, and do: the rollout is not rolled back, so that they are all counted. */
-function refusedBy(nameOf: (index: number) => string, reason: string): FakeFleet {
+function refusedBy(nameOf: (index: number) => string, reason: string): Fleet {
   const fleet = aFleet(0, aPolicy({ maxFailures: '100%', waves: [{ upTo: '100%', bakeMs: 30_000, approval: false, spread: null }] }));
   fleet.source = { kind: 'present', revision: STABLE };
-  pass(fleet);
+  fleet.reconcile();
   for (let i = 0; i < MEMBERS; i++) join(fleet, nameOf(i));
-  pass(fleet);
+  fleet.reconcile();
   fleet.source = { kind: 'present', revision: CANDIDATE };
-  for (let i = 0; i < 3; i++) pass(fleet);
+  for (let i = 0; i < 3; i++) fleet.reconcile();
   for (const member of askedMembers(fleet)) refuse(fleet, member, reason);
   return fleet;
 }
@@ -90,9 +90,9 @@ function refusedBy(nameOf: (index: number) => string, reason: string): FakeFleet
 type Facts = Parameters<typeof statusOf>[0];
 const AT = 1_790_000_000_000;
 
-function factsOf(fleet: FakeFleet, planned: Plan, names: readonly string[]): Facts {
+function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
   const sources = names.map((name) => ({ kind: 'ConfigMap' as const, name, digest: '3f2a9c01d2e4b6a8' }));
-  const { fleet: members } = situationOf(fleet);
+  const { fleet: members } = fleet.situation();
   return {
     progress: { ...planned.progress, candidate: CANDIDATE },
     assignments: members.map(({ uid, name }) => ({ uid, member: name, revision: CANDIDATE, attempt: '1.1' })),

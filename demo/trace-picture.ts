@@ -2,8 +2,8 @@
 
 import { writeFileSync } from 'node:fs';
 import type { Span } from '../operator/traces/span.ts';
-import { aFleet, aPolicy, change, pass } from '../test/support/fake-fleet.ts';
-import { trace } from '../test/support/traced-fleet.ts';
+import { aFleet, aPolicy, change } from '../test/fleet/index.ts';
+import { trace } from '../test/fleet/trace.ts';
 
 const PICTURE = 'docs/pictures/trace.svg';
 /** In seconds. */
@@ -23,9 +23,9 @@ function spansOfRollout(): readonly Span[] {
     { ...wave, upTo: '100%', approval: true },
   ] as const;
   const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'errors' }] as never }));
-  pass(fleet);
+  fleet.reconcile();
   for (const { name } of fleet.members.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
-  pass(fleet);
+  fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   return trace(fleet, 40, {
     answer: ({ name, asked }, second) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, change, pass, situationOf } from '../../test/support/fake-fleet.ts';
+import { aFleet, aPolicy, change } from '../../test/fleet/index.ts';
 import type { Member, Progress } from '../plan/situation.ts';
 import { lastStepOf } from './policy-standing.ts';
 import { skewOf } from './policy-standing.ts';
@@ -73,10 +73,10 @@ test('revisions alive: who has not reported, or has no sidecar, counts for nothi
 
 test('the last step of a rollout is what its deadline counts from: the end of a bake that is to come', () => {
   const fleet = aFleet(2, aPolicy({}));
-  const { progress } = pass(fleet);
+  const { progress } = fleet.reconcile();
   const now = 5_000_000;
   change(fleet, 'pod-1', { running: { revision: 'r2', at: now - 3000, proof: 'Confirmed' } });
-  const situation = situationOf({ ...fleet, now });
+  const situation = { ...fleet.situation(), now };
   const rolling: Progress = { ...progress, candidate: 'r2', startedAt: now - 9000, bakeStartedAt: null };
   assert.equal(lastStepOf(situation, rolling), now - 3000);
   const baked = lastStepOf(situation, { ...rolling, bakeStartedAt: now - 1000 }) ?? 0;
@@ -85,11 +85,11 @@ test('the last step of a rollout is what its deadline counts from: the end of a 
 
 test('between rollouts the last step is the last member’s; of an empty fleet there is none', () => {
   const fleet = aFleet(2, aPolicy({}));
-  const { progress } = pass(fleet);
+  const { progress } = fleet.reconcile();
   change(fleet, 'pod-2', { running: { revision: 'r1', at: 4_000_000, proof: 'Confirmed' } });
   const resting: Progress = { ...progress, candidate: null, stableSince: 1000 };
-  assert.equal(lastStepOf(situationOf({ ...fleet, now: 5_000_000 }), resting), 4_000_000);
-  assert.equal(lastStepOf({ ...situationOf(fleet), fleet: [] }, resting), null);
+  assert.equal(lastStepOf({ ...fleet.situation(), now: 5_000_000 }, resting), 4_000_000);
+  assert.equal(lastStepOf({ ...fleet.situation(), fleet: [] }, resting), null);
 });
 
 function member(its: Partial<Member>): Member {

@@ -5,7 +5,7 @@ import { hearVerb } from '../plan/steps/verbs.ts';
 import { viewOf } from '../plan/view.ts';
 import { fullStatus, overfullStatus } from '../../crds/fixtures/full-status.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { aFleet, situationOf } from '../../test/support/fake-fleet.ts';
+import { aFleet } from '../../test/fleet/index.ts';
 import { bytesOf, fit } from './fit-status.ts';
 import { progressOf } from './status.ts';
 
@@ -83,7 +83,7 @@ test('a verb of which status keeps the beginning is not heard again; another one
   const fleet = aFleet(0);
   const after = (by: string, said: string) => {
     fleet.verbs = { abort: null, pause: { by, reason: said }, promote: null, approve: null };
-    return hearVerb(viewOf(situationOf(fleet), progress));
+    return hearVerb(viewOf(fleet.situation(), progress));
   };
   assert.equal(after('x'.repeat(253), reason), progress);
   assert.notEqual(after('x'.repeat(253), 'too early'), progress);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aPolicy } from '../../test/support/fake-fleet.ts';
+import { aPolicy } from '../../test/fleet/index.ts';
 import { observeEdits } from './observe-edits.ts';
 import { beginning, type Progress } from './progress.ts';
 import type { Member, Pin, Situation } from './situation.ts';

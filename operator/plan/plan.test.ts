@@ -1,19 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import {
-  aFleet,
-  aPolicy,
-  apply,
-  askedMembers,
-  change,
-  type FakeFleet,
-  join,
-  pass,
-  refuse,
-  situationOf,
-  takeOver,
-} from '../../test/support/fake-fleet.ts';
+import { aFleet, aPolicy, apply, askedMembers, change, type Fleet, join, refuse } from '../../test/fleet/index.ts';
 import { isNews } from './members/state.ts';
 import { plan } from './plan.ts';
 import { allowedUnavailable, reach } from './members/limits.ts';
@@ -46,9 +34,9 @@ const situation: fc.Arbitrary<Situation> = fc
   .tuple(policy, fc.integer({ min: 0, max: 8 }), fc.array(happening, { maxLength: 40 }))
   .map(([given, size, happenings]) => {
     const fleet = aFleet(size, given);
-    pass(fleet);
+    fleet.reconcile();
     for (const each of happenings) happen(fleet, each);
-    return situationOf(fleet);
+    return fleet.situation();
   });
 
 test('the same situation gives the same plan, in whatever order its members are listed', () => {
@@ -104,7 +92,7 @@ test('when every member answers, every rollout ends', () => {
   fc.assert(
     fc.property(policy, fc.integer({ min: 1, max: 12 }), fc.boolean(), (given, size, isGood) => {
       const fleet = aFleet(size, given);
-      pass(fleet);
+      fleet.reconcile();
       answer(fleet, () => true);
       fleet.source = { kind: 'present', revision: 'r2' };
       answer(fleet, (revision) => isGood || revision === 'r1');
@@ -119,7 +107,7 @@ test('a revision that every member refuses reaches only the canary', () => {
   fc.assert(
     fc.property(policy, fc.integer({ min: 1, max: 12 }), (given, size) => {
       const fleet = aFleet(size, given);
-      pass(fleet);
+      fleet.reconcile();
       answer(fleet, () => true);
       fleet.source = { kind: 'present', revision: 'r2' };
       const touched = answer(fleet, (revision) => revision !== 'r2');
@@ -140,10 +128,10 @@ function newlyAsked(given: Situation): readonly string[] {
 }
 
 /** Passes and answers until nothing moves any more. Answers who was ever asked for r2. */
-function answer(fleet: FakeFleet, takes: (revision: string) => boolean): ReadonlySet<string> {
+function answer(fleet: Fleet, takes: (revision: string) => boolean): ReadonlySet<string> {
   const touched = new Set<string>();
   for (let i = 0; i < 80; i++) {
-    for (const { member, revision } of pass(fleet).news) if (revision === 'r2') touched.add(member);
+    for (const { member, revision } of fleet.reconcile().news) if (revision === 'r2') touched.add(member);
     for (const member of askedMembers(fleet)) {
       if (takes(member.asked?.revision ?? '')) apply(fleet, member);
       else refuse(fleet, member, 'unknown key');
@@ -153,12 +141,12 @@ function answer(fleet: FakeFleet, takes: (revision: string) => boolean): Readonl
   return touched;
 }
 
-function happen(fleet: FakeFleet, { verb, n }: Happening): void {
+function happen(fleet: Fleet, { verb, n }: Happening): void {
   const name = `pod-${n}`;
   const member = askedMembers(fleet).find((it) => it.name === name);
   switch (verb) {
     case 'pass':
-      return void pass(fleet);
+      return void fleet.reconcile();
     case 'apply':
       return member && apply(fleet, member);
     case 'refuse':
@@ -178,7 +166,7 @@ function happen(fleet: FakeFleet, { verb, n }: Happening): void {
       fleet.source = { kind: 'present', revision: `r${n}` };
       return;
     case 'leader':
-      return void takeOver(fleet);
+      return fleet.takeOver();
     case 'tick':
       fleet.now += n * 5_000;
       return;

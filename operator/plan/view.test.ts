@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, pass, situationOf } from '../../test/support/fake-fleet.ts';
-import { aRestartingFleet } from '../../test/support/restarting-fleet.ts';
+import { aFleet, aRestartingFleet } from '../../test/fleet/index.ts';
 import { beginning } from './progress.ts';
 import { fleetInRollout, MOST_MISSING, viewOf } from './view.ts';
 
@@ -17,10 +16,10 @@ test('a Deployment may want millions of pods that its quota forbids: a bounded n
 
 test('the fleet is ordered once in a pass, and again for another candidate', () => {
   const fleet = aFleet(20);
-  pass(fleet);
+  fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
-  const { progress } = pass(fleet);
-  const situation = situationOf(fleet);
+  const { progress } = fleet.reconcile();
+  const situation = fleet.situation();
   const first = viewOf(situation, progress);
   assert.equal(first.order.length, 20);
   assert.equal(viewOf(situation, { ...progress, bakeStartedAt: 1 }, first).order, first.order, 'it is not made again');

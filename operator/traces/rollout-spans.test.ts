@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, change, type FakeFleet, pass } from '../../test/support/fake-fleet.ts';
-import { trace } from '../../test/support/traced-fleet.ts';
+import { aFleet, aPolicy, change, type Fleet } from '../../test/fleet/index.ts';
+import { trace } from '../../test/fleet/trace.ts';
 import type { Member } from '../plan/situation.ts';
 import type { Span } from './span.ts';
 
@@ -64,16 +64,16 @@ test('a reload is part of its wave, or of the way back', () => {
 });
 
 /** On r1, and the sources say r2. */
-function begun(): FakeFleet {
+function begun(): Fleet {
   const wave = { bakeMs: 1_000, approval: false, spread: null };
   const waves = [
     { ...wave, upTo: 1 },
     { ...wave, upTo: '100%' },
   ] as const;
   const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'smoke' }] as never }));
-  pass(fleet);
+  fleet.reconcile();
   for (const { name } of fleet.members.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
-  pass(fleet);
+  fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   return fleet;
 }

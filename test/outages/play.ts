@@ -1,10 +1,10 @@
 import { parse } from 'yaml';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { planned } from '../../operator/observe/planned-policy.ts';
-import type { Gate, Measure, Measured, Measurement, Member } from '../../operator/plan/situation.ts';
+import type { Member } from '../../operator/plan/situation.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import { compareWithStable } from '../../operator/preflight/content-faults.ts';
-import { aFleet, apply, askedMembers, change, type FakeFleet, pass } from '../support/fake-fleet.ts';
+import { aFleet, apply, askedMembers, change, type Fleet, measureGates } from '../fleet/index.ts';
 
 /** What the edit does to a pod that has it for so long. */
 export type Harm = {
@@ -44,12 +44,12 @@ export function play({ before, after, harm }: Edit, settings = ''): Played {
 }
 
 /** Answers how many pods had the edit in that time. */
-function runFor(fleet: FakeFleet, hours: number, harm: Harm | null): number {
+function runFor(fleet: Fleet, hours: number, harm: Harm | null): number {
   const had = new Set<string>();
   for (const end = fleet.now + hours * 3_600_000; fleet.now < end; fleet.now += STEP_MS) {
-    const { measure } = pass(fleet);
+    fleet.reconcile();
     for (const member of askedMembers(fleet)) apply(fleet, member);
-    const isHarmed = (member: Member) => harm !== null && suffers(member, harm, fleet.now);
+    const isHarmed = (member?: Member) => member !== undefined && harm !== null && suffers(member, harm, fleet.now);
     for (const member of fleet.members.values()) {
       if (member.running?.revision === 'edit') had.add(member.name);
       const isDown = harm?.kind === 'crashes' && isHarmed(member);
@@ -57,29 +57,13 @@ function runFor(fleet: FakeFleet, hours: number, harm: Harm | null): number {
       if (!isDown && !member.ready)
         change(fleet, member.name, { ready: true, unreadySince: null, startedAt: [...member.startedAt, fleet.now], endedAt: [] });
     }
-    fleet.measured = measure === null ? null : measuredIn(fleet, measure, harm, isHarmed);
+    measureGates(fleet, (uid) => isHarmed(fleet.members.get(uid)), harm?.measured ?? 1);
   }
   return had.size;
 }
 
 function suffers({ running }: Member, { afterMinutes }: Harm, now: number): boolean {
   return running?.revision === 'edit' && now - running.at >= afterMinutes * 60_000;
-}
-
-/** What gates find now, after what they found before in the same bake. */
-function measuredIn(fleet: FakeFleet, measure: Measure, harm: Harm | null, isHarmed: (it: Member) => boolean): Measured {
-  const { now, members, policy, measured } = fleet;
-  const earlier = measured?.since === measure.since ? measured.measurements : new Map<string, readonly Measurement[]>();
-  const harmed = [...members.values()].filter((member) => measure.canary.includes(member.uid) && isHarmed(member));
-  const measurementOf = ({ kind }: Gate): Measurement => {
-    const wrong = harmed.map(({ name }) => ({ member: name, because: `${name} answered 500` }));
-    if (kind === 'answers') return { kind, at: now, asked: measure.canary, wrong };
-    return { kind: 'values', at: now, values: [harmed.length > 0 ? (harm?.measured ?? 1) : 1] };
-  };
-  return {
-    ...measure,
-    measurements: new Map(policy.gates.map((gate) => [gate.name, [...(earlier.get(gate.name) ?? []), measurementOf(gate)].slice(-10)])),
-  };
 }
 
 function sourceOf(text: string) {

@@ -1,11 +1,11 @@
-import type { FakeFleet } from '../support/fake-fleet.ts';
+import type { Fleet } from '../fleet/index.ts';
 
 /** Remembers which members were ever given a revision, be it that they refused it. */
 export function openBlast() {
   const seen = new Set<string>();
   const reached = new Map<string, Set<string>>();
   return {
-    note({ members }: FakeFleet): void {
+    note({ members }: Fleet): void {
       for (const { name, asked, running, refused } of members.values()) {
         seen.add(name);
         for (const it of [asked, running, refused])

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, apply, askedMembers, pass } from '../support/fake-fleet.ts';
+import { aFleet, aPolicy, apply, askedMembers } from '../fleet/index.ts';
 
 // A story of 600 members is none that anybody would read.
 const policy = aPolicy({
@@ -18,14 +18,14 @@ for (const [asked, kind, why] of [
 ] as const) {
   test(`of a wave of 300, ${asked} are asked for their health: ${why}`, () => {
     const fleet = aFleet(600, policy);
-    pass(fleet);
+    fleet.reconcile();
     fleet.source = { kind: 'present', revision: 'r2' };
-    pass(fleet);
+    fleet.reconcile();
     for (const member of askedMembers(fleet)) apply(fleet, member);
-    const { measure, progress } = pass(fleet);
+    const { measure, progress } = fleet.reconcile();
     assert.ok(measure);
     const answers = { kind: 'answers', at: fleet.now, asked: measure.canary.slice(0, asked), wrong: [] } as const;
     fleet.measured = { rollout: 1, wave: 0, since: progress.bakeStartedAt ?? 0, measurements: new Map([['health', [answers]]]) };
-    assert.equal(pass(fleet).gates[0]?.kind, kind);
+    assert.equal(fleet.reconcile().gates[0]?.kind, kind);
   });
 }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, askedMembers, pass, refuse } from '../support/fake-fleet.ts';
+import { aFleet, askedMembers, refuse } from '../fleet/index.ts';
 
 // Twenty-one times the same is no story.
 test('twenty failed revisions are remembered; of one more, the oldest is forgotten', () => {
   const fleet = aFleet(2);
-  pass(fleet);
+  fleet.reconcile();
   const failed = Array.from({ length: 21 }, (_, n) => `bad-${n + 1}`);
   for (const revision of failed) {
     fleet.source = { kind: 'present', revision };
     for (let passes = 0; passes < 6; passes++) {
-      pass(fleet);
+      fleet.reconcile();
       for (const member of askedMembers(fleet)) refuse(fleet, member, 'no');
       fleet.now += 10_000;
     }

@@ -1,9 +1,9 @@
 import { sayReasons } from '../../operator/plan/reasons.ts';
-import type { Measurement, Member, Plan } from '../../operator/plan/situation.ts';
+import type { Member, Plan } from '../../operator/plan/situation.ts';
 import { openBlast } from './blast.ts';
 import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
-import { gateOf, measurementOf, NOTHING_SAID, policyOf, requestOf } from './settings.ts';
-import { aFleet, apply, askedMembers, change, join, pass, refuse, release, takeOver } from '../support/fake-fleet.ts';
+import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';
+import { aFleet, apply, askedMembers, change, join, recordMeasurement, refuse } from '../fleet/index.ts';
 
 /** Of a pod that is made from an older template again. */
 function templateOf(spec: string): Pick<Member, 'template'> {
@@ -37,16 +37,18 @@ export function retell(script: string): string {
         fleet.policy = policyOf(args, fleet.policy);
         return [];
       case 'config':
-        edit(name);
+        fleet.source = { kind: 'present', revision: name };
+        fleet.noteEdit();
         return [];
       case 'renewal':
-        edit(name);
         fleet.source = { kind: 'present', revision: name, isRenewal: true };
+        fleet.noteEdit();
         return [];
       case 'gate':
         fleet.policy = { ...fleet.policy, gates: [...fleet.policy.gates, gateOf(args)] };
         return [];
       case 'starts':
+        fleet.hasRestartOn = true;
         fleet.starts.set(name, rest);
         return [];
       case 'source':
@@ -59,13 +61,13 @@ export function retell(script: string): string {
         fleet.now += Number(name) * 1000;
         return [];
       case 'releases':
-        fleet.waiting = name === 'Canary' ? new Set() : null;
+        fleet.isProving = name === 'Canary';
         return [];
       case 'wait':
-        for (const it of args) fleet.waiting?.add(it);
+        for (const it of args) fleet.waiting.add(it);
         return [];
       case 'join':
-        fleet.waiting?.delete(name);
+        fleet.waiting.delete(name);
         join(fleet, name, templateOf(rest));
         return [];
       case 'boot':
@@ -115,7 +117,8 @@ export function retell(script: string): string {
         change(fleet, name, { link: { kind: 'connected' } });
         return [];
       case 'leader':
-        truth = takeOver(fleet);
+        truth = new Map(fleet.members);
+        fleet.takeOver();
         return [];
       case 'report':
         for (const it of name ? args : [...truth.keys()]) report(it);
@@ -127,7 +130,7 @@ export function retell(script: string): string {
         say(name, args.slice(1));
         return [];
       case 'unsay':
-        fleet.verbs = { ...NOTHING_SAID, ...fleet.verbs, [name]: null };
+        fleet.say({ [name]: null });
         return [];
       case 'request':
         fleet.requests = [...fleet.requests, requestOf(args)];
@@ -145,9 +148,7 @@ export function retell(script: string): string {
         return [];
       case 'release':
       case 'undo':
-        // The Deployment deletes them first.
-        fleet.waiting?.clear();
-        release(fleet, name, verb === 'undo');
+        fleet.release(name, verb === 'undo');
         return [];
       case 'zone':
         for (const it of args.slice(1)) change(fleet, it, { topology: { zone: name } });
@@ -159,7 +160,8 @@ export function retell(script: string): string {
         fleet.progress = null;
         return [];
       case 'measure':
-        measure(name, args[1] ?? '', args.slice(2));
+        // Such as `measure errors values 0.1 0.2`, `measure health answers pod-1 pod-2=500`, `measure job failed no such host`.
+        recordMeasurement(fleet, name, measurementOf(args[1] ?? '', args.slice(2), fleet.now));
         return [];
       case 'measuring':
         return [measureLine(last)];
@@ -183,33 +185,13 @@ export function retell(script: string): string {
     change(fleet, name, { startedAt: [...startedAt, fleet.now], endedAt: [] });
   }
 
-  function edit(revision: string): void {
-    const { source, progress, now, edited } = fleet;
-    const known = [progress?.stable, progress?.candidate, ...(progress?.quarantined ?? []).map((it) => it.revision)];
-    const isBurst = source.kind === 'present' && !known.includes(source.revision);
-    fleet.source = { kind: 'present', revision };
-    fleet.edited = known.includes(revision) ? null : { first: isBurst ? (edited?.first ?? now) : now, last: now };
-  }
-
   /** Such as `say approve wave=2 by=alice too late at night`. */
   function say(verb: string, words: string[]): void {
     const wave = words.find((word) => word.startsWith('wave='))?.slice(5);
     const by = words.find((word) => word.startsWith('by='))?.slice(3) ?? 'alice';
     const reason = words.filter((word) => !/^(wave|by)=/.test(word)).join(' ') || null;
     const said = { by, reason, ...(verb === 'approve' || verb === 'promote' ? { wave: wave === undefined ? null : Number(wave) } : {}) };
-    fleet.verbs = { ...NOTHING_SAID, ...fleet.verbs, [verb]: said };
-  }
-
-  /** Such as `measure errors values 0.1 0.2`, `measure health answers pod-1 pod-2=500`, `measure job failed no such host`, `measure errors unknown no answer`. */
-  function measure(gate: string, kind: string, words: string[]): void {
-    const { rollout, wave, bakeStartedAt } = fleet.progress ?? { rollout: 0, wave: 0, bakeStartedAt: null };
-    const since = last.measure?.since ?? bakeStartedAt ?? 0;
-    const isSame = fleet.measured?.rollout === rollout && fleet.measured.wave === wave && fleet.measured.since === since;
-    const before = isSame
-      ? (fleet.measured?.measurements ?? new Map<string, readonly Measurement[]>())
-      : new Map<string, readonly Measurement[]>();
-    const list = [...(before.get(gate) ?? []), measurementOf(kind, words, fleet.now)];
-    fleet.measured = { rollout, wave, since, measurements: new Map([...before, [gate, list]]) };
+    fleet.say({ [verb]: said });
   }
 
   function named(names: string[]): Member[] {
@@ -225,7 +207,7 @@ export function retell(script: string): string {
   /** Everybody answers until nothing moves any more. */
   function promote(): void {
     for (let i = 0; i < 50; i++) {
-      pass(fleet);
+      fleet.reconcile();
       for (const member of askedMembers(fleet)) apply(fleet, member);
       fleet.now += 30_000;
     }
@@ -233,11 +215,8 @@ export function retell(script: string): string {
 
   function reconcile(): string[] {
     const before = fleet.progress;
-    const { progress, news, wakeAt, answer, measure, gates, restarts, holding } = pass(fleet);
+    const { progress, news, wakeAt, answer, measure, gates, restarts, holding } = fleet.reconcile();
     last = { measure, gates };
-    // A request that was answered is none any more, the Reload of a new rollout asks for nothing yet, and its edits are no burst any more.
-    if (answer !== null) fleet.requests = fleet.requests.filter(({ reload }) => reload !== answer.reload);
-    if (progress.rollout !== before?.rollout) fleet.verbs = fleet.edited = null;
     const heard = progress.heard.filter((it) => !before?.heard.includes(it));
     const { candidate, stable, wave, phase, reasons, outcome } = progress;
     const what = candidate === null ? `stable ${stable ?? 'none'}${outcome ? ` (${outcome})` : ''}` : `${candidate} in wave ${wave + 1}`;

@@ -1,6 +1,4 @@
-import type { Gate, Measurement, Policy, Request, Share, Verbs } from '../../operator/plan/situation.ts';
-
-export const NOTHING_SAID: Verbs = { abort: null, pause: null, promote: null, approve: null };
+import type { Gate, Measurement, Policy, Request, Share } from '../../operator/plan/situation.ts';
 
 /** Such as `waves=1,50%,100% bake=30s retries=1 maxUnavailable=2 paused=true`. */
 export function policyOf(settings: readonly string[], before: Policy): Policy {

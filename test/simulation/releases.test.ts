@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet } from '../support/restarting-fleet.ts';
+import { aRestartingFleet } from '../fleet/index.ts';
 import { seeded } from './random.ts';
 
 const SEEDS = Number(process.env['RELEASES'] ?? 20);
@@ -39,7 +39,7 @@ async function tell(seed: number): Promise<void> {
     timeoutMs: 10_000,
   });
   fleet.isProving = true;
-  fleet.surge = 1 + chance(3);
+  fleet.cluster.surge = 1 + chance(3);
   await fleet.runs(10);
   const story: string[] = [];
   const promise = (holds: boolean, what: string) => {
@@ -62,7 +62,7 @@ async function tell(seed: number): Promise<void> {
     promise(most('bad') <= 2, `${most('bad')} pods of a version have config on which none gets Ready`);
     promise(most('sick') <= 1, `${most('sick')} pods of a version have config on which none stays Ready`);
     const sick = started.find((pod) => pod.readySince !== undefined && fleet.textOf(pod).startsWith('sick'));
-    if (sick !== undefined) fleet.poison = fleet.textOf(sick);
+    if (sick !== undefined) fleet.app.poison = fleet.textOf(sick);
     if (!isDisturbed) promise(serving.length >= workload.wanted - 1, `${serving.length} of ${workload.wanted} serve`);
   };
 
@@ -100,7 +100,7 @@ async function tell(seed: number): Promise<void> {
         fleet.workload = { ...fleet.workload, wanted: 2 + chance(7) };
         break;
       case 'die':
-        fleet.pass(true);
+        fleet.reconcile(true);
         fleet.takeOver();
         break;
       case 'leader':

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { allowedUnavailable, reach } from '../../operator/plan/members/limits.ts';
-import { RestartingFleet } from '../support/restarting-fleet.ts';
+import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { seeded } from './random.ts';
 
 const SEEDS = Number(process.env['RESTARTS'] ?? 40);
@@ -59,18 +59,18 @@ async function tell(seed: number, kind: Kind): Promise<void> {
   const { below: another } = seeded(seed + 1_000_000);
   const [waves = []] = WAVES;
   const policy = { waves, maxUnavailable: `${1 + chance(99)}%`, timeoutMs: 10_000 } as const;
-  const fleet = new RestartingFleet(1 + chance(8), 'good 0', kind === 'StatefulSet' ? kind : 'Deployment', policy);
+  const fleet = createRestartingFleet(1 + chance(8), 'good 0', kind === 'StatefulSet' ? kind : 'Deployment', policy);
   if (kind === 'Deployment without a surge') fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 + chance(4) };
-  fleet.endsAlone = chance(2) === 0;
+  fleet.app.endsAlone = chance(2) === 0;
   if (chance(3) === 0) fleet.workload = { ...fleet.workload, minReadyMs: 1_000 * chance(20) };
   // Kubernetes tells times in whole seconds, and nodes have clocks of their own.
   fleet.now += chance(1_000);
-  if (chance(2) === 0) fleet.nodesAheadMs = chance(60_000) - 30_000;
-  if (chance(2) === 0) fleet.serverAheadMs = chance(60_000) - 30_000;
+  if (chance(2) === 0) fleet.cluster.nodesAheadMs = chance(60_000) - 30_000;
+  if (chance(2) === 0) fleet.cluster.serverAheadMs = chance(60_000) - 30_000;
   // A machine renews a Secret that the apps read as they start.
   if (chance(2) === 0) fleet.secret = 'p0';
   fleet.policy = { ...fleet.policy, trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 } };
-  fleet.fits = (_, secret) => secret?.includes('rubbish') !== true;
+  fleet.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
   const story: string[] = [];
   const promise = (holds: boolean, what: string) =>
     assert.ok(
@@ -90,7 +90,7 @@ async function tell(seed: number, kind: Kind): Promise<void> {
   fleet.check = () => {
     const { progress, pods, workload } = fleet;
     if (progress === null) return;
-    const candidate = [...fleet.texts].find(([, { name }]) => name === progress.candidate)?.[0];
+    const candidate = fleet.contents.get(progress.candidate ?? '')?.text;
     const upTo = progress.waves.at(-1)?.upTo;
     // New ones: who has it keeps it when the fleet shrinks.
     const fresh = pods.filter(({ uid }) => !given.has(uid));
@@ -100,7 +100,7 @@ async function tell(seed: number, kind: Kind): Promise<void> {
         fleet.with(candidate) <= (upTo === undefined ? 0 : reach(upTo, workload.wanted)),
         `${candidate} is beyond the open wave (I1)`,
       );
-    const bad = [...fleet.texts.keys()].filter((text) => text.startsWith('bad')).map((text) => fleet.with(text));
+    const bad = [...fleet.contents.values()].filter(({ text }) => text.startsWith('bad')).map(({ text }) => fleet.with(text));
     // Without the webhook new pods have no pin, and read the edit itself.
     if (!isWebhookAway) promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
     const startedWith = fleet.pods.flatMap(({ uid, terminating }) => (terminating ? [] : [fleet.startedWith.get(uid) ?? '']));
@@ -117,15 +117,21 @@ async function tell(seed: number, kind: Kind): Promise<void> {
     }
   };
 
-  fleet.onTaken = (away) => {
+  /** When the operator took a Ready pod away, each time. A detached pod still serves. */
+  const taken: number[] = [];
+  fleet.checkPlan = (_situation, _plan, podsBefore) => {
+    const lost = podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating).length - fleet.serving.length;
+    if (lost === 0) return;
+    taken.push(...Array<number>(lost).fill(Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000));
+    const away = countWithoutSuccessor(taken, fleet);
     const { wanted, owner } = fleet.workload;
     const most = owner.startsWith('StatefulSet') ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
     promise(away <= most || fleet.serving.length >= wanted - most, `the operator has taken ${away} Ready pods of ${wanted} away (I15)`);
   };
 
-  fleet.pass();
+  fleet.reconcile();
   await fleet.runs(5);
-  fleet.startsInMs = 1_000 * chance(9);
+  fleet.app.startsInMs = 1_000 * chance(9);
   for (let step = 0; step < 25; step++) {
     const happening = HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait';
     story.push(happening);
@@ -146,7 +152,7 @@ async function tell(seed: number, kind: Kind): Promise<void> {
         break;
       case 'applied again':
         // The policy has no status, and what its pods start on is still there.
-        fleet.pinnedTo = [...fleet.texts].find(([, { name }]) => name === fleet.progress?.stable)?.[0] ?? null;
+        fleet.bootable = fleet.progress?.stable ?? null;
         fleet.progress = null;
         fleet.takeOver();
         break;
@@ -161,35 +167,35 @@ async function tell(seed: number, kind: Kind): Promise<void> {
         fleet.workload = { ...fleet.workload, wanted: chance(9) };
         break;
       case 'die':
-        fleet.pass(true);
+        fleet.reconcile(true);
         fleet.takeOver(another(2) === 0);
         break;
       case 'leader':
         // The last pods that the leader gave places are yet to appear.
-        fleet.lateMs = 1_000 * another(5);
+        fleet.cluster.lateMs = 1_000 * another(5);
         await fleet.runs(another(4));
         fleet.takeOver(another(2) === 0);
-        fleet.lateMs = 0;
+        fleet.cluster.lateMs = 0;
         break;
       case 'webhook':
         isDisturbed = true;
         isWebhookAway = true;
-        fleet.webhook = fleet.webhook === 'answers' ? 'unreachable' : 'answers';
+        fleet.cluster.webhook = fleet.cluster.webhook === 'answers' ? 'unreachable' : 'answers';
         break;
       case 'quota':
-        fleet.quota = !fleet.quota;
+        fleet.cluster.quota = !fleet.cluster.quota;
         isDisturbed = true;
         break;
       case 'node':
-        fleet.node = !fleet.node;
+        fleet.cluster.node = !fleet.cluster.node;
         isDisturbed = true;
         break;
       case 'dependency':
         isDisturbed = true;
-        fleet.dependency = !fleet.dependency;
+        fleet.app.dependency = !fleet.app.dependency;
         break;
       case 'budget':
-        fleet.minAvailable = fleet.minAvailable === null ? chance(9) : null;
+        fleet.cluster.minAvailable = fleet.cluster.minAvailable === null ? chance(9) : null;
         break;
       case 'waves':
         fleet.policy = { ...fleet.policy, waves: WAVES[chance(WAVES.length)] ?? waves, maxUnavailable: `${1 + chance(99)}%` };
@@ -212,7 +218,9 @@ async function tell(seed: number, kind: Kind): Promise<void> {
 
   story.push('rest');
   if (fleet.secret !== null) fleet.secret = 'last';
-  Object.assign(fleet, { webhook: 'answers', quota: false, node: true, dependency: true, minAvailable: null, freeze: null });
+  Object.assign(fleet.cluster, { webhook: 'answers', quota: false, node: true, minAvailable: null });
+  fleet.app.dependency = true;
+  fleet.freeze = null;
   if (fleet.workload.wanted === 0) fleet.workload = { ...fleet.workload, wanted: 2 };
   // Who came without a pin gets one: a rollout sees to that by itself, and else `kubectl reload pin`.
   fleet.isPinning = true;
@@ -223,7 +231,7 @@ async function tell(seed: number, kind: Kind): Promise<void> {
     progress !== null && progress.candidate === null && (progress.rollout === 0 || progress.outcome !== null),
     `every rollout ends (I14): ${fleet.because}`,
   );
-  const stable = [...fleet.texts].find(([, { name }]) => name === progress?.stable)?.[0] ?? '';
+  const stable = fleet.contents.get(progress?.stable ?? '')?.text ?? '';
   promise(fleet.with(stable) === fleet.workload.wanted, `all are on stable (I5): ${fleet.pods.map((pod) => fleet.textOf(pod)).join(', ')}`);
   promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
   promise(
@@ -234,7 +242,18 @@ async function tell(seed: number, kind: Kind): Promise<void> {
   fleet.takeOver();
   await fleet.runs(60);
   promise(fleet.told.length === replaced, 'another leader replaces no pod (I7)');
-  Object.assign(fleet, { text: 'good at last', nodesAheadMs: 0, serverAheadMs: 0 });
+  Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
+  fleet.text = 'good at last';
   await fleet.runs(900, () => fleet.progress?.outcome !== null && fleet.with(fleet.text) === fleet.workload.wanted);
   promise(fleet.with(fleet.text) === fleet.workload.wanted, `in a calm fleet a good edit reaches all: ${fleet.because}`);
+}
+
+/** How many of the pods that were taken away at these times have no Ready successor yet. */
+function countWithoutSuccessor(taken: readonly number[], { serving }: Fleet): number {
+  const successors = serving.map(({ bornAt }) => bornAt).toSorted((a, b) => b - a);
+  return taken.toReversed().filter((at) => {
+    const isReplaced = (successors[0] ?? 0) >= at;
+    if (isReplaced) successors.shift();
+    return !isReplaced;
+  }).length;
 }

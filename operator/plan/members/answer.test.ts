@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, change, pass, situationOf } from '../../../test/support/fake-fleet.ts';
+import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
 import type { Member } from '../situation.ts';
 import type { Answer } from './answer.ts';
 import { answerOf } from './answer.ts';
@@ -10,9 +10,9 @@ const T = 1_000_000;
 /** Of a member that runs r2 since T, in a bake that began a second later, where the policy allows two restarts. */
 function answerAt(now: number, changes: Partial<Member>): Answer {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
-  const { progress } = pass(fleet);
+  const { progress } = fleet.reconcile();
   change(fleet, 'pod-1', { running: { revision: 'r2', at: T, proof: 'Confirmed' }, asked: null, ready: false, startedAt: [], ...changes });
-  const situation = situationOf({ ...fleet, now });
+  const situation = { ...fleet.situation(), now };
   const [member] = situation.fleet;
   assert.ok(member);
   return answerOf({ ...situation, progress: { ...progress, bakeStartedAt: T + 1_000 } }, member, 'r2');

@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type RestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 60_000, approval: false, spread: null },
   { upTo: '100%', bakeMs: 60_000, approval: false, spread: null },
 ] as const;
 
-const story = (fleet: RestartingFleet) => `${fleet.told.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.because}`;
-const deletions = (fleet: RestartingFleet) => fleet.told.filter(({ what }) => /^(delete|evict|release|leave) /.test(what)).length;
+const story = (fleet: Fleet) => `${fleet.told.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.because}`;
+const deletions = (fleet: Fleet) => fleet.told.filter(({ what }) => /^(delete|evict|release|leave) /.test(what)).length;
 
 /** Six pods, the edit on one of them, and its bake under way. */
-async function inTheFirstBake(text = 'good 2'): Promise<RestartingFleet> {
+async function inTheFirstBake(text = 'good 2'): Promise<Fleet> {
   const fleet = await aRestartingFleet(6, 'good 1', 'Deployment', { waves });
   fleet.text = text;
   assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null), story(fleet));
@@ -21,7 +21,7 @@ async function inTheFirstBake(text = 'good 2'): Promise<RestartingFleet> {
   return fleet;
 }
 
-async function inTheLastBake(size = 6): Promise<RestartingFleet> {
+async function inTheLastBake(size = 6): Promise<Fleet> {
   const fleet = await aRestartingFleet(size, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   const isThere = () => fleet.with('good 2') === size && fleet.progress?.bakeStartedAt != null && fleet.progress.wave === 1;
@@ -32,16 +32,16 @@ async function inTheLastBake(size = 6): Promise<RestartingFleet> {
 test('a database is away for 15 s in the last bake: no pod is replaced, and the edit succeeds', async () => {
   const fleet = await inTheLastBake();
   const before = deletions(fleet);
-  fleet.dependency = false;
+  fleet.app.dependency = false;
   await fleet.runs(15);
-  fleet.dependency = true;
+  fleet.app.dependency = true;
   assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));
   assert.equal(deletions(fleet), before);
 });
 
 test('pods on the edit and on stable are ill: the canary goes back, nothing is refused, and the edit is tried once more when stable is well', async () => {
   const fleet = await inTheFirstBake();
-  fleet.dependency = false;
+  fleet.app.dependency = false;
   await fleet.runs(60);
   assert.equal(fleet.with('good 2'), 0, story(fleet));
   assert.match(
@@ -52,29 +52,29 @@ test('pods on the edit and on stable are ill: the canary goes back, nothing is r
   const before = deletions(fleet);
   await fleet.runs(600);
   assert.equal(deletions(fleet), before, 'while all are ill, nobody is replaced');
-  fleet.dependency = true;
+  fleet.app.dependency = true;
   assert.ok(await fleet.runs(600, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));
   assert.deepEqual([fleet.with('good 2'), fleet.progress?.startedBy], [6, { kind: 'SecondTry' }]);
 });
 
 test('a standby that is never Ready does not keep an edit from its second try', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.stuck.add(fleet.pods[0]?.uid ?? '');
+  fleet.app.stuck.add(fleet.pods[0]?.uid ?? '');
   await fleet.runs(100);
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null), story(fleet));
-  fleet.dependency = false;
+  fleet.app.dependency = false;
   assert.ok(await fleet.runs(100, () => fleet.progress?.quarantined[0]?.reason === 'Undecided'), story(fleet));
-  fleet.dependency = true;
+  fleet.app.dependency = true;
   assert.ok(await fleet.runs(300, () => fleet.progress?.startedBy?.kind === 'SecondTry'), story(fleet));
 });
 
 test('the second try proves nothing either: then the edit is refused', async () => {
   const fleet = await inTheFirstBake();
   for (let i = 0; i < 2; i++) {
-    fleet.dependency = false;
+    fleet.app.dependency = false;
     await fleet.runs(60);
-    fleet.dependency = true;
+    fleet.app.dependency = true;
     await fleet.runs(20);
     if (i === 0) assert.ok(await fleet.runs(200, () => fleet.progress?.bakeStartedAt != null), story(fleet));
   }
@@ -91,7 +91,7 @@ test('only the canary is ill: the edit is refused, and the reason says what was 
 test('a pod that was ill before the rollout excuses nothing', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
   const [ill] = fleet.pods;
-  fleet.stuck.add(ill?.uid ?? '');
+  fleet.app.stuck.add(ill?.uid ?? '');
   await fleet.runs(100);
   fleet.text = 'slow 2';
   assert.ok(await fleet.runs(600, () => fleet.progress?.quarantined[0] !== undefined), story(fleet));
@@ -100,7 +100,7 @@ test('a pod that was ill before the rollout excuses nothing', async () => {
 
 test('an app that needs four starts until its proxy is there gets the edit', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves });
-  fleet.failedStarts = 3;
+  fleet.app.failedStarts = 3;
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(600, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));
 });
@@ -122,14 +122,14 @@ test('one replica fails on the edit, and the pod on stable had to go first: it g
 
 test('nobody is left on stable, and all are ill until they start again: a restart was all that they needed, and the edit stays', async () => {
   const fleet = await inTheLastBake();
-  for (const { uid } of fleet.pods) fleet.stuck.add(uid);
+  for (const { uid } of fleet.pods) fleet.app.stuck.add(uid);
   assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));
   assert.equal(fleet.with('good 2'), 6);
 });
 
 test('nobody is left on stable, and only the pod on stable gets well: the edit is refused, and the others follow', async () => {
   const fleet = await inTheLastBake();
-  fleet.poison = 'good 2';
+  fleet.app.poison = 'good 2';
   let fewest = 6;
   fleet.check = () => {
     fewest = Math.min(fewest, fleet.pods.filter(({ terminating }) => !terminating).length);
@@ -141,11 +141,11 @@ test('nobody is left on stable, and only the pod on stable gets well: the edit i
 test('nobody is left on stable, and nothing helps: pods go back one after each timeout, and the rollout waits', async () => {
   const fleet = await inTheLastBake();
   const before = deletions(fleet);
-  fleet.dependency = false;
+  fleet.app.dependency = false;
   await fleet.runs(100);
   assert.ok(deletions(fleet) - before <= 3, story(fleet));
   assert.equal(fleet.progress?.phase, 'Paused');
   assert.match(fleet.because, /no pod is left on stable, so two pods are replaced/);
-  fleet.dependency = true;
+  fleet.app.dependency = true;
   assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet } from '../../../test/support/fake-fleet.ts';
+import { aFleet } from '../../../test/fleet/index.ts';
 import { isNews } from './state.ts';
 import type { Member } from '../situation.ts';
 

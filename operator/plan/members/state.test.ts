@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, change, situationOf } from '../../../test/support/fake-fleet.ts';
+import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
 import { isBroken, startsDue } from './state.ts';
 
 const T = 1_000_000;
@@ -8,7 +8,7 @@ const T = 1_000_000;
 const fleetOf = (bornAt: number, startedAt: readonly number[]) => {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000 }));
   change(fleet, 'pod-1', { ready: false, bornAt, startedAt });
-  return situationOf({ ...fleet, now: T });
+  return { ...fleet.situation(), now: T };
 };
 
 for (const [why, bornAt, startedAt, until] of [

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type RestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aRestartingFleet, type Fleet, runKubelet } from '../../../test/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
@@ -10,13 +10,13 @@ const waves = [
 ] as const;
 
 /** Four pods, of which the second wave has replaced some. One of the others falls ill. */
-async function aFleetWithBrokenPod(): Promise<RestartingFleet> {
+async function aFleetWithBrokenPod(): Promise<Fleet> {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.wave === 1));
   const [pod] = fleet.pods.filter(({ isReleased }) => !isReleased).filter((it) => fleet.textOf(it) === 'good 1');
-  fleet.stuck.add(pod?.uid ?? '');
-  fleet.kubelet();
+  fleet.app.stuck.add(pod?.uid ?? '');
+  runKubelet(fleet);
   fleet.check = () => assert.ok(fleet.serving.length >= 3, 'all others serve');
   return fleet;
 }
@@ -43,7 +43,7 @@ test('an autoscaler wants a pod that no node takes: an edit reaches the others',
   fleet.workload = { ...fleet.workload, wanted: 5 };
   await fleet.runs(1);
   const { uid = '' } = fleet.pods.at(-1) ?? {};
-  fleet.stuck.add(uid);
+  fleet.app.stuck.add(uid);
   fleet.change(uid, { trouble: { cause: 'outside', because: 'no node takes it', words: null } });
   fleet.freeze = null;
   assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), fleet.because + JSON.stringify(fleet.told));
@@ -53,10 +53,10 @@ test('an edit that waits until the others are well is tried again after ten minu
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(10, () => fleet.with('good 2') === 1));
-  fleet.dependency = false;
+  fleet.app.dependency = false;
   assert.ok(await fleet.runs(60, () => fleet.progress?.quarantined[0]?.reason === 'Undecided'));
-  fleet.dependency = true;
-  fleet.stuck.add('web-1');
+  fleet.app.dependency = true;
+  fleet.app.stuck.add('web-1');
   await fleet.runs(300);
   assert.equal(fleet.with('good 2'), 0);
   assert.ok(await fleet.runs(500, () => fleet.progress?.outcome === 'Succeeded'), fleet.because);

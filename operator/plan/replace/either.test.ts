@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EitherFleet } from '../../../test/support/either-fleet.ts';
+import { createRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
 import { replacesNow } from './replace.ts';
 
 const starts = new Map([
@@ -30,18 +30,18 @@ const waves = [
   { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
 ] as const;
 
-async function aFleet(): Promise<EitherFleet> {
-  const fleet = new EitherFleet(4, 'good 1, port 80', 'Deployment', { waves });
-  fleet.pass();
+async function aFleet(): Promise<Fleet> {
+  const fleet = createRestartingFleet(4, 'good 1, port 80', 'Deployment', { waves });
+  fleet.hasRestartOn = true;
+  fleet.reconcile();
   assert.ok(await fleet.runs(20, () => fleet.serving.length === 4), fleet.because);
   await fleet.runs(5);
   fleet.told.length = 0;
   return fleet;
 }
 
-const isDone = (fleet: EitherFleet) => () =>
-  fleet.progress?.outcome === 'Succeeded' && fleet.with(fleet.text) === 4 && fleet.pods.length === 4;
-const acts = (fleet: EitherFleet) => fleet.told.flatMap(({ what }) => /^(reload|release|evict|delete) /.exec(what)?.[1] ?? []);
+const isDone = (fleet: Fleet) => () => fleet.progress?.outcome === 'Succeeded' && fleet.with(fleet.text) === 4 && fleet.pods.length === 4;
+const acts = (fleet: Fleet) => fleet.told.flatMap(({ what }) => /^(reload|release|evict|delete) /.exec(what)?.[1] ?? []);
 
 test('an edit of what the app reloads replaces no pod', async () => {
   const fleet = await aFleet();
@@ -84,7 +84,7 @@ test('a pod that started on an edit that was superseded is replaced, and not tol
   assert.ok(await fleet.runs(20, () => fleet.with(fleet.text) === 1));
   fleet.text = 'good 3, port 80';
   assert.ok(await fleet.runs(300, isDone(fleet)), JSON.stringify(fleet.told));
-  for (const pod of fleet.pods) assert.equal(fleet.startedOn.get(pod.uid), 'port 80');
+  for (const pod of fleet.pods) assert.match(fleet.startedOn.get(pod.uid) ?? '', /, port 80$/);
 });
 
 test('another leader, which has heard of no sidecar yet, replaces no pod for that', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type RestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 10_000, approval: false, spread: null },
@@ -9,9 +9,9 @@ const waves = [
 ] as const;
 
 /** New pods get no pin. */
-function leaves(fleet: RestartingFleet): void {
+function leaves(fleet: Fleet): void {
   fleet.isLeaving = true;
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
 }
 
 test('a policy that leaves has its pods replaced in its waves, and all that are wanted serve meanwhile', async () => {
@@ -64,19 +64,19 @@ test('no pod goes before each webhook has heard of it, however many passes there
   const released = () => fleet.pods.filter(({ isReleased }) => isReleased).length;
   for (const afterMs of [0, 500, 1_400]) {
     fleet.now += afterMs;
-    fleet.pass();
+    fleet.reconcile();
     assert.equal(released(), 0);
   }
   fleet.now += 100;
-  fleet.pass();
+  fleet.reconcile();
   assert.equal(released(), 1);
 });
 
 test('passes that see no successor yet let no other pod go', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   leaves(fleet);
-  fleet.pass();
+  fleet.reconcile();
   fleet.now += 2_000;
-  for (let i = 0; i < 4; i++) fleet.pass();
+  for (let i = 0; i < 4; i++) fleet.reconcile();
   assert.equal(fleet.pods.filter(({ isReleased }) => isReleased).length, 1);
 });

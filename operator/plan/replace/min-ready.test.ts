@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aRestartingFleet } from '../../../test/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
@@ -26,7 +26,7 @@ test('such a pod is not replaced since it has no pin', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.workload = { ...fleet.workload, minReadyMs: 300_000 };
   await fleet.runs(301);
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
   fleet.change('web-1', { terminating: true });
   await fleet.runs(400);
   assert.deepEqual(deleted(fleet), []);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type RestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 10_000, approval: false, spread: null },
@@ -9,13 +9,13 @@ const waves = [
 ] as const;
 
 /** Four pods that were there before their policy, which is told to pin them. */
-async function anOldFleet(): Promise<RestartingFleet> {
+async function anOldFleet(): Promise<Fleet> {
   const fleet = await aRestartingFleet(0, 'good 1', 'Deployment', { waves });
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
   fleet.workload = { ...fleet.workload, wanted: 4 };
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.progress?.phase], [4, 'Healthy']);
-  fleet.webhook = 'answers';
+  fleet.cluster.webhook = 'answers';
   fleet.isPinning = true;
   return fleet;
 }
@@ -40,7 +40,7 @@ test('pods that read the live objects are replaced in waves by pods on stable, a
 
 test('where new pods come without a pin, one pod at a time is tried, ever more rarely, until the webhook answers', async () => {
   const fleet = await anOldFleet();
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
   await fleet.runs(2_000);
   const tries = fleet.told.filter(({ what }) => what.startsWith('release')).map(({ at }) => at);
   const waits = tries.slice(1).map((at, i) => Math.round((at - (tries[i] ?? 0)) / 1000));
@@ -50,7 +50,7 @@ test('where new pods come without a pin, one pod at a time is tried, ever more r
     waits.toSorted((a, b) => a - b),
   );
   assert.match(fleet.because, /^new pods came without a pin, and so read the live objects: web-\d+/);
-  fleet.webhook = 'answers';
+  fleet.cluster.webhook = 'answers';
   assert.ok(await fleet.runs(3_000, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Healthy'), fleet.because);
 });
 

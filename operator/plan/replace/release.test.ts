@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../kube/pods.ts';
-import { aRestartingFleet, type RestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aRestartingFleet, type Fleet, runKubelet } from '../../../test/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
@@ -11,7 +11,7 @@ const waves = [
 ] as const;
 
 /** With what the pods of a template were made, all that ever were. */
-function openContents(fleet: RestartingFleet): (spec: string) => readonly string[] {
+function openContents(fleet: Fleet): (spec: string) => readonly string[] {
   const seen = new Map<string, Set<string>>();
   fleet.check = () => {
     for (const pod of fleet.pods) {
@@ -23,8 +23,7 @@ function openContents(fleet: RestartingFleet): (spec: string) => readonly string
   return (spec) => [...(seen.get(spec) ?? [])];
 }
 
-const isDone = (fleet: RestartingFleet, text: string) => () =>
-  fleet.progress?.outcome === 'Succeeded' && fleet.with(text) === fleet.workload.wanted;
+const isDone = (fleet: Fleet, text: string) => () => fleet.progress?.outcome === 'Succeeded' && fleet.with(text) === fleet.workload.wanted;
 
 test('a release brings its config: new pods start with it, and old ones keep theirs, also when they are made again', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
@@ -98,11 +97,11 @@ test('a StatefulSet that is undone waits for a pod that never gets Ready: the po
   const [broken] = fleet.pods;
   fleet.release('v2');
   fleet.change(broken?.uid ?? '', { templateHash: 'v2', begunAt: fleet.now, unreadySince: fleet.now });
-  fleet.pass();
-  fleet.pass();
+  fleet.reconcile();
+  fleet.reconcile();
   assert.deepEqual(fleet.last?.restarts?.replace, [], 'the release may still get well');
   fleet.release('v1');
-  fleet.pass();
+  fleet.reconcile();
   assert.deepEqual(fleet.last?.restarts?.replace, [{ uid: broken?.uid, member: broken?.name, way: 'delete' }]);
 });
 
@@ -110,11 +109,11 @@ test('config follows its template while a database is away for a moment: no pod 
   const fleet = await aRestartingFleet(6, 'good 1', 'Deployment', { waves });
   fleet.release('v2');
   await fleet.runs(30);
-  fleet.dependency = false;
+  fleet.app.dependency = false;
   fleet.text = 'good 2';
   await fleet.runs(20);
   assert.deepEqual([fleet.with('good 1'), fleet.with('good 2')], [6, 0]);
-  fleet.dependency = true;
+  fleet.app.dependency = true;
   assert.ok(await fleet.runs(100, isDone(fleet, 'good 2')), fleet.because);
 });
 
@@ -122,16 +121,16 @@ test('a StatefulSet is undone while a database is away for a moment: no pod is d
   const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', { waves });
   fleet.release('v2');
   fleet.pods = fleet.pods.map((pod) => ({ ...pod, templateHash: 'v2' }));
-  fleet.dependency = false;
-  fleet.kubelet();
+  fleet.app.dependency = false;
+  runKubelet(fleet);
   fleet.release('v1');
   fleet.now += 10_000;
-  fleet.pass();
+  fleet.reconcile();
   assert.deepEqual(fleet.last?.restarts?.replace, []);
   fleet.now += 30_000;
-  fleet.pass();
+  fleet.reconcile();
   assert.deepEqual(fleet.told.slice(-1), [{ at: fleet.now, what: 'delete web-1' }], 'the controller waits for the first one');
-  fleet.pass();
+  fleet.reconcile();
   assert.deepEqual(fleet.last?.restarts?.replace, []);
 });
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '../../kube/pods.ts';
 import { testRenewals } from '../../../test/support/renewal-stories.ts';
-import { RestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { createRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
 import { beginning } from '../progress.ts';
 import { followRenewals } from './renewals.ts';
 
@@ -12,9 +11,9 @@ const waves = [
 ] as const;
 
 testRenewals('what pods get next', async (fits) => {
-  const fleet = new RestartingFleet(4, 'A0 B0', 'Deployment', { waves });
+  const fleet = createRestartingFleet(4, 'A0 B0', 'Deployment', { waves });
   fleet.secret = 'P0';
-  fleet.fits = (text, secret) => fits(text, secret ?? '');
+  fleet.app.fits = (text, secret) => fits(text, secret ?? '');
   await fleet.runs(10);
   const seen = new Set(['A0 B0 P0']);
   return async (written, renewed) => {
@@ -35,8 +34,8 @@ testRenewals('what pods get next', async (fits) => {
   };
 });
 
-async function aRenewedFleet(replicas = 6, kind: 'Deployment' | 'StatefulSet' = 'Deployment'): Promise<RestartingFleet> {
-  const fleet = new RestartingFleet(replicas, 'good 1', kind, { waves });
+async function aRenewedFleet(replicas = 6, kind: 'Deployment' | 'StatefulSet' = 'Deployment'): Promise<Fleet> {
+  const fleet = createRestartingFleet(replicas, 'good 1', kind, { waves });
   fleet.secret = 'p1';
   await fleet.runs(15 + replicas);
   assert.equal(fleet.serving.length, replicas);
@@ -44,14 +43,14 @@ async function aRenewedFleet(replicas = 6, kind: 'Deployment' | 'StatefulSet' = 
   return fleet;
 }
 
-const countWith = (fleet: RestartingFleet, secret: string) =>
+const countWith = (fleet: Fleet, secret: string) =>
   fleet.pods.filter(({ uid, terminating }) => !terminating && fleet.startedWith.get(uid) === secret).length;
-const isReplaced = (fleet: RestartingFleet) => () =>
+const isReplaced = (fleet: Fleet) => () =>
   countWith(fleet, fleet.secret ?? '') === fleet.workload.wanted && fleet.pods.length === fleet.workload.wanted;
 
 test('after a renewal to rubbish the next one mends the pod at once', async () => {
   const fleet = await aRenewedFleet(3);
-  fleet.fits = (_, secret) => secret !== 'rubbish';
+  fleet.app.fits = (_, secret) => secret !== 'rubbish';
   fleet.secret = 'rubbish';
   await fleet.runs(100);
   assert.match(fleet.because, /and no other pod is replaced for it/);
@@ -61,7 +60,7 @@ test('after a renewal to rubbish the next one mends the pod at once', async () =
 
 test('a pod that is ill on rubbish gets what is renewed next, also where a rollout waits for that pod', async () => {
   const fleet = await aRenewedFleet(2);
-  fleet.fits = (_, secret) => secret !== 'rubbish';
+  fleet.app.fits = (_, secret) => secret !== 'rubbish';
   fleet.text = 'good 2';
   await fleet.runs(1);
   fleet.freeze = 'the namespace is frozen';
@@ -82,7 +81,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
       assert.ok(fleet.serving.length >= (kind === 'Deployment' ? 6 : 5), 'all that are wanted serve, or all but one');
     };
     fleet.secret = 'p2';
-    fleet.pass();
+    fleet.reconcile();
     assert.match(fleet.because, /^a machine renewed Secret db: /);
     assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
     assert.deepEqual([...steps].slice(0, 2), [0, 1]);
@@ -110,8 +109,8 @@ for (const [object, afterMs, isTaken, why] of [
   ['Secret/tls', 90_000, false, 'another object is renewed later'],
 ] as const)
   test(`a change of ${object} ${afterMs / 1000} s after a renewal of Secret/db ${isTaken ? 'joins it' : 'waits'}: ${why}`, () => {
-    const fleet = new RestartingFleet(2);
-    fleet.pass();
+    const fleet = createRestartingFleet(2);
+    fleet.reconcile();
     const began = fleet.now;
     const renewed = [
       { source: 'Secret/db', digest: 'p2', at: began },
@@ -153,7 +152,7 @@ test('a rollout that waits for approval does not hold a renewal', async () => {
 for (const replicas of [1, 4])
   test(`a renewal that does not work costs one pod of ${replicas}, and the status says so`, async () => {
     const fleet = await aRenewedFleet(replicas);
-    fleet.fits = (_, secret) => secret !== 'p2';
+    fleet.app.fits = (_, secret) => secret !== 'p2';
     fleet.check = () => assert.ok(countWith(fleet, 'p2') <= 1 && fleet.serving.length >= replicas);
     fleet.secret = 'p2';
     await fleet.runs(1000);
@@ -183,14 +182,8 @@ test('a policy that is made for a running fleet replaces no pod; the next renewa
 });
 
 test('a renewal that stops at a pod that no node takes holds no edit', async () => {
-  class CrowdedFleet extends RestartingFleet {
-    protected override mayStart({ uid, name }: Pod): boolean {
-      if (name !== 'web-5') return true;
-      this.change(uid, { trouble: { cause: 'outside', because: 'no node takes it (Unschedulable)', words: null } });
-      return false;
-    }
-  }
-  const fleet = new CrowdedFleet(6, 'good 1', 'StatefulSet', { waves });
+  const fleet = createRestartingFleet(6, 'good 1', 'StatefulSet', { waves });
+  fleet.cluster.unschedulable.add('web-5');
   fleet.secret = 'p1';
   await fleet.runs(60);
   fleet.secret = 'p2';
@@ -203,7 +196,7 @@ test('a renewal that stops at a pod that no node takes holds no edit', async () 
 
 test('a pod of a Deployment that was ill before a renewal is replaced last', async () => {
   const fleet = await aRenewedFleet();
-  fleet.stuck.add('web-3');
+  fleet.app.stuck.add('web-3');
   await fleet.runs(90);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
@@ -232,7 +225,7 @@ test('pods that came between two renewals wait for the next one as all others do
 test('a Secret that is deleted, and made again with other content, reaches pods without a record, too', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.pods = fleet.pods.map(({ renewed: _renewed, ...older }) => older);
-  fleet.pass();
+  fleet.reconcile();
   fleet.secret = null;
   await fleet.runs(5);
   fleet.secret = 'p2';
@@ -242,7 +235,7 @@ test('a Secret that is deleted, and made again with other content, reaches pods 
 test('a pod that was made just after a renewal, still with the older content, does not wait for the next one', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.secret = 'p2';
-  fleet.pass();
+  fleet.reconcile();
   fleet.pods = fleet.pods.map((pod) => ({ ...pod, bornAt: fleet.now }));
   assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.because);
 });

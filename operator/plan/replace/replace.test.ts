@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aRestartingFleet, runControllers, runKubelet } from '../../../test/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },
@@ -37,12 +37,12 @@ test('the last wave waits for successors that are yet to be made, and for their 
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   for (let i = 0; i < 60 && fleet.progress?.outcome !== 'Succeeded'; i++) {
-    fleet.pass();
-    fleet.pass();
-    await fleet.controllers();
+    fleet.reconcile();
+    fleet.reconcile();
+    await runControllers(fleet);
     for (const { uid, begunAt = fleet.now } of fleet.pods) fleet.change(uid, { begunAt });
-    fleet.pass();
-    fleet.kubelet();
+    fleet.reconcile();
+    runKubelet(fleet);
     fleet.now += 1_000;
   }
   assert.deepEqual([fleet.progress?.outcome, fleet.progress?.quarantined, fleet.with('good 2')], ['Succeeded', [], 2]);
@@ -63,43 +63,43 @@ test('a StatefulSet goes from the highest ordinal down, one pod after the other'
 
 test('a StatefulSet whose budget never lets a pod go holds, and names the budget', async () => {
   const fleet = await aRestartingFleet(1, 'good 1', 'StatefulSet', { waves, deadlineMs: 60_000 });
-  fleet.minAvailable = 1;
+  fleet.cluster.minAvailable = 1;
   fleet.text = 'good 2';
   await fleet.runs(200);
   assert.equal(fleet.with('good 1'), 1);
   assert.equal(fleet.progress?.phase, 'Paused');
   assert.match(fleet.because, /PodDisruptionBudget web/);
-  fleet.minAvailable = 0;
+  fleet.cluster.minAvailable = 0;
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
 });
 
 test('a StatefulSet of which only the leader is Ready holds, and names the pods that are not', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', { waves, deadlineMs: 60_000 });
-  for (const { uid } of fleet.pods.slice(1)) fleet.stuck.add(uid);
+  for (const { uid } of fleet.pods.slice(1)) fleet.app.stuck.add(uid);
   await fleet.runs(100);
   fleet.text = 'good 2';
   await fleet.runs(200);
   assert.deepEqual([fleet.with('good 1'), fleet.progress?.phase, fleet.progress?.quarantined], [3, 'Paused', []], fleet.because);
   assert.match(fleet.because, /the next pod of StatefulSet web waits until web-1 is Ready/);
-  fleet.stuck.clear();
+  fleet.app.stuck.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
 });
 
 test('all pods are not Ready for some seconds as an edit comes: none is deleted', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   await fleet.runs(100);
-  fleet.dependency = false;
+  fleet.app.dependency = false;
   fleet.text = 'good 2';
   await fleet.runs(20);
   assert.ok(!fleet.told.some(({ what }) => what.startsWith('delete')), JSON.stringify(fleet.told));
-  fleet.dependency = true;
+  fleet.app.dependency = true;
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
 });
 
 test('20 pods that are created at once never exceed the wave', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves: [{ ...waves[0], bakeMs: 60_000 }, waves[1]] });
   fleet.text = 'good 2';
-  fleet.pass();
+  fleet.reconcile();
   fleet.workload = { ...fleet.workload, wanted: 22 };
   await fleet.runs(30);
   assert.deepEqual([fleet.with('good 2'), fleet.pods.length], [1, 22]);
@@ -111,25 +111,25 @@ for (const [what, breaks, says] of [
 ] as const)
   test(`a missing ${what} holds the rollout, and quarantines nothing`, async () => {
     const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves, deadlineMs: 60_000 });
-    Object.assign(fleet, breaks);
+    Object.assign(fleet.cluster, breaks);
     fleet.text = 'good 2';
     await fleet.runs(300);
     assert.equal(fleet.progress?.phase, 'Paused', fleet.because);
     assert.match(fleet.because, says);
     assert.deepEqual(fleet.progress.quarantined, []);
-    Object.assign(fleet, { node: true, quota: false });
+    Object.assign(fleet.cluster, { node: true, quota: false });
     assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
   });
 
 test('a pod that an admission webhook does not let go holds the rollout, and the reason has the words of that webhook', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'StatefulSet', { waves, deadlineMs: 60_000 });
   const [last] = fleet.pods.filter(({ name }) => name === 'web-1');
-  fleet.unreplaced.set(last?.uid ?? '', 'admission webhook "drain" denied the request');
+  fleet.cluster.unreplaced.set(last?.uid ?? '', 'admission webhook "drain" denied the request');
   fleet.text = 'good 2';
   await fleet.runs(200);
   assert.deepEqual([fleet.progress?.phase, fleet.progress?.quarantined], ['Paused', []]);
   assert.match(fleet.because, /^web-1 cannot be replaced: admission webhook "drain" denied the request/);
-  fleet.unreplaced.clear();
+  fleet.cluster.unreplaced.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
 });
 
@@ -137,38 +137,40 @@ test('a pod that an admission webhook does not let go back is named beside the f
   const fleet = await aRestartingFleet(2, 'good 1', 'StatefulSet', { waves });
   fleet.text = 'bad 2';
   await fleet.runs(100, () => fleet.progress?.phase === 'Degraded' || fleet.with('bad 2') === 1);
-  for (const { uid } of fleet.pods) fleet.unreplaced.set(uid, 'admission webhook "drain" denied the request');
+  for (const { uid } of fleet.pods) fleet.cluster.unreplaced.set(uid, 'admission webhook "drain" denied the request');
   await fleet.runs(60);
   assert.match(fleet.because, /ended with exit code 1.*; web-1 cannot be replaced: admission webhook "drain" denied the request/);
-  fleet.unreplaced.clear();
+  fleet.cluster.unreplaced.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told.slice(-20)));
   assert.doesNotMatch(fleet.because, /cannot be replaced/);
 });
 
 test('a pod of a StatefulSet does not end, since its node is away: the rollout waits, says so, and goes on afterwards', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', { waves, deadlineMs: 120_000 });
-  fleet.lingering.add('web-1');
+  fleet.cluster.lingering.add('web-1');
   fleet.change('web-1', { terminating: true, deletedAt: fleet.now });
   fleet.text = 'good 2';
   await fleet.runs(300);
   assert.match(fleet.because, /^StatefulSet web can make no pod: web-0 was deleted, and is still there/);
-  fleet.lingering.clear();
+  fleet.cluster.lingering.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), fleet.because);
 });
 
 test('the clocks of the nodes are behind: a pod has all its time to start', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves, timeoutMs: 10_000 });
-  Object.assign(fleet, { nodesAheadMs: -30_000, startsInMs: 8_000, text: 'good 2' });
+  fleet.cluster.nodesAheadMs = -30_000;
+  fleet.app.startsInMs = 8_000;
+  fleet.text = 'good 2';
   assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), fleet.because);
 });
 
 test('a pod without a pin holds the rollout no longer when another new pod has one', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
   fleet.text = 'good 2';
   await fleet.runs(10);
   assert.match(fleet.because, /came without a pin/);
-  fleet.webhook = 'answers';
+  fleet.cluster.webhook = 'answers';
   fleet.change('web-1', { terminating: true });
   assert.ok(await fleet.runs(20, () => fleet.with('good 2') > 0), fleet.because);
 });
@@ -178,41 +180,41 @@ test('a pod that came without a pin hours after the rollout began holds it for m
   fleet.text = 'good 2';
   await fleet.runs(20);
   fleet.now += 36_000_000;
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
   fleet.change('web-1', { terminating: true });
   await fleet.runs(3);
   assert.match(fleet.because, /webhook/);
-  fleet.webhook = 'answers';
+  fleet.cluster.webhook = 'answers';
   assert.ok(await fleet.runs(620, () => fleet.progress?.phase === 'Progressing'), fleet.because);
 });
 
 test('where the API server cannot reach the webhook, the rollout stops after one pod, and goes on by itself when the webhook answers', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
   fleet.text = 'good 2';
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 3]);
   assert.match(fleet.because, /came without a pin/);
-  fleet.webhook = 'answers';
+  fleet.cluster.webhook = 'answers';
   assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 4), JSON.stringify(fleet.told.slice(-20)));
 });
 
 test('pods that were there before their policy are replaced by no one but an edit', async () => {
   const fleet = await aRestartingFleet(0);
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
   fleet.workload = { ...fleet.workload, wanted: 3 };
   fleet.progress = null;
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.progress], [3, fleet.progress]);
   assert.ok(!fleet.told.some(({ what }) => /release|evict|delete/.test(what)));
-  fleet.webhook = 'answers';
+  fleet.cluster.webhook = 'answers';
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 3), JSON.stringify(fleet.told.slice(-20)));
 });
 
 test('where new pods cannot be pinned, an edit replaces one pod, and the status says why', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves });
-  fleet.webhook = 'refuses';
+  fleet.cluster.webhook = 'refuses';
   fleet.text = 'good 2';
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 3 - 1]);
@@ -221,7 +223,7 @@ test('where new pods cannot be pinned, an edit replaces one pod, and the status 
 
 test('pods that could not be pinned take no part: no edit replaces them', async () => {
   const fleet = await aRestartingFleet(0, 'good 1', 'Deployment', { waves });
-  fleet.webhook = 'refuses';
+  fleet.cluster.webhook = 'refuses';
   fleet.workload = { ...fleet.workload, wanted: 3 };
   await fleet.runs(10);
   const before = fleet.pods.map(({ uid }) => uid);
@@ -260,7 +262,7 @@ test('a new leader goes on at once when it knows what the one before did, and el
 
 test('a place that the leader before gave is counted before its pod appears: a pod more gets no candidate', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.lateMs = 5_000;
+  fleet.cluster.lateMs = 5_000;
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('release'))), fleet.because);
   assert.equal(fleet.with('good 2'), 0, 'it is on its way');
@@ -274,7 +276,7 @@ test('a pod on refused content that is not Ready is deleted: no budget is asked'
   const fleet = await aRestartingFleet(1, 'good 1', 'StatefulSet', { waves });
   fleet.text = 'bad 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told.slice(-20)));
-  fleet.minAvailable = 1;
+  fleet.cluster.minAvailable = 1;
   await fleet.runs(5);
   assert.equal(fleet.with('good 1'), 1);
   assert.ok(fleet.told.some(({ what }) => what === 'delete web-2'));
@@ -283,7 +285,7 @@ test('a pod on refused content that is not Ready is deleted: no budget is asked'
 test('a policy that is made again changes no pod, and an edit that came meanwhile rolls out', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves });
   const remake = (text: string) => {
-    [fleet.progress, fleet.pinnedTo, fleet.text] = [null, 'good 1', text];
+    [fleet.progress, fleet.bootable, fleet.text] = [null, fleet.progress?.stable ?? null, text];
     fleet.takeOver();
   };
   const before = fleet.pods;
@@ -308,7 +310,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
 
 test('a policy that lost its status while no pod runs begins with the config that pods start on, and rolls out what the sources say', async () => {
   const fleet = await aRestartingFleet(0, 'good 1', 'Deployment', { waves });
-  [fleet.progress, fleet.pinnedTo, fleet.text] = [null, 'good 1', 'bad 2'];
+  [fleet.progress, fleet.bootable, fleet.text] = [null, fleet.progress?.stable ?? null, 'bad 2'];
   fleet.workload = { ...fleet.workload, wanted: 4 };
   fleet.check = () => assert.ok(fleet.with('bad 2') <= 1, 'the bad edit reaches one pod at most');
   assert.ok(await fleet.runs(200, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Degraded'), fleet.because);
@@ -318,10 +320,10 @@ test('pods that fail on the live objects are replaced by pods on stable when the
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves });
   fleet.text = 'bad 2';
   assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'RolledBack' && fleet.pods.length === 3));
-  fleet.webhook = 'unreachable';
+  fleet.cluster.webhook = 'unreachable';
   for (const { uid } of fleet.serving.slice(0, 2)) fleet.change(uid, { terminating: true });
   await fleet.runs(40);
   assert.equal(fleet.with('live'), 2, JSON.stringify(fleet.told));
-  fleet.webhook = 'answers';
+  fleet.cluster.webhook = 'answers';
   assert.ok(await fleet.runs(300, () => fleet.with('good 1') === 3 && fleet.serving.length === 3), fleet.because);
 });

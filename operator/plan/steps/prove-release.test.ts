@@ -2,26 +2,25 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type RestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aRestartingFleet, type Fleet, runControllers } from '../../../test/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 20_000, approval: false, spread: null },
   { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
 ] as const;
 
-async function aProvingFleet(policy: object = {}): Promise<RestartingFleet> {
+async function aProvingFleet(policy: object = {}): Promise<Fleet> {
   const fleet = await aRestartingFleet(6, 'good 1', 'Deployment', { waves, ...policy });
   fleet.isProving = true;
-  fleet.surge = 2;
+  fleet.cluster.surge = 2;
   await fleet.runs(2);
   return fleet;
 }
 
-const of = (fleet: RestartingFleet, spec: string) =>
-  fleet.pods.filter(({ templateHash, terminating }) => templateHash === spec && !terminating);
-const running = (fleet: RestartingFleet, spec: string) => of(fleet, spec).filter(({ isHeld }) => isHeld !== true);
-const isOut = (fleet: RestartingFleet, spec: string) => () => fleet.serving.length === 6 && running(fleet, spec).length === 6;
-const story = (fleet: RestartingFleet) => JSON.stringify(fleet.told.slice(-20), null, 1);
+const of = (fleet: Fleet, spec: string) => fleet.pods.filter(({ templateHash, terminating }) => templateHash === spec && !terminating);
+const running = (fleet: Fleet, spec: string) => of(fleet, spec).filter(({ isHeld }) => isHeld !== true);
+const isOut = (fleet: Fleet, spec: string) => () => fleet.serving.length === 6 && running(fleet, spec).length === 6;
+const story = (fleet: Fleet) => JSON.stringify(fleet.told.slice(-20), null, 1);
 
 for (const text of ['good 1', 'good 2'])
   test(`one pod of a new version runs until it has proved itself, ${text === 'good 1' ? 'without' : 'with'} new config`, async () => {
@@ -112,7 +111,7 @@ test('an app that stops being Ready after a while is stopped, though no config c
   await fleet.runs(10);
   const [first] = running(fleet, 'v2');
   assert.ok(first);
-  fleet.stuck.add(first.uid);
+  fleet.app.stuck.add(first.uid);
   await fleet.runs(40);
   assert.deepEqual([running(fleet, 'v2').length, fleet.progress?.phase], [0, 'Degraded'], story(fleet));
   assert.match(fleet.because, /was Ready, and did not stay so/);
@@ -129,7 +128,7 @@ test('nobody waits for more than two minutes after the first pod is Ready, howev
 
 test('a first pod on a broken node does not hold the release for ever', async () => {
   const fleet = await aProvingFleet();
-  fleet.stuck.add('web-7');
+  fleet.app.stuck.add('web-7');
   fleet.release('v2');
   await fleet.runs(60);
   assert.deepEqual(
@@ -179,7 +178,7 @@ test('a policy that holds no releases any more remembers none', async () => {
   await fleet.runs(5);
   assert.equal(fleet.progress?.releases.length, 1);
   fleet.isProving = false;
-  fleet.pass();
+  fleet.reconcile();
   assert.deepEqual([fleet.progress?.releases, fleet.last?.holding], [[], undefined]);
 });
 
@@ -202,8 +201,8 @@ test('a gate asks no pod that starts while the last wave bakes', async () => {
   fleet.release('v2');
   assert.ok(await fleet.runs(90, () => fleet.last?.measure != null), story(fleet));
   fleet.workload = { ...fleet.workload, wanted: 7 };
-  await fleet.controllers();
-  fleet.pass();
+  await runControllers(fleet);
+  fleet.reconcile();
   const young = fleet.pods.filter(({ readySince }) => readySince === undefined).map(({ uid }) => uid);
   assert.ok(young.length > 0);
   assert.ok(young.every((uid) => !fleet.last?.measure?.canary.includes(uid)));

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, join, pass, situationOf } from '../../../test/support/fake-fleet.ts';
-import { aRestartingFleet, type RestartingFleet } from '../../../test/support/restarting-fleet.ts';
+import { aFleet, aRestartingFleet, type Fleet, join } from '../../../test/fleet/index.ts';
 import { plan } from '../plan.ts';
 import type { Newest, Progress, Situation } from '../situation.ts';
 import { templateRule } from '../members/order.ts';
@@ -11,7 +10,7 @@ function anUmbrella(workloads: number): { readonly next: (progress: Progress) =>
   const fleet = aFleet(0);
   const names = Array.from({ length: workloads }, (_, i) => `app-${String(i + 1).padStart(2, '0')}`);
   for (const name of names) join(fleet, name, { template: { owner: `Deployment ${name}`, spec: 'v1' } });
-  const { progress: adopted } = pass(fleet);
+  const { progress: adopted } = fleet.reconcile();
   const newest = names.map(
     (name): Newest => ({
       owner: `Deployment ${name}`,
@@ -25,7 +24,7 @@ function anUmbrella(workloads: number): { readonly next: (progress: Progress) =>
     }),
   );
   fleet.source = { kind: 'present', revision: 'r2' };
-  return { adopted, next: (progress) => ({ ...situationOf(fleet), newest, progress }) };
+  return { adopted, next: (progress) => ({ ...fleet.situation(), newest, progress }) };
 }
 
 test('20 workloads that are released together all get the config that came with them', () => {
@@ -62,7 +61,7 @@ const waves = [
 type Before = 'released' | 'undone' | 'mended';
 
 /** Version 2 was released, undone, or mended `seconds` ago. */
-async function aReleasedFleet(before: Before, seconds: number, isProving: boolean): Promise<RestartingFleet> {
+async function aReleasedFleet(before: Before, seconds: number, isProving: boolean): Promise<Fleet> {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.isProving = isProving;
   fleet.text = before === 'released' ? 'good 2' : 'bad 2';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, type FakeFleet, pass } from '../../../test/support/fake-fleet.ts';
+import { aFleet, type Fleet } from '../../../test/fleet/index.ts';
 import type { Request } from '../situation.ts';
 
 const GO_TO_R0: Request = {
@@ -14,12 +14,14 @@ const GO_TO_R0: Request = {
 };
 
 /** Rollout 1 takes the fleet from r1 to r0, since a person wishes it, and its Reload does not say so yet. */
-function owing(): FakeFleet {
+function owing(): Fleet {
   const fleet = aFleet(3);
-  pass(fleet);
+  fleet.reconcile();
   fleet.requests = [GO_TO_R0];
-  const { progress, answer } = pass(fleet);
+  const { progress, answer } = fleet.reconcile();
   assert.deepEqual([progress.rollout, progress.candidate, answer], [1, 'r0', { reload: 'web-undo', refused: null }]);
+  // The answer could not be written.
+  fleet.requests = [GO_TO_R0];
   fleet.now += 10_000;
   return fleet;
 }
@@ -27,10 +29,10 @@ function owing(): FakeFleet {
 test('an edit waits until the wish that was taken up before it is answered, since its rollout overwrites that', () => {
   const fleet = owing();
   fleet.source = { kind: 'present', revision: 'r3' };
-  const { progress, answer } = pass(fleet);
+  const { progress, answer } = fleet.reconcile();
   assert.deepEqual([progress.rollout, progress.candidate, answer?.reload], [1, 'r0', 'web-undo']);
   fleet.requests = [];
-  assert.deepEqual([pass(fleet).progress.rollout, fleet.progress?.candidate], [2, 'r3']);
+  assert.deepEqual([fleet.reconcile().progress.rollout, fleet.progress?.candidate], [2, 'r3']);
 });
 
 test('members are called back while an answer is owed: no rollout begins with that', () => {
@@ -42,14 +44,14 @@ test('members are called back while an answer is owed: no rollout begins with th
     quarantined: [{ revision: 'r3', at: 0, reason: 'GateFailed', because: 'it failed', rollout: 1 }],
   };
   fleet.source = { kind: 'present', revision: 'r3' };
-  assert.deepEqual([pass(fleet).progress.candidate, fleet.progress.rollout], [null, 1]);
+  assert.deepEqual([fleet.reconcile().progress.candidate, fleet.progress.rollout], [null, 1]);
 });
 
 test('a wish that is refused again and again, since its answer cannot be written, holds no edit', () => {
   const fleet = owing();
   fleet.requests = [{ ...GO_TO_R0, reload: 'web-undo-again', missing: 'r0 is gone' }];
   fleet.source = { kind: 'present', revision: 'r3' };
-  const { progress, answer } = pass(fleet);
+  const { progress, answer } = fleet.reconcile();
   assert.deepEqual([progress.rollout, progress.candidate, answer], [2, 'r3', { reload: 'web-undo-again', refused: 'r0 is gone' }]);
 });
 
@@ -60,12 +62,12 @@ for (const [reason, refused] of [
 ] as const)
   test(`an undo is ${refused === null ? 'rolled out' : 'refused'} while the sources are held with ${reason}`, () => {
     const fleet = aFleet(3);
-    pass(fleet);
+    fleet.reconcile();
     fleet.source = { kind: 'held', reason, because: 'it is held' };
     fleet.requests = [GO_TO_R0];
-    assert.deepEqual(pass(fleet).answer, { reload: 'web-undo', refused });
+    assert.deepEqual(fleet.reconcile().answer, { reload: 'web-undo', refused });
     fleet.requests = [];
-    pass(fleet);
+    fleet.reconcile();
     assert.equal(
       [...fleet.members.values()].some(({ asked }) => asked?.revision === 'r0'),
       refused === null,

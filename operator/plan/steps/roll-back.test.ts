@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as status from '../../../crds/because.ts';
-import { aFleet, askedMembers, apply, pass, refuse } from '../../../test/support/fake-fleet.ts';
+import { aFleet, apply, askedMembers, refuse } from '../../../test/fleet/index.ts';
 import { cut } from '../../text/cut.ts';
 import { BECAUSE_MAX, LISTED_BECAUSE_MAX } from './roll-back.ts';
 import { sayReasons } from '../reasons.ts';
@@ -12,17 +12,17 @@ test('a reason is cut to what status keeps of one', () => {
 
 test('a long reason stands whole in what the rollout says, also when its members are back; quarantine keeps its beginning', () => {
   const fleet = aFleet(2);
-  pass(fleet);
+  fleet.reconcile();
   for (const member of askedMembers(fleet)) apply(fleet, member);
   fleet.source = { kind: 'present', revision: 'r2' };
-  pass(fleet);
+  fleet.reconcile();
   for (const member of askedMembers(fleet)) refuse(fleet, member, 'no such upstream '.repeat(40));
-  const { progress } = pass(fleet);
+  const { progress } = fleet.reconcile();
   const said = sayReasons(progress.reasons);
   assert.equal(said.length, BECAUSE_MAX);
   assert.equal(progress.quarantined[0]?.because, cut(said, LISTED_BECAUSE_MAX));
-  pass(fleet);
-  const rested = pass(fleet).progress;
-  assert.deepEqual(pass(fleet).progress, rested, 'nothing is written any more');
+  fleet.reconcile();
+  const rested = fleet.reconcile().progress;
+  assert.deepEqual(fleet.reconcile().progress, rested, 'nothing is written any more');
   assert.deepEqual(rested.reasons[0], progress.reasons[0]);
 });

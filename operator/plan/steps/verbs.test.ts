@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, type FakeFleet, pass } from '../../../test/support/fake-fleet.ts';
+import { aFleet, aPolicy, type Fleet } from '../../../test/fleet/index.ts';
 import type { Verbs } from '../situation.ts';
 
 const NOTHING: Verbs = { abort: null, pause: null, promote: null, approve: null };
 
 /** Rollout 1 of r2 is under way, and somebody says these verbs. */
-function hearing(verbs: Partial<Verbs>): FakeFleet {
+function hearing(verbs: Partial<Verbs>): Fleet {
   const fleet = aFleet(3, aPolicy({ waves: aPolicy().waves.map((wave, i) => ({ ...wave, approval: i > 0 })) }));
-  pass(fleet);
+  fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
-  pass(fleet);
+  fleet.reconcile();
   fleet.verbs = { ...NOTHING, ...verbs };
-  assert.equal(pass(fleet).progress.heard.length, 1);
+  assert.equal(fleet.reconcile().progress.heard.length, 1);
   return fleet;
 }
 
@@ -21,7 +21,7 @@ function isKnown(recorded: string, said: string): boolean {
   const fleet = hearing({ pause: { by: 'alice', reason: said } });
   assert.ok(fleet.progress);
   fleet.progress = { ...fleet.progress, heard: fleet.progress.heard.map((it) => ({ ...it, reason: recorded })) };
-  return pass(fleet).progress.heard[0]?.reason === recorded;
+  return fleet.reconcile().progress.heard[0]?.reason === recorded;
 }
 
 test('of a long reason status keeps the beginning: the same one is not heard anew, and another one is', () => {
@@ -42,7 +42,7 @@ test('a pause that is taken back is progress, since the deadline counts from its
     const fleet = hearing(verbs);
     fleet.now += 1_000;
     fleet.verbs = NOTHING;
-    const { progress } = pass(fleet);
+    const { progress } = fleet.reconcile();
     assert.deepEqual(progress.heard, []);
     return progress.progressedAt;
   };

@@ -1,9 +1,11 @@
 import type { Ack, StepsMs } from '../../sidecar/protocol.ts';
-import type { Member, Situation } from '../../operator/plan/situation.ts';
+import type { Member } from '../../operator/plan/situation.ts';
 import { reloadSpans } from '../../operator/traces/member-spans.ts';
 import { rolloutSpans, type Stage, stageOf } from '../../operator/traces/rollout-spans.ts';
 import type { Span } from '../../operator/traces/span.ts';
-import { apply, askedMembers, type FakeFleet, pass, refuse, situationOf } from './fake-fleet.ts';
+import type { Fleet } from './fleet.ts';
+import { measureGates } from './gate-results.ts';
+import { apply, askedMembers, refuse } from './scripted-pods.ts';
 
 /** Without `stepsMs` the sidecar measures no steps. */
 type Answer = { readonly tookMs: number; readonly stepsMs?: StepsMs; readonly refusal?: string };
@@ -12,14 +14,14 @@ type Happenings = { readonly answer: (member: Member, second: number) => Answer;
 const POLICY = { uid: 'u', namespace: 'shop', name: 'web' };
 
 /** The spans of so many seconds, with a pass in each. Members that are asked answer before the next one, and gates that are measured hold. */
-export function trace(fleet: FakeFleet, seconds: number, { answer, happen = () => {} }: Happenings): readonly Span[] {
+export function trace(fleet: Fleet, seconds: number, { answer, happen = () => {} }: Happenings): readonly Span[] {
   const spans: Span[] = [];
   let stage: Stage | null = null;
   for (let second = 0; second < seconds; second++) {
     happen(second);
-    fleet.measured = allHold(fleet);
-    const situation = situationOf(fleet);
-    const { progress: after } = pass(fleet);
+    measureGates(fleet);
+    const situation = fleet.situation();
+    const { progress: after } = fleet.reconcile();
     spans.push(...rolloutSpans({ policy: POLICY, situation, after, stage, replaced: null, pods: new Map() }));
     stage = stageOf(after, stage, fleet.now);
     for (const member of askedMembers(fleet)) {
@@ -34,13 +36,6 @@ export function trace(fleet: FakeFleet, seconds: number, { answer, happen = () =
     fleet.now += 1_000;
   }
   return spans;
-}
-
-function allHold({ progress, policy, now }: FakeFleet): Situation['measured'] {
-  const { rollout = 0, wave = 0, bakeStartedAt = null } = progress ?? {};
-  if (bakeStartedAt === null) return null;
-  const holds = { kind: 'job', at: now, state: 'succeeded', words: '' };
-  return { rollout, wave, since: bakeStartedAt, measurements: new Map(policy.gates.map(({ name }) => [name, [holds]])) } as never;
 }
 
 function ackOf({ asked }: Member, tookMs: number, refusal: string | undefined): Ack {

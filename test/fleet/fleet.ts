@@ -1,0 +1,192 @@
+import type { Pod } from '../../operator/kube/pods.ts';
+import type { Template, Workload } from '../../operator/kube/workloads.ts';
+import { type Burst, burstOf } from '../../operator/observe/edits.ts';
+import { plan } from '../../operator/plan/plan.ts';
+import { sayReasons } from '../../operator/plan/reasons.ts';
+import type { Assignment, Member, Plan, Policy, Progress, Revision, Situation, Source, Verbs } from '../../operator/plan/situation.ts';
+import { openPlaces } from '../../operator/restart/places.ts';
+import { digestOf, type RevisionContent, revisionOf } from '../../operator/sources/content.ts';
+import { App, aTemplate, Cluster } from './settings.ts';
+
+/** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
+export type Driver = {
+  /** What the planner sees of pods and workloads. */
+  readonly observe: (fleet: Fleet) => Pick<Situation, 'fleet' | 'newest' | 'budgets'> & Partial<Situation>;
+  /** Carries the plan out. Returns the assignments that were sent to a sidecar. */
+  readonly act: (fleet: Fleet, situation: Situation, plan: Plan) => readonly Assignment[];
+  /** All that happens in one second of `Fleet.runs`. */
+  readonly playSecond: (fleet: Fleet) => Promise<void> | void;
+};
+
+const KEY = Buffer.alloc(32, 7);
+
+/** One policy and its pods in memory, around the real planner. Time passes only when a test says so. */
+export class Fleet {
+  readonly driver: Driver;
+  now = 1_000_000;
+
+  policy: Policy;
+  /** `handle.restartOn`, `releases: Canary`, `spec.leave` and `spec.pin`. */
+  hasRestartOn = false;
+  isProving = false;
+  isLeaving = false;
+  isPinning = false;
+  progress: Progress | null = null;
+  last: Plan | null = null;
+  readonly told: { readonly at: number; readonly what: string }[] = [];
+
+  leaderSince = 0;
+  isCaughtUp = false;
+  isWebhookAway = false;
+  places = openPlaces({ now: () => this.now });
+
+  source: Source = { kind: 'present', revision: 'r1' };
+  edited: Burst | null = null;
+  bootable: Revision | null = null;
+  /** Revisions that were made from a `text`. Scripted pods need only a name, such as `r2`. */
+  readonly contents = new Map<Revision, RevisionContent & { readonly text: string }>();
+  /** The content of Secret db, which a machine renews and apps read as they start. Null: they read none. */
+  secret: string | null = null;
+
+  verbs: Verbs | null = null;
+  requests: Situation['requests'] = [];
+  freeze: string | null = null;
+  window: Situation['window'] = { open: true, changesAt: null };
+  measured: Situation['measured'] = null;
+
+  workload: Workload;
+  /** The newest template is the last. */
+  templates: Template[];
+
+  /** Scripted pods, by name. */
+  readonly members = new Map<string, Member>();
+  /** Scripted pods of a release that wait for its first pod. */
+  readonly waiting = new Set<string>();
+  /** With `restartOn`, by revision: the part that scripted pods read only as they start. */
+  readonly starts = new Map<Revision, string>();
+
+  /** The pods that `kubernetes.ts` makes and runs. */
+  pods: Pod[] = [];
+  readonly cluster = new Cluster();
+  readonly app = new App();
+  /** The controller's memory: how many pods it has made, those that are yet to appear, and the replicas of each template. */
+  readonly controller = { made: 0, coming: [] as { readonly pod: Pod; readonly at: number }[], sizes: new Map<string, number>() };
+  /** By uid: the revision of the pod's files, the text with which its app started, and the Secret when the pod was made. */
+  readonly files = new Map<string, { readonly revision: Revision; readonly at: number; readonly proof: 'Booted' | 'Confirmed' }>();
+  readonly startedOn = new Map<string, string>();
+  readonly startedWith = new Map<string, string | null>();
+
+  /** A test's assertions: `check` after each second of `runs`, `checkPlan` after each reconcile. */
+  check = (): void => {};
+  checkPlan = (_situation: Situation, _plan: Plan, _podsBefore: readonly Pod[]): void => {};
+
+  constructor(driver: Driver, policy: Policy, workload: Workload) {
+    this.driver = driver;
+    this.policy = policy;
+    this.workload = workload;
+    this.templates = [aTemplate(workload.owner, 'v1', 1)];
+  }
+
+  situation(): Situation {
+    const { now, policy, isLeaving, isPinning, progress, leaderSince, isCaughtUp, isWebhookAway } = this;
+    const { source, edited, bootable, verbs, requests, freeze, window, measured } = this;
+    const operator = { now, policy, isLeaving, isPinning, progress, leaderSince, isCaughtUp, isWebhookAway, turn: null };
+    return { ...operator, source, edited, bootable, verbs, requests, freeze, window, measured, ...this.driver.observe(this) };
+  }
+
+  /** Plans, records the progress, and acts, as operator/pass/reconcile.ts does. `dies`: the operator ends after the record. */
+  reconcile(dies = false): Plan & { readonly news: readonly Assignment[] } {
+    const { progress: before, because, pods } = this;
+    this.noteEdit();
+    const situation = this.situation();
+    const planned = plan(situation);
+    const { progress, answer } = planned;
+    this.last = planned;
+    this.progress = progress;
+    if (because !== this.because) this.tell(`${progress.phase}: ${this.because}`);
+    // A new rollout has a new Reload, without actions.
+    if (progress.rollout !== before?.rollout) this.verbs = null;
+    if (!dies) this.requests = this.requests.filter(({ reload }) => reload !== answer?.reload);
+    // With `restartOn`, only the next reconcile knows whether a new revision reloads pods or replaces them.
+    const isTurning = this.hasRestartOn && (before?.stable !== progress.stable || before.candidate !== progress.candidate);
+    const news = dies || isTurning ? [] : this.driver.act(this, situation, planned);
+    this.checkPlan(situation, planned, pods);
+    return { ...planned, news, restarts: isTurning ? null : planned.restarts };
+  }
+
+  /** Plays so many seconds. Returns true as soon as `isDone`. */
+  async runs(seconds: number, isDone: () => boolean = () => false): Promise<boolean> {
+    for (let i = 0; i < seconds; i++, this.now += 1_000) {
+      await this.driver.playSecond(this);
+      this.check();
+      if (isDone()) return true;
+    }
+    return false;
+  }
+
+  /** Another leader begins. It knows only the status and the pods, until sidecars report and gates are measured again. */
+  takeOver(isCaughtUp = false): void {
+    this.leaderSince = this.now;
+    this.isCaughtUp = isCaughtUp;
+    this.places = openPlaces({ now: () => this.now });
+    this.measured = null;
+    for (const [name, member] of this.members)
+      this.members.set(name, { ...member, link: { kind: 'unreported' }, running: null, asked: null, refused: null });
+  }
+
+  /** The operator sees the sources: in each reconcile, or at once if a test calls this. */
+  noteEdit(): void {
+    if (this.source.kind === 'present') this.edited = burstOf(this.edited, this.source.revision, this.progress, this.now);
+  }
+
+  /** Writes actions on the Reload of the present rollout. Null takes one back. */
+  say(verbs: Partial<Verbs>): void {
+    this.verbs = { abort: null, pause: null, promote: null, approve: null, ...this.verbs, ...verbs };
+  }
+
+  /** The workload gets another template, or goes back to one. The containers of `v2 needs 2` start only on config with a 2. */
+  release(spec: string, isBack = this.templates.some((it) => it.spec === spec)): void {
+    const next = { ...aTemplate(this.workload.owner, spec, (this.templates.at(-1)?.number ?? 0) + 1), isBack, since: this.now };
+    this.templates = [...this.templates.filter((it) => it.spec !== spec), next];
+    // The Deployment deletes the pods that wait first.
+    this.waiting.clear();
+  }
+
+  /** The content of ConfigMap web. In `good 1, port 80` the second part is listen.conf, which apps read only as they start. */
+  get text(): string {
+    return (this.source.kind === 'present' && this.contents.get(this.source.revision)?.text) || '';
+  }
+
+  set text(text: string) {
+    const files = text.split(', ').map((part, i) => ({ key: i === 0 ? 'app.conf' : 'listen.conf', bytes: Buffer.from(part) }));
+    const content = revisionOf([{ kind: 'ConfigMap', name: 'web', digest: digestOf(files, KEY), files }]);
+    if (!this.contents.has(content.name)) this.contents.set(content.name, { ...content, text });
+    this.source = { kind: 'present', revision: content.name };
+  }
+
+  /** `live`: the pod has no revision, and reads the ConfigMap itself. */
+  textOf({ uid }: Pod): string {
+    return this.contents.get(this.files.get(uid)?.revision ?? '')?.text ?? 'live';
+  }
+
+  /** How many pods have that text and are not terminating. */
+  with(text: string): number {
+    return this.pods.filter((pod) => this.textOf(pod) === text && !pod.terminating).length;
+  }
+
+  get serving(): readonly Pod[] {
+    return this.pods.filter(({ readySince, terminating }) => readySince !== undefined && !terminating);
+  }
+
+  get because(): string {
+    return sayReasons(this.progress?.reasons ?? []);
+  }
+
+  change(uid: string, changes: Partial<Pod>): void {
+    this.pods = this.pods.map((pod) => (pod.uid === uid ? { ...pod, ...changes } : pod));
+  }
+
+  tell(what: string): void {
+    this.told.push({ at: this.now, what });
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * Pods that the operator replaces, seen through its real observing code. With `hasRestartOn` they also have sidecars,
+ * which reload app.conf at once. Then only a change of listen.conf replaces pods.
+ */
+
+import type { Pod } from '../../operator/kube/pods.ts';
+import { newestOf, templatesIn } from '../../operator/observe/newest-templates.ts';
+import { releasesUnderWay } from '../../operator/observe/releases-under-way.ts';
+import { budgetsOver, isMember, memberOf } from '../../operator/observe/selected-pods.ts';
+import { storeRelease } from '../../operator/pass/stored-releases.ts';
+import { templateRule } from '../../operator/plan/members/order.ts';
+import { bootAssignments } from '../../operator/plan/replace/replace.ts';
+import type { Assignment, Holding, Member, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
+import { leavingMember, type Looking, ownersOf, reloadedMember, restartingMember } from '../../operator/restart/members.ts';
+import { isReplacedNow } from '../../operator/restart/start-keys.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Driver, Fleet } from './fleet.ts';
+import { runControllers, runKubelet } from './kubernetes.ts';
+import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
+
+const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
+/** How long sidecars take to report to a new leader. */
+const REPORT_MS = 15_000;
+
+/** No pod exists yet. */
+export function createRestartingFleet(replicas: number, text = 'good 1', kind: WorkloadKind = 'Deployment', changes: Partial<Policy> = {}) {
+  const policy = aPolicy({ maxUnavailable: '25%', timeoutMs: 60_000, ...changes });
+  const fleet = new Fleet({ observe, act, playSecond }, policy, aWorkload(kind, replicas));
+  fleet.text = text;
+  return fleet;
+}
+
+/** All pods are Ready on stable. */
+export async function aRestartingFleet(...args: Parameters<typeof createRestartingFleet>): Promise<Fleet> {
+  const fleet = createRestartingFleet(...args);
+  fleet.reconcile();
+  await fleet.runs(3);
+  return fleet;
+}
+
+async function playSecond(fleet: Fleet): Promise<void> {
+  fleet.reconcile();
+  await runControllers(fleet);
+  fleet.reconcile();
+  runKubelet(fleet);
+}
+
+function observe(fleet: Fleet): ReturnType<Driver['observe']> {
+  const { pods, templates, progress, secret, cluster } = fleet;
+  const renewed = secret === null ? [] : [{ source: 'Secret/db', digest: secret }];
+  const contents = [...fleet.contents.values()];
+  const looking: Looking = {
+    renewed,
+    contents,
+    isLabelled: false,
+    editedAt: new Map(),
+    stable: progress?.stable ?? null,
+    workloadOf: () => ({ ...fleet.workload, stuck: cluster.quota ? 'exceeded quota' : null }),
+    newestTemplateOf: () => templates.at(-1)?.name,
+    topologyOf: () => ({}),
+    unreplaced: cluster.unreplaced,
+    now: fleet.now,
+  };
+  const members = pods.filter(isMember);
+  const running = () => members.flatMap((pod) => reportedFiles(fleet, pod)?.revision ?? []);
+  const isReplacing = !fleet.hasRestartOn || isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
+  const templateOf = templatesIn(templates);
+  const newest = newestOf(pods, templates, progress);
+  const left = Math.max(0, fleet.serving.length - (cluster.minAvailable ?? 0));
+  const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
+  return {
+    fleet: members.map((pod) => ({
+      ...(isReplacing ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod)),
+      template: templateOf(pod),
+    })),
+    renewed,
+    newest,
+    budgets: budgetsOver(members, isReplacing && cluster.minAvailable !== null ? [budget] : []),
+    isChanging: fleet.workload.isChanging === true,
+    ...(isReplacing && { owners: ownersOf(pods, looking) }),
+    ...(fleet.isProving && { releases: findReleases(fleet, newest, looking) }),
+  };
+}
+
+function asReplaced(fleet: Fleet, pod: Pod, looking: Looking): Member {
+  if (fleet.isLeaving) return leavingMember(pod, pod.place !== undefined, looking);
+  if (!fleet.hasRestartOn) return restartingMember(pod, looking);
+  const startedAt = fleet.progress?.startedAt ?? null;
+  return reloadedMember(pod, { hasSidecar: true, running: reportedFiles(fleet, pod)?.revision, startedAt }, looking);
+}
+
+function asReloading(fleet: Fleet, pod: Pod): Member {
+  const files = reportedFiles(fleet, pod);
+  const running = files === undefined ? null : { ...files, content: fleet.contents.get(files.revision)?.content ?? '' };
+  const report = { link: { kind: 'connected' }, booted: pod.begunAt !== undefined, running, asked: null, refused: null } as const;
+  return memberOf(pod, true, hasReports(fleet) ? report : undefined, {}, () => files?.revision, undefined);
+}
+
+const hasReports = ({ now, leaderSince }: Fleet) => now >= leaderSince + REPORT_MS;
+const reportedFiles = (fleet: Fleet, { uid }: Pod) => (hasReports(fleet) ? fleet.files.get(uid) : undefined);
+
+function findReleases({ pods, templates, progress }: Fleet, newest: Situation['newest'], looking: Looking) {
+  const policy = { spec: { releases: 'Canary' }, status: { releases: (progress?.releases ?? []).map(storeRelease) } } as ReloadPolicy;
+  const found = { selected: pods, others: [], workloadOf: looking.workloadOf, templates, newest, isChanging: false };
+  return releasesUnderWay(policy, found, looking) ?? { unfit: [], underWay: [] };
+}
+
+function act(fleet: Fleet, situation: Situation, { progress, restarts, holding, assignments }: Plan): readonly Assignment[] {
+  if (holding !== undefined) holdPods(fleet, holding);
+  if (restarts !== null || fleet.hasRestartOn) offerPlaces(fleet, { ...situation, progress }, restarts?.places ?? 0);
+  for (const { uid, way } of restarts?.replace ?? []) if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
+  for (const uid of restarts?.leave ?? []) takePod(fleet, 'leave', uid);
+  if (!fleet.hasRestartOn) return [];
+  const sent = restarts === null ? assignments : bootAssignments(situation, progress);
+  const news = sent.filter(({ uid, revision }) => fleet.files.get(uid)?.revision !== revision);
+  for (const { uid, revision } of news) {
+    const hasBegun = fleet.pods.some((pod) => pod.uid === uid && pod.begunAt !== undefined);
+    if (hasBegun) fleet.tell(`reload ${uid}`);
+    fleet.files.set(uid, { revision, at: fleet.now, proof: hasBegun ? 'Confirmed' : 'Booted' });
+  }
+  return news;
+}
+
+function takePod(fleet: Fleet, way: string, uid: string): void {
+  fleet.tell(`${way} ${uid}`);
+  fleet.change(uid, way === 'release' ? { isReleased: true } : { terminating: true });
+}
+
+function holdPods(fleet: Fleet, { templates, start, remove }: Holding): void {
+  fleet.places.hold('web', { known: new Set(fleet.templates.map(({ name }) => name)), held: new Set(templates) });
+  for (const uid of start) {
+    fleet.tell(`start ${uid}`);
+    fleet.pods = fleet.pods.map(({ isHeld, ...pod }) => (pod.uid === uid || isHeld !== true ? pod : { ...pod, isHeld }));
+  }
+  for (const uid of remove) takePod(fleet, 'remove', uid);
+}
+
+/** `room`: how many new pods may start on the candidate. */
+function offerPlaces({ places, contents, templates, pods }: Fleet, snapshot: Situation & Pick<Plan, 'progress'>, room: number): void {
+  const [stable = null, candidate = null] = [snapshot.progress.stable, snapshot.progress.candidate].map((revision) => {
+    const content = contents.get(revision ?? '');
+    return content && { revision: content.name, sources: content.sources };
+  });
+  const [ruleFor, templateOf] = [templateRule(snapshot), templatesIn(templates)];
+  const rules = new Map(templates.map(({ name, owner, spec }) => [name, ruleFor(templateOf({ owner, templateHash: spec }))]));
+  const seen = new Set(pods.flatMap(({ place }) => place ?? []));
+  places.offer('web', { stable, candidate, renewed: snapshot.renewed ?? [], room, known: null, templates: rules, seen });
+}

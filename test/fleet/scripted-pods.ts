@@ -1,0 +1,127 @@
+/** Pods with sidecars that do only what a test tells them. The scenarios run on these. */
+
+import { isNews } from '../../operator/plan/members/state.ts';
+import { replacesNow } from '../../operator/plan/replace/replace.ts';
+import type { Assignment, Member, Newest, Owner, Plan, Policy, Release, Situation } from '../../operator/plan/situation.ts';
+import { type Driver, Fleet } from './fleet.ts';
+import { aPolicy, aWorkload } from './settings.ts';
+
+const OWNER = 'Deployment web';
+
+export function aFleet(size: number, policy: Policy = aPolicy()): Fleet {
+  const fleet = new Fleet({ observe, act, playSecond }, policy, aWorkload('Deployment', size));
+  for (let i = 1; i <= size; i++) join(fleet, `pod-${i}`);
+  return fleet;
+}
+
+export function join(fleet: Fleet, name: string, changes: Partial<Member> = {}): void {
+  const [newest] = releasedTemplates(fleet);
+  fleet.members.set(name, {
+    uid: name,
+    name,
+    bornAt: fleet.now,
+    managed: true,
+    phase: 'running',
+    ready: true,
+    unreadySince: null,
+    startedAt: [fleet.now],
+    endedAt: [],
+    topology: {},
+    link: { kind: 'connected' },
+    running: { revision: fleet.progress?.stable ?? null, at: fleet.now, proof: 'Booted' },
+    asked: null,
+    refused: null,
+    template: newest && { owner: OWNER, spec: newest.spec },
+    ...changes,
+  });
+}
+
+export function change(fleet: Fleet, name: string, changes: Partial<Member>): void {
+  const member = fleet.members.get(name);
+  if (member) fleet.members.set(name, { ...member, ...changes });
+}
+
+export function askedMembers(fleet: Fleet): Member[] {
+  return [...fleet.members.values()].filter(({ asked, link }) => asked !== null && link.kind === 'connected');
+}
+
+export function apply(fleet: Fleet, { name, asked, phase }: Member): void {
+  const proof = phase === 'booting' ? 'Booted' : 'Confirmed';
+  if (asked) change(fleet, name, { asked: null, refused: null, running: { revision: asked.revision, at: fleet.now, proof } });
+}
+
+export function refuse(fleet: Fleet, { name, asked }: Member, because: string): void {
+  if (asked) change(fleet, name, { asked: null, refused: { revision: asked.revision, attempt: asked.attempt, at: fleet.now, because } });
+}
+
+function playSecond(fleet: Fleet): void {
+  fleet.reconcile();
+  for (const member of askedMembers(fleet)) apply(fleet, member);
+}
+
+function act(fleet: Fleet, { now }: Situation, { restarts, assignments }: Plan): readonly Assignment[] {
+  const news = (restarts === null ? assignments : []).filter((assignment) => {
+    const member = fleet.members.get(assignment.member);
+    // The link keeps an assignment for a sidecar that has not reported yet, and sends it after the hello.
+    return member !== undefined && member.link.kind !== 'away' && isNews(member, assignment);
+  });
+  for (const { member, revision, attempt } of news)
+    if (fleet.members.get(member)?.link.kind === 'connected') change(fleet, member, { asked: { revision, attempt, at: now } });
+  return news;
+}
+
+function observe(fleet: Fleet): ReturnType<Driver['observe']> {
+  const { source, progress, starts } = fleet;
+  const isReleased = releasedTemplates(fleet).length > 0;
+  const members = [...fleet.members.values()].map((it) =>
+    isReleased && !it.template ? { ...it, template: { owner: OWNER, spec: 'v1' } } : it,
+  );
+  const newest = findNewest(fleet, members);
+  const releases = { unfit: [], underWay: newest.map((it) => asRelease(it, members, fleet.waiting)) };
+  const observed = { fleet: members, newest, budgets: [], ...(fleet.isProving && { releases }) };
+  if (!fleet.hasRestartOn) return observed;
+  const replacesFor = (running: readonly string[]) =>
+    replacesNow({ startOf: (it) => starts.get(it), progress, running, hasReleased: false });
+  const running = members.flatMap((member) => member.running?.revision ?? []);
+  if (replacesFor(running)) return { ...observed, fleet: members.map(asPinned), owners: [anOwner(members.length)] };
+  return { ...observed, isReplacingNext: source.kind === 'present' && replacesFor([...running, source.revision]) };
+}
+
+/** The newest template, if there was a release. */
+const releasedTemplates = ({ templates }: Fleet) => templates.slice(-1).filter(({ since }) => since > 0);
+
+function findNewest(fleet: Fleet, members: readonly Member[]): readonly Newest[] {
+  return releasedTemplates(fleet).map(({ spec, since: changedAt, isBack }) => {
+    const specs = new Set(members.flatMap(({ template }) => template?.spec ?? []));
+    const before = [...specs].filter((it) => it !== spec).map((it) => ({ template: `web-${it}`, spec: it }));
+    const until = before.length === 0 ? 0 : fleet.now + 600_000;
+    const ranOn = fleet.progress?.templates.find((it) => it.spec === spec)?.revision ?? null;
+    return { owner: OWNER, template: `web-${spec}`, spec, changedAt, isBack, before, until, ranOn };
+  });
+}
+
+function asRelease(newest: Newest, members: readonly Member[], waiting: ReadonlySet<string>): Release {
+  const isNew = ({ template }: Member) => template?.spec === newest.spec;
+  const old = members.filter((member) => !isNew(member));
+  const older = { pods: old.length, ready: old.filter(({ ready }) => ready).length };
+  const started = members.filter(isNew).map(({ uid, name, bornAt, ready, readySince, unreadySince }) => {
+    return { uid, name, bornAt, ready, firstReadyAt: ready ? (readySince ?? bornAt) : null, unreadySince, restarts: 0 };
+  });
+  const held = [...waiting].map((uid) => ({ uid, bornAt: 0, on: null }));
+  return { ...newest, isFit: true, held, started, older, wanted: old.length, startupMs: 0 };
+}
+
+/** The planner's view of a pod while `restartOn` replaces pods. */
+function asPinned(member: Member): Member {
+  const { running, bornAt, ready } = member;
+  const readyAt = ready ? bornAt : null;
+  const on = running?.revision == null ? null : [running.revision];
+  const times = { begunAt: bornAt, startupMs: 0, firstReadyAt: readyAt, readyAt };
+  const faults = { unpinnable: null, pendingRelease: null, trouble: null, unreplaced: null };
+  return { ...member, startedAt: [], running: null, pin: { owner: OWNER, ordinal: null, isPinned: true, on, ...times, ...faults } };
+}
+
+function anOwner(wanted: number): Owner {
+  const strategy = { surge: Math.ceil(wanted / 4), unavailable: 0, firstOrdinal: null };
+  return { name: OWNER, wanted, missing: 0, ...strategy, released: [], releasedReady: 0, stuck: null };
+}
