@@ -71,6 +71,8 @@ function advance(situation: Situation, view: View): Step & Pick<Plan, 'answer'> 
   const heard = hearVerb(view);
   if (heard !== before) return { progress: heard, wakeAt: now, answer: null };
   const { progress: taken, answer } = takeRequest(view);
+  // A new rollout knows no templates. Without them, this pass would give a release's config to a pod of an older template.
+  if (taken.rollout !== before.rollout) return { progress: followTemplates({ ...view, progress: taken }), wakeAt: now, answer };
   if (taken !== before) return { progress: taken, wakeAt: now, answer };
   const followed = followTemplates({ ...view, progress: followSources(view) });
   // A request is answered before the next rollout overwrites that it was taken up. A refusal that cannot be written does not hold the next rollout.

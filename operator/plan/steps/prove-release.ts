@@ -64,8 +64,9 @@ function judgeRelease(view: View, release: Release, before: ProvenRelease | unde
   const { now } = view;
   const { owner, template, spec, changedAt, older, wanted, isFit, isBack, started } = release;
   const revision = configOf(view, release);
-  // Somebody may bring out once more what failed, or mend its config.
-  if (before === undefined || (before.state === 'Failed' && (changedAt > before.since || revision !== before.revision))) {
+  // Somebody may bring out once more what failed, retry its config, or mend its config.
+  const triedAt = Math.max(changedAt, bringsConfig(view, release) ? (view.progress.startedAt ?? 0) : 0);
+  if (before === undefined || (before.state === 'Failed' && (triedAt > before.since || revision !== before.revision))) {
     if (older.pods === 0) return null;
     const record = { owner, template, spec, revision, since: now, readyAt: null };
     // What ran before has proved itself.
