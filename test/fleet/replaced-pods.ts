@@ -48,7 +48,9 @@ async function playSecond(fleet: Fleet): Promise<void> {
 function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const { pods, templates, progress, secret, cluster } = fleet;
   const renewed = secret === null ? [] : [{ source: 'Secret/db', digest: secret }];
-  const contents = [...fleet.contents.values()];
+  // The operator keeps only the revisions that are in use.
+  const inUse = [progress?.stable, progress?.candidate, fleet.edited?.revision, ...pods.map(({ uid }) => fleet.files.get(uid)?.revision)];
+  const contents = [...fleet.contents.values()].filter(({ name }) => inUse.includes(name));
   const looking: Looking = {
     renewed,
     contents,

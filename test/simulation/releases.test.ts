@@ -3,9 +3,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aRestartingFleet } from '../fleet/index.ts';
+import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { seeded } from './random.ts';
 
 const SEEDS = Number(process.env['RELEASES'] ?? 20);
+const SEEDS_WITH_ACTIONS = Math.ceil(SEEDS * 0.3);
 const only = process.env['SEED'];
 
 const HAPPENINGS = [
@@ -26,12 +28,22 @@ const HAPPENINGS = [
   'wait',
 ] as const;
 
+const seedsUpTo = (length: number) => (only === undefined ? Array.from({ length }, (_, i) => i + 1) : [Number(only)]);
+
 test(`releases whose first pod proves itself keep every promise, in ${SEEDS} random stories`, async () => {
-  const seeds = only === undefined ? Array.from({ length: SEEDS }, (_, i) => i + 1) : [Number(only)];
-  for (const seed of seeds) await tell(seed);
+  for (const seed of seedsUpTo(SEEDS)) await tell(seed, null);
 });
 
-async function tell(seed: number): Promise<void> {
+test(`releases keep every promise with actions and gate results, in ${SEEDS_WITH_ACTIONS} random stories`, async (t) => {
+  const reached: Reached = new Map();
+  for (const seed of seedsUpTo(SEEDS_WITH_ACTIONS)) await tell(seed, reached);
+  t.diagnostic(JSON.stringify(Object.fromEntries(reached)));
+  const accepted = ['pause', 'promote', 'abort', 'retry', 'goTo'].map((action) => `${action} accepted`);
+  if (only === undefined) assertReached(reached, [...accepted, 'resumed', 'a gate passed', 'a gate failed, and a person has to decide']);
+});
+
+/** `reached` is null for a story without actions and gates. */
+async function tell(seed: number, reached: Reached | null): Promise<void> {
   const { below: chance } = seeded(seed);
   const wave = (upTo: number | `${number}%`, bakeMs: number) => ({ upTo, bakeMs, approval: false, spread: null });
   const fleet = await aRestartingFleet(2 + chance(6), 'good 0', 'Deployment', {
@@ -45,26 +57,39 @@ async function tell(seed: number): Promise<void> {
   const promise = (holds: boolean, what: string) => {
     const pods = fleet.pods.map((pod) => `${pod.uid} ${pod.templateHash} ${fleet.textOf(pod)}${pod.isHeld ? ' waits' : ''}`);
     const told = fleet.told.slice(-25).map(({ at, what: it }) => `${at} ${it}`);
-    assert.ok(holds, [what, `SEED=${seed}`, story.join(', '), ...told, ...pods].join('\n'));
+    assert.ok(holds, [what, `SEED=${seed}${reached === null ? '' : ', with actions'}`, story.join(', '), ...told, ...pods].join('\n'));
   };
 
   let versions = 1;
   /** Somebody but us takes pods away. */
   let isDisturbed = false;
+  /** Config that a person has promoted. It may reach all pods. */
+  const promoted = new Set<string | undefined>();
+  /** Templates that got no test because older pods were not Ready. Only actions lead there: a promotion, or a retry during a release. */
+  const untested = new Set<string | null>();
   fleet.check = () => {
-    const { pods, workload, serving } = fleet;
+    const { pods, workload, serving, verbs, progress } = fleet;
+    if (verbs?.promote != null) promoted.add(fleet.contents.get(progress?.candidate ?? '')?.text);
+    for (const { spec, state, because } of progress?.releases ?? [])
+      if (reached !== null && state === 'Passed' && because?.startsWith('some older pods')) untested.add(spec);
     const started = pods.filter((pod) => pod.isHeld !== true && !pod.terminating);
     const most = (what: string) => {
-      const its = started.filter((pod) => fleet.textOf(pod).startsWith(what));
+      const its = started.filter(
+        (pod) => fleet.textOf(pod).startsWith(what) && !promoted.has(fleet.textOf(pod)) && !untested.has(pod.templateHash),
+      );
       return Math.max(0, ...[...Map.groupBy(its, ({ templateHash }) => templateHash).values()].map(({ length }) => length));
     };
     // The first pod may have a broken node, so that another one tries.
     promise(most('bad') <= 2, `${most('bad')} pods of a version have config on which none gets Ready`);
-    promise(most('sick') <= 1, `${most('sick')} pods of a version have config on which none stays Ready`);
+    // After a retry, no pod gets Ready on that config. Then another one tries, too.
+    const isRetried = progress?.startedBy?.kind === 'Retry';
+    promise(most('sick') <= (isRetried ? 2 : 1), `${most('sick')} pods of a version have config on which none stays Ready`);
     const sick = started.find((pod) => pod.readySince !== undefined && fleet.textOf(pod).startsWith('sick'));
     if (sick !== undefined) fleet.app.poison = fleet.textOf(sick);
     if (!isDisturbed) promise(serving.length >= workload.wanted - 1, `${serving.length} of ${workload.wanted} serve`);
   };
+
+  const actions = reached && playActionsAndGates(fleet, seeded(seed + 2_000_000), promise, reached);
 
   for (let step = 0; step < 20; step++) {
     const happening = HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait';
@@ -115,6 +140,7 @@ async function tell(seed: number): Promise<void> {
   }
 
   story.push('a good release');
+  actions?.calmDown('pass');
   fleet.text = 'good at last';
   fleet.release('last');
   const isOut = () => fleet.pods.length === fleet.workload.wanted && fleet.pods.every((pod) => fleet.textOf(pod) === 'good at last');

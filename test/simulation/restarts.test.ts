@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { allowedUnavailable, reach } from '../../operator/plan/members/limits.ts';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
+import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { seeded } from './random.ts';
 
 const SEEDS = Number(process.env['RESTARTS'] ?? 40);
@@ -47,17 +48,38 @@ const WAVES = [
   [wave(1), wave(2), wave(3), wave('100%')],
 ];
 
+const seeds = only === undefined ? Array.from({ length: SEEDS }, (_, i) => i + 1) : [Number(only)];
+
 for (const kind of KINDS)
   test(`pods of a ${kind} that restart in waves keep every promise, in ${SEEDS} random stories`, async () => {
-    const seeds = only === undefined ? Array.from({ length: SEEDS }, (_, i) => i + 1) : [Number(only)];
-    for (const seed of seeds) await tell(seed, kind);
+    for (const seed of seeds) await tell(seed, kind, null);
   });
 
-async function tell(seed: number, kind: Kind): Promise<void> {
+test(`pods that restart in waves keep every promise with actions and gate results, in ${SEEDS} random stories`, async (t) => {
+  const reached: Reached = new Map();
+  for (const seed of seeds) await tell(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached);
+  t.diagnostic(JSON.stringify(Object.fromEntries(reached)));
+  if (only !== undefined) return;
+  assertReached(reached, [
+    ...['pause', 'approve', 'promote', 'abort', 'retry', 'goTo'].flatMap((action) => [`${action} accepted`, `${action} refused`]),
+    'resumed',
+    'a person opened a wave',
+    'a gate passed',
+    'a gate failed',
+    'a gate failed, and a person has to decide',
+    'a gate did not answer until the deadline',
+  ]);
+});
+
+/** `reached` is null for a story without actions and gates. */
+async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<void> {
   const { below: chance } = seeded(seed);
   // Of its own, so that each seed still tells the story that it told before.
   const { below: another } = seeded(seed + 1_000_000);
-  const [waves = []] = WAVES;
+  const acting = seeded(seed + 2_000_000);
+  const withApprovals = (list: (typeof WAVES)[number] = []) =>
+    list.map((it) => ({ ...it, approval: reached !== null && acting.chance(0.3) }));
+  const waves = withApprovals(WAVES[0]);
   const policy = { waves, maxUnavailable: `${1 + chance(99)}%`, timeoutMs: 10_000 } as const;
   const fleet = createRestartingFleet(1 + chance(8), 'good 0', kind === 'StatefulSet' ? kind : 'Deployment', policy);
   if (kind === 'Deployment without a surge') fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 + chance(4) };
@@ -75,7 +97,7 @@ async function tell(seed: number, kind: Kind): Promise<void> {
   const promise = (holds: boolean, what: string) =>
     assert.ok(
       holds,
-      `${what}\nSEED=${seed} of a ${kind}\n${story.join(', ')}\n${fleet.told
+      `${what}\nSEED=${seed} of a ${kind}${reached === null ? '' : ', with actions'}\n${story.join(', ')}\n${fleet.told
         .slice(-25)
         .map(({ at, what: it }) => `${at} ${it}`)
         .join('\n')}`,
@@ -131,9 +153,12 @@ async function tell(seed: number, kind: Kind): Promise<void> {
 
   fleet.reconcile();
   await fleet.runs(5);
+  const actions = reached && playActionsAndGates(fleet, acting, promise, reached);
   fleet.app.startsInMs = 1_000 * chance(9);
   for (let step = 0; step < 25; step++) {
-    const happening = HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait';
+    // Actions and gates need rollouts that come as far as a bake, so their stories have fewer faults.
+    const isQuiet = actions !== null && acting.chance(0.6);
+    const happening = isQuiet ? acting.pick(['edit', 'wait', 'wait'] as const) : (HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait');
     story.push(happening);
     switch (happening) {
       case 'edit':
@@ -198,7 +223,7 @@ async function tell(seed: number, kind: Kind): Promise<void> {
         fleet.cluster.minAvailable = fleet.cluster.minAvailable === null ? chance(9) : null;
         break;
       case 'waves':
-        fleet.policy = { ...fleet.policy, waves: WAVES[chance(WAVES.length)] ?? waves, maxUnavailable: `${1 + chance(99)}%` };
+        fleet.policy = { ...fleet.policy, waves: withApprovals(WAVES[chance(WAVES.length)]), maxUnavailable: `${1 + chance(99)}%` };
         break;
       case 'autoscaler':
         isDisturbed = true;
@@ -217,6 +242,7 @@ async function tell(seed: number, kind: Kind): Promise<void> {
   }
 
   story.push('rest');
+  actions?.calmDown(acting.pick(['pass', 'fail', 'no answer'] as const));
   if (fleet.secret !== null) fleet.secret = 'last';
   Object.assign(fleet.cluster, { webhook: 'answers', quota: false, node: true, minAvailable: null });
   fleet.app.dependency = true;
@@ -224,8 +250,18 @@ async function tell(seed: number, kind: Kind): Promise<void> {
   if (fleet.workload.wanted === 0) fleet.workload = { ...fleet.workload, wanted: 2 };
   // Who came without a pin gets one: a rollout sees to that by itself, and else `kubectl reload pin`.
   fleet.isPinning = true;
-  await fleet.runs(3_000, () => fleet.pods.every(({ place }) => place !== undefined));
-  await fleet.runs(600);
+  await fleet.runs(3_000, () => {
+    // A known gap: `pin` does nothing while the sources have a revision in quarantine. A pod without a pin that is Ready on an aborted edit stays on it.
+    const { stable = null, quarantined = [] } = fleet.progress ?? {};
+    const isQuarantined = quarantined.some(({ revision }) => fleet.contents.get(revision)?.text === fleet.text);
+    const arePinned = fleet.pods.every(({ place }) => place !== undefined);
+    if (actions !== null && !arePinned && isQuarantined && stable !== null) fleet.source = { kind: 'present', revision: stable };
+    return arePinned;
+  });
+  // To save time, a story with actions goes on when the status and the pods have not changed for two minutes.
+  const restedAt = fleet.now;
+  await fleet.runs(600, () => actions !== null && fleet.now > Math.max(restedAt, fleet.told.at(-1)?.at ?? 0) + 120_000);
+  promise(fleet.requests.length === 0, 'every request is answered');
   const { progress } = fleet;
   promise(
     progress !== null && progress.candidate === null && (progress.rollout === 0 || progress.outcome !== null),
@@ -243,6 +279,7 @@ async function tell(seed: number, kind: Kind): Promise<void> {
   await fleet.runs(60);
   promise(fleet.told.length === replaced, 'another leader replaces no pod (I7)');
   Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
+  actions?.calmDown('pass');
   fleet.text = 'good at last';
   await fleet.runs(900, () => fleet.progress?.outcome !== null && fleet.with(fleet.text) === fleet.workload.wanted);
   promise(fleet.with(fleet.text) === fleet.workload.wanted, `in a calm fleet a good edit reaches all: ${fleet.because}`);

@@ -1,0 +1,161 @@
+/** Random actions and gate results for the simulations on test/fleet, and the promises about them. These are checked after each reconcile. */
+
+import assert from 'node:assert/strict';
+import type { Gate, Plan, Progress, Request, Revision, Situation } from '../../operator/plan/situation.ts';
+import { type Fleet, measureGates } from '../fleet/index.ts';
+import type { Random } from './random.ts';
+
+const GATES: readonly Gate[] = [
+  { kind: 'job', name: 'job' },
+  { kind: 'answers', name: 'health', failures: 1 },
+  { kind: 'values', name: 'errors', min: null, max: 1, failures: 1, noData: 'Pause', dryRun: false, comparesControl: false },
+];
+const RESULTS = ['pass', 'pass', 'fail', 'no answer'] as const;
+const ACTIONS = ['pause', 'resume', 'resume', 'approve', 'approve', 'promote', 'promote fully', 'abort', 'retry', 'retry', 'undo'] as const;
+type Action = (typeof ACTIONS)[number];
+
+/** A reconcile takes up one action or request before it judges the wave, so a failed gate may wait for a few of them. */
+const MAX_RECONCILES_AFTER_FAILURE = 8;
+
+type AssertPromise = (holds: boolean, what: string) => void;
+
+/** How often the stories came to each state, such as `abort accepted`. */
+export type Reached = Map<string, number>;
+
+export function assertReached(reached: Reached, states: readonly string[]): void {
+  const missed = states.filter((state) => !reached.has(state));
+  assert.deepEqual(missed, [], `no story came to these states. Reached: ${JSON.stringify([...reached])}`);
+}
+
+/** Gives the fleet's policy a gate. Then it adds a person, gate results and promises to the fleet's `check` and `checkPlan`. */
+export function playActionsAndGates(fleet: Fleet, random: Random, promise: AssertPromise, reached: Reached) {
+  const { check, checkPlan } = fleet;
+  const onFailure = random.chance(0.4) ? 'Pause' : 'Rollback';
+  fleet.policy = { ...fleet.policy, gates: [random.pick(GATES)], onFailure, deadlineMs: 90_000 };
+  const stables = new Set<Revision>();
+  /** Aborted revisions for which nobody has asked a retry since. */
+  const aborted = new Set<Revision>();
+  let result: (typeof RESULTS)[number] = 'pass';
+  let isLastResultPass = false;
+  let reconcilesAfterFailure = 0;
+  let isCalm = false;
+
+  function act(action: Action): void {
+    const { rollout = 0, waves = [], quarantined = [] } = fleet.progress ?? {};
+    const said = { by: 'alice', reason: `at ${fleet.now}` };
+    const ask = (kind: Request['kind'], revision: Revision, of: number | null) => {
+      fleet.requests = [...fleet.requests, { ...said, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null }];
+    };
+    fleet.tell(`alice: ${action}`);
+    switch (action) {
+      case 'pause':
+      case 'abort':
+        return fleet.say({ [action]: said });
+      case 'resume':
+        return fleet.say({ pause: null });
+      case 'approve':
+      case 'promote':
+        return fleet.say({ [action]: { ...said, wave: waves.length + 1 } });
+      case 'promote fully':
+        return fleet.say({ promote: { ...said, wave: null } });
+      case 'retry':
+        for (const it of quarantined) if (it.rollout === rollout) aborted.delete(it.revision);
+        return ask('retry', '', rollout);
+      case 'undo':
+        if (stables.size > 0) ask('goTo', random.pick([...stables]), null);
+    }
+  }
+
+  fleet.check = () => {
+    check();
+    const { progress } = fleet;
+    if (progress === null) return;
+    if (progress.stable !== null) stables.add(progress.stable);
+    if (isCalm) {
+      // The person does only what the status asks for (I14).
+      if (hasReason(progress, 'RolloutPaused')) act('resume');
+      if (hasReason(progress, 'AwaitingApproval')) act('approve');
+      if (hasReason(progress, 'AwaitingDecision')) act('abort');
+      // A known gap: if a failure proves nothing and is not rolled back, the rollout may wait for ever, and its status asks for no action.
+      const isWaiting = onFailure === 'Pause' && progress.candidate !== null && hasReason(progress, 'PodsWait');
+      if (isWaiting && fleet.now > (fleet.told.at(-1)?.at ?? 0) + 100_000) act('abort');
+    } else {
+      if (random.chance(progress.candidate === null ? 0.02 : 0.06)) act(random.pick(ACTIONS));
+      if (random.chance(0.03)) result = random.pick(RESULTS);
+    }
+    if (result === 'no answer' || fleet.last?.measure == null) return;
+    isLastResultPass = result === 'pass';
+    measureGates(fleet, () => !isLastResultPass);
+  };
+
+  fleet.checkPlan = (situation, plan, pods) => {
+    checkPlan(situation, plan, pods);
+    const { progress: before, verbs, measured, policy } = situation;
+    const after = plan.progress;
+    // A policy that lost its status has forgotten the quarantine.
+    if (before === null) return aborted.clear();
+    for (const state of findStates(situation, plan, result)) reached.set(state, (reached.get(state) ?? 0) + 1);
+    // `kubectl rollout undo` asks for the config that the template had, as a retry does.
+    if (after.startedBy?.kind === 'Rollback') aborted.delete(after.candidate ?? '');
+    promise(after.candidate === null || !aborted.has(after.candidate), 'an aborted revision does not roll out again without a retry');
+    const isSameRollout = after.rollout === before.rollout;
+    const opened = isSameRollout ? before.waves.length : 0;
+    const isPromoted = isSameRollout && verbs?.promote != null && (verbs.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
+    const newWave = after.waves[opened];
+    if (policy.waves.some(({ upTo, approval }) => approval && upTo === newWave?.upTo))
+      promise(isPromoted || (isSameRollout && verbs?.approve?.wave === opened + 1), 'a wave that needs approval does not open without one');
+
+    if (before.candidate === null) return;
+    if (verbs?.abort != null) {
+      promise(after.candidate === null && after.stable === before.stable, 'an abort ends the rollout at once');
+      aborted.add(before.candidate);
+    }
+    if (!isSameRollout) return;
+    const isForward = newWave !== undefined || after.outcome === 'Succeeded';
+    if (verbs?.pause != null || situation.freeze !== null || after.failed !== null) {
+      // A renewal may replace a pod that has the candidate. Its successor gets the candidate, too.
+      const { places = 0, replace = [] } = plan.restarts ?? {};
+      const successors = replace.filter(({ uid }) => fleet.files.get(uid)?.revision === before.candidate).length;
+      promise(!isForward && places <= successors, 'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)');
+    }
+    const isMeasured = measured?.rollout === before.rollout && measured.wave === before.wave && measured.since === before.bakeStartedAt;
+    if (isForward && opened > 0)
+      promise(isPromoted || (isMeasured && isLastResultPass), 'a wave ends only after its gate passed, or by a promotion');
+    const isIgnored = isMeasured && !isLastResultPass && !isPromoted && after.candidate !== null && after.failed === null;
+    reconcilesAfterFailure = isIgnored ? reconcilesAfterFailure + 1 : 0;
+    promise(reconcilesAfterFailure <= MAX_RECONCILES_AFTER_FAILURE, 'a gate that fails stops the rollout');
+  };
+
+  return {
+    /** No random action follows, and the gate keeps this result. */
+    calmDown(lastResult: typeof result): void {
+      isCalm = true;
+      result = lastResult;
+    },
+  };
+}
+
+function hasReason({ reasons }: Progress, code: string): boolean {
+  return reasons.some(({ reason }) => reason === code);
+}
+
+/** The states to which this reconcile has brought the rollout. */
+function findStates({ progress: before, requests }: Situation, { progress: after, answer }: Plan, result: string): readonly string[] {
+  if (before === null) return [];
+  const isNew = (code: string) => hasReason(after, code) && !hasReason(before, code);
+  const opened = after.rollout === before.rollout ? after.waves[before.waves.length] : undefined;
+  return [
+    ...after.heard
+      .filter((it) => !before.heard.includes(it))
+      .map(({ verb, refused }) => `${verb} ${refused === null ? 'accepted' : 'refused'}`),
+    answer !== null && `${requests[0]?.kind} ${answer.refused === null ? 'accepted' : 'refused'}`,
+    hasReason(before, 'RolloutPaused') &&
+      after.candidate === before.candidate &&
+      !after.heard.some(({ verb }) => verb === 'pause') &&
+      'resumed',
+    opened?.approvedBy != null && 'a person opened a wave',
+    opened?.approvedBy === null && 'a gate passed',
+    isNew('GateFailed') && (after.failed === null ? 'a gate failed' : 'a gate failed, and a person has to decide'),
+    isNew('DeadlineExceeded') && result === 'no answer' && before.bakeStartedAt !== null && 'a gate did not answer until the deadline',
+  ].filter((state) => state !== false);
+}
