@@ -30,7 +30,7 @@ export async function failoverBench(): Promise<Findings> {
       for (let version = 2; rounds.length < enough; version++) rounds.push(...[await act(`${version}`)].filter((round) => round !== null));
     };
     await repeat((version) => reload(hot, `v${version}`));
-    await hot.close();
+    await cluster.kube.remove(`/api/v1/namespaces/${hot.namespace}`);
     const waves = [{ upTo: '100%', bake: '0s' }];
     const starting = await openStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
     await repeat((version) => restart(starting, operator, version));

@@ -1,5 +1,5 @@
 /**
- * The terminal in README.md: the bad edit of docs/quickstart.md, with what a test on a real cluster saw (test/e2e/docs.test.ts). `make generate` draws it.
+ * The terminal in README.md: the bad edit of docs/quickstart.md, with what a test on a real cluster saw (test/disruptive/docs.test.ts). `make generate` draws it.
  */
 
 import { writeFileSync } from 'node:fs';

@@ -46,7 +46,12 @@ api() { node_test 10 $SIDE_BY_SIDE 'test/api/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
 promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/*.test.ts'; }
 e2e() { OPERATOR=shared node_test 40 $SIDE_BY_SIDE 'test/e2e/*.test.ts'; }
-integration() { node_test 20 --test-concurrency=1 'test/integration/*.test.ts'; }
+# `account` installs the chart's admission policies for all namespaces, so it runs alone.
+integration() {
+  local failed=0
+  node_test 15 $SIDE_BY_SIDE 'test/integration/!(account).test.ts' || failed=1
+  node_test 5 test/integration/account.test.ts && return $failed
+}
 disruptive() { node_test 60 --test-concurrency=1 'test/disruptive/*.test.ts'; }
 # Promise I7 is about a new operator, so its one story cannot run beside others.
 new_operator() { OPERATOR=shared node_test 5 test/disruptive/new-operator.test.ts; }

@@ -1,54 +1,52 @@
 /** A watch of ours, while the API server is killed and started again. */
 
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { isExpired } from '../../operator/kube/errors.ts';
 import { reflect } from '../../operator/kube/reflector.ts';
 import { eventsOf, type KubeObject } from '../../operator/kube/watch-events.ts';
 import { eventually } from '../support/api-user.ts';
-import { openCluster } from '../support/cluster.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { onCluster } from '../support/kubectl.ts';
+import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-const NAMESPACE = 'api-server-killed';
-const path = `/api/v1/namespaces/${NAMESPACE}/configmaps`;
-
-test('an API server that is killed and comes back costs no event, and no change is made up', async (t) => {
-  const { kube, signal, close } = await openCluster();
-  t.after(() => kube.remove(`/api/v1/namespaces/${NAMESPACE}`).finally(close));
-  await makeAnew(NAMESPACE);
-  const write = (n: string) =>
-    kube.patch(`${path}/k`, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'k' }, data: { n } }, 'apply');
-  const changes: string[] = [];
-  const silent = () => {};
-  const store = reflect({
-    kube,
-    path,
-    query: { fieldSelector: 'metadata.name=k' },
-    strip: ({ data }: KubeObject & { readonly data: { readonly n: string } }) => data.n,
-    onChange: ({ kind, object }) => changes.push(`${kind} ${object}`),
-    signal,
-    log: { debug: silent, info: silent, warn: silent, error: silent },
-    tuning: { maxBackoffMs: 500 },
-  });
-  await store.synced;
-  await write('1');
-  await until('the watch has the first value', () => store.get(`${NAMESPACE}/k`) === '1');
-  await onCluster('kill', 'apiserver');
-  try {
-    await until('the watch fails', () => store.health().failing !== null);
-  } finally {
-    await onCluster('start', 'apiserver');
-    await onCluster('wait');
-  }
-  await eventually(() => write('2'));
-  await until('the watch has the second value', () => store.get(`${NAMESPACE}/k`) === '2');
-  assert.deepEqual(changes, ['added 1', 'changed 2']);
-  // The new API server knows nothing older than itself.
-  const read = async () => {
-    const old = { query: { resourceVersion: '1' }, signal: AbortSignal.timeout(10_000) };
-    for await (const _ of eventsOf('WATCH', await kube.watch(path, old))) assert.fail('the watch got an event');
-  };
-  await assert.rejects(read(), isExpired);
-});
+story(
+  'an API server that is killed and comes back costs no event, and no change is made up',
+  async ({ namespace, cluster: { kube, signal } }) => {
+    const path = `/api/v1/namespaces/${namespace}/configmaps`;
+    await makeAnew(namespace);
+    const write = (n: string) =>
+      kube.patch(`${path}/k`, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'k' }, data: { n } }, 'apply');
+    const changes: string[] = [];
+    const silent = () => {};
+    const store = reflect({
+      kube,
+      path,
+      query: { fieldSelector: 'metadata.name=k' },
+      strip: ({ data }: KubeObject & { readonly data: { readonly n: string } }) => data.n,
+      onChange: ({ kind, object }) => changes.push(`${kind} ${object}`),
+      signal,
+      log: { debug: silent, info: silent, warn: silent, error: silent },
+      tuning: { maxBackoffMs: 500 },
+    });
+    await store.synced;
+    await write('1');
+    await until('the watch has the first value', () => store.get(`${namespace}/k`) === '1');
+    await onCluster('kill', 'apiserver');
+    try {
+      await until('the watch fails', () => store.health().failing !== null);
+    } finally {
+      await onCluster('start', 'apiserver');
+      await onCluster('wait');
+    }
+    await eventually(() => write('2'));
+    await until('the watch has the second value', () => store.get(`${namespace}/k`) === '2');
+    assert.deepEqual(changes, ['added 1', 'changed 2']);
+    // The new API server knows nothing older than itself.
+    const read = async () => {
+      const old = { query: { resourceVersion: '1' }, signal: AbortSignal.timeout(10_000) };
+      for await (const _ of eventsOf('WATCH', await kube.watch(path, old))) assert.fail('the watch got an event');
+    };
+    await assert.rejects(read(), isExpired);
+  },
+);

@@ -3,27 +3,15 @@
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { pidOf } from '../support/containers.ts';
-import { counts, openFleet, since } from '../support/fleet.ts';
+import { counts, since } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
 import { atRest, canaryBakes, succeeds, toldBeside, whileSilent } from '../support/one-rollout.ts';
 import { stays } from '../support/stays.ts';
 import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-const story = storiesOf((cluster, operator) =>
-  openFleet(
-    'e2e-faults-operator',
-    appFleet({
-      replicas: 3,
-      waves: '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]',
-      maxUnavailable: 1,
-      reloadMs: 700,
-      source: 'ConfigMap',
-    }),
-    cluster,
-    operator,
-  ),
-);
+const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
+const story = storiesOf(appFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' }));
 
 story('the leader is killed before it has stored the revision: the next one stores it, and there is one rollout', async (fleet) => {
   const start = await atRest(fleet);
@@ -44,13 +32,13 @@ story('the leader is killed after it has recorded the wave, before a member has 
   const start = await atRest(fleet);
   const before = fleet.operator.identity();
   await whileSilent(fleet, Object.keys(start.old), async () => {
-    await fleet.edit(appConfig('v3'));
+    await fleet.edit(appConfig('v2'));
     await fleet.until('wave 1 is recorded', (it) => it.rollout === start.rollout && it.wave === 1);
     fleet.operator.killLeader();
     await fleet.operator.otherLeads(before);
     assert.deepEqual(counts(since(start.old, fleet.told())), [0, 0, 0]);
   });
-  await succeeds(fleet, start, 'v3');
+  await succeeds(fleet, start, 'v2');
 });
 
 story(
@@ -58,7 +46,7 @@ story(
   async (fleet) => {
     const start = await atRest(fleet);
     const [lastGood] = Object.values(await fleet.serving());
-    const canary = await canaryBakes(fleet, start, 'v4');
+    const canary = await canaryBakes(fleet, start, 'v2');
     const [other = ''] = Object.keys(start.old).filter((name) => name !== canary);
     const app = pidOf(fleet.pod(other), 'app');
     for (const part of ['apiserver', 'etcd']) await onCluster('kill', part);
@@ -68,53 +56,12 @@ story(
       process.kill(app, 'SIGKILL');
       await until('it does not serve', async () => (await fleet.serving())[other] !== lastGood);
       await until('it serves again', async () => (await fleet.serving())[other] === lastGood);
-      assert.deepEqual(Object.values(await fleet.serving()).toSorted(), [lastGood, lastGood, 'v4']);
+      assert.deepEqual(Object.values(await fleet.serving()).toSorted(), [lastGood, lastGood, 'v2']);
       assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
     } finally {
       for (const part of ['etcd', 'apiserver']) await onCluster('start', part);
       await onCluster('wait');
     }
-    await succeeds(fleet, start, 'v4');
+    await succeeds(fleet, start, 'v2');
   },
 );
-
-story('a quota that refuses the kept revision pauses with its words, nobody is asked, and when it is lifted it goes on', async (fleet) => {
-  const start = await atRest(fleet);
-  const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'tight' }, spec: { hard: { 'count/configmaps': '1' } } };
-  await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], JSON.stringify(quota));
-  const counted = ['get', 'resourcequota/tight', '-n', fleet.namespace, '-o', 'jsonpath={.status.used}'];
-  try {
-    // After a restart of the API server, the watches of the quota's controller wait for up to a minute.
-    await until('the quota counts', async () => (await kubectl(counted)) !== '', 120_000);
-    await fleet.edit(appConfig('v5'));
-    const { because } = await fleet.until('it is Paused', ({ phase }) => phase === 'Paused');
-    assert.match(because ?? '', /exceeded quota: tight/);
-    await fleet.quiet(start.old);
-    assert.equal(fleet.status().rollout, start.rollout - 1);
-  } finally {
-    await kubectl(['delete', 'resourcequota', 'tight', '-n', fleet.namespace]);
-  }
-  await succeeds(fleet, start, 'v5');
-});
-
-story('somebody writes to the policy all the time: the rollout ends, and no transition is lost', async (fleet) => {
-  const start = await atRest(fleet);
-  const policy = `/apis/fleetreload.dev/v1alpha1/namespaces/${fleet.namespace}/reloadpolicies/web`;
-  let [writes, isOver] = [0, false];
-  const storm = (async () => {
-    for (; !isOver; writes++) await fleet.cluster.kube.patch(policy, { metadata: { annotations: { n: String(writes) } } }, 'merge');
-  })();
-  try {
-    await fleet.edit(appConfig('v6'));
-    const reload = await fleet.ended(start.rollout);
-    assert.deepEqual(
-      reload.status?.waves?.map(({ members }) => members),
-      [1, 3],
-    );
-  } finally {
-    isOver = true;
-    await storm;
-  }
-  await succeeds(fleet, start, 'v6');
-  assert.ok(writes > 50, `only ${writes} writes: there was no storm`);
-});

@@ -6,25 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { type Fleet, openFleet } from '../support/fleet.ts';
+import { type Fleet, makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { nginxFleet, page } from '../support/nginx-fleet.ts';
 import { plugin } from '../support/plugin.ts';
-import { storiesOf } from '../support/story.ts';
-import { keptIn, transcript } from '../support/transcript.ts';
+import { storiesOf, story } from '../support/story.ts';
+import { transcript, type Transcript } from '../support/transcript.ts';
 import { until } from '../support/until.ts';
 
-const NAMESPACE = 'e2e-cli-rights';
+const GOLDEN = 'test/e2e/cli-rights.golden.txt';
 const WAVES = [
   { upTo: 1, bake: '1h', approval: 'Required' },
   { upTo: '100%', bake: '1h' },
 ];
 
-const said = transcript('test/e2e/cli-rights.golden.txt');
-const story = keptIn(
-  said,
-  storiesOf((cluster, operator) => openFleet(NAMESPACE, nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 2 }), cluster, operator)),
-);
+const withTwoPods = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 2 }));
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'users-'));
 after(() => rmSync(FOLDER, { recursive: true }));
@@ -32,13 +28,13 @@ after(() => rmSync(FOLDER, { recursive: true }));
 type User = (args: string) => Promise<number | null>;
 
 /** A ServiceAccount of that name, with a role in the namespace or none; says commands into the transcript. */
-async function user(name: string, role?: string): Promise<User> {
-  await kubectl(['create', 'serviceaccount', name, '-n', NAMESPACE]);
+async function user(said: Transcript, namespace: string, name: string, role?: string): Promise<User> {
+  await kubectl(['create', 'serviceaccount', name, '-n', namespace]);
   if (role !== undefined)
-    await kubectl(['create', 'rolebinding', name, `--clusterrole=${role}`, `--serviceaccount=${NAMESPACE}:${name}`, '-n', NAMESPACE]);
-  const token = (await kubectl(['create', 'token', name, '-n', NAMESPACE])).trim();
+    await kubectl(['create', 'rolebinding', name, `--clusterrole=${role}`, `--serviceaccount=${namespace}:${name}`, '-n', namespace]);
+  const token = (await kubectl(['create', 'token', name, '-n', namespace])).trim();
   const { clusters } = parse(await kubectl(['config', 'view', '--raw', '--flatten'])) as { clusters: readonly { name: string }[] };
-  const context = { name, context: { cluster: clusters[0]?.name, user: name, namespace: NAMESPACE } };
+  const context = { name, context: { cluster: clusters[0]?.name, user: name, namespace } };
   const kubeconfig = join(FOLDER, name);
   const users = [{ name, user: { token } }];
   writeFileSync(kubeconfig, stringify({ apiVersion: 'v1', kind: 'Config', clusters, users, contexts: [context], 'current-context': name }));
@@ -60,27 +56,32 @@ async function waiting(fleet: Fleet, content: string): Promise<string> {
   return fleet.status().candidateRevision ?? '';
 }
 
-const VERBS = [
-  'approve web',
-  'pause web',
-  'promote web',
-  'abort web',
-  "undo web --to 0123456789abcdef --reason 'no'",
-  `freeze ${NAMESPACE}`,
-  `unfreeze ${NAMESPACE}`,
-];
-
-story('who may only view sees how everything stands, and says no verb', async (fleet) => {
+withTwoPods('who may only view sees how everything stands, and says no verb', async (fleet, t) => {
+  const { namespace } = fleet;
+  const said = transcript(GOLDEN, namespace);
   await waiting(fleet, page('v2'));
-  const viewer = await user('viewer', 'view');
+  const viewer = await user(said, namespace, 'viewer', 'view');
   assert.deepEqual([await viewer('list'), await viewer('get web'), await viewer('history web')], [0, 0, 0]);
   assert.equal(await viewer('plan web'), 0);
   assert.equal(await viewer(`doctor ${fleet.pods()[0]?.metadata.name}`), 0);
-  for (const verb of VERBS) assert.equal(await viewer(verb), 1, verb);
+  const verbs = [
+    'approve web',
+    'pause web',
+    'promote web',
+    'abort web',
+    "undo web --to 0123456789abcdef --reason 'no'",
+    `freeze ${namespace}`,
+    `unfreeze ${namespace}`,
+  ];
+  for (const verb of verbs) assert.equal(await viewer(verb), 1, verb);
+  said.matches(t.name);
 });
 
-story('who approves says every verb to a rollout, and freezes nothing', async (fleet) => {
-  const approver = await user('approver', 'fleet-reload-approver');
+withTwoPods('who approves says every verb to a rollout, and freezes nothing', async (fleet, t) => {
+  const { namespace } = fleet;
+  const said = transcript(GOLDEN, namespace);
+  await waiting(fleet, page('v2'));
+  const approver = await user(said, namespace, 'approver', 'fleet-reload-approver');
   assert.equal(await approver('get web'), 0);
   assert.equal(await approver('plan web'), 1);
   assert.equal(await approver("pause web --reason 'we look'"), 0);
@@ -91,12 +92,16 @@ story('who approves says every verb to a rollout, and freezes nothing', async (f
   assert.equal(await approver("abort web --reason 'wrong day'"), 0);
   const { quarantined } = await fleet.until('it is aborted', ({ outcome }) => outcome === 'Aborted');
   assert.equal(await approver(`retry ${quarantined?.at(-1)?.revision} --reason 'the right day'`), 0);
-  assert.equal(await approver(`freeze ${NAMESPACE}`), 1);
+  assert.equal(await approver(`freeze ${namespace}`), 1);
+  said.matches(t.name);
 });
 
-story('who may do nothing is told so in a sentence', async () => {
-  const nobody = await user('nobody');
+story('who may do nothing is told so in a sentence', async ({ namespace, t }) => {
+  const said = transcript(GOLDEN, namespace);
+  await makeAnew(namespace);
+  const nobody = await user(said, namespace, 'nobody');
   for (const command of ['list', 'list -A', 'get web', 'history web', 'plan web', 'wait web --timeout=1s', 'approve web', 'freeze shop'])
     assert.equal(await nobody(command), 1, command);
   assert.equal(await nobody('doctor'), 0);
+  said.matches(t.name);
 });

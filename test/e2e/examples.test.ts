@@ -2,11 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
-import { after, before, suite, test } from 'node:test';
-import { type Cluster, openCluster } from '../support/cluster.ts';
+import { before, test } from 'node:test';
 import { typePage } from '../support/example-page.ts';
 import { importImage } from '../support/kubectl.ts';
-import { installOperator } from '../support/operator.ts';
+import { story } from '../support/story.ts';
 
 const PAGES = globSync('examples/*/README.md').toSorted();
 /** `make programs` types these. */
@@ -17,16 +16,8 @@ test('the tables of examples/README.md have each of them', () => {
   assert.deepEqual(named.toSorted(), [...PAGES, ...PROGRAMS].toSorted());
 });
 
-/** One after another: while the pods of one page start, an app of another may miss the seconds that its policy gives it for a reload. */
-suite('examples', () => {
-  let cluster: Cluster;
-
-  before(async () => {
-    cluster = await openCluster();
-    await installOperator(cluster);
-    for (const image of ['haproxy', 'prometheus']) await importImage(image);
-  });
-  after(() => cluster.close());
-
-  for (const page of PAGES) test(`${page} does as it says`, () => typePage(page));
+before(async () => {
+  for (const image of ['haproxy', 'prometheus']) await importImage(image);
 });
+
+for (const page of PAGES) story(`${page} does as it says`, () => typePage(page));

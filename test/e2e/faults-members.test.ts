@@ -4,26 +4,30 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { pidOf, restartsOf } from '../support/containers.ts';
-import { each, type Fleet, type Kind, openFleet, since } from '../support/fleet.ts';
+import { each, type Fleet, type Kind, since } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { atRest, canaryBakes, canaryIsTold, toldBeside, whileSilent } from '../support/one-rollout.ts';
+import {
+  atRest,
+  canaryBakes,
+  canaryBakeStarts,
+  canaryIsTold,
+  ENDLESS_BAKE,
+  SHORT_BAKE,
+  toldBeside,
+  whileSilent,
+} from '../support/one-rollout.ts';
 import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-const story = storiesOf((cluster, operator) =>
-  openFleet(
-    'e2e-faults-members',
-    asStatefulSet(
-      appFleet({
-        replicas: 3,
-        waves: '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]',
-        maxUnavailable: 1,
-        reloadMs: 700,
-        source: 'ConfigMap',
-      }),
-    ),
-    cluster,
-    operator,
+const story = storiesOf(
+  asStatefulSet(
+    appFleet({
+      replicas: 3,
+      waves: '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]',
+      maxUnavailable: 1,
+      reloadMs: 700,
+      source: 'ConfigMap',
+    }),
   ),
 );
 
@@ -44,13 +48,13 @@ story('a sidecar that is silent before its wave opens is passed over and listed,
 
 story('a sidecar that falls silent after it was asked counts as failed, and goes back when it is back', async (fleet) => {
   const start = await atRest(fleet);
-  const canary = await canaryIsTold(fleet, start, 'v3');
+  const canary = await canaryIsTold(fleet, start, 'v2');
   await whileSilent(fleet, [canary], async () => {
     await fleet.until('it is given up', (it) => it.quarantined?.at(-1)?.rollout === start.rollout);
     assert.match(fleet.status().because ?? '', new RegExp(`^${canary} `));
     assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
   });
-  await servesSoon(fleet, 'v2');
+  await servesSoon(fleet, 'v1');
   assert.equal((await fleet.ended(start.rollout)).status?.outcome, 'RolledBack');
   assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
 });
@@ -59,35 +63,35 @@ story(
   'a canary that is deleted and comes back under its name is another member: it boots on stable, and the bake begins again',
   async (fleet) => {
     const start = await atRest(fleet);
-    const seen = fleet.statuses().length;
-    const canary = await canaryBakes(fleet, start, 'v4');
+    await fleet.patch(ENDLESS_BAKE);
+    const canary = await canaryBakes(fleet, start, 'v2');
     const { uid } = fleet.pod(canary).metadata;
     await kubectl(['delete', 'pod', canary, '-n', fleet.namespace, '--wait=false']);
+    await fleet.until('the bake begins again', () => canaryBakeStarts(fleet).length > 1);
+    await fleet.patch(SHORT_BAKE);
     const reload = await fleet.ended(start.rollout);
     assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
-    const bakes = fleet
-      .statuses()
-      .slice(seen)
-      .flatMap(({ wave, bakeStartedAt }) => (wave === 1 && bakeStartedAt ? [bakeStartedAt] : []));
-    assert.equal(new Set(bakes).size, 2);
+    assert.equal(canaryBakeStarts(fleet).length, 2);
     await fleet.whole(3);
     assert.notEqual(fleet.pod(canary).metadata.uid, uid);
-    await servesSoon(fleet, 'v4');
+    await servesSoon(fleet, 'v2');
     assert.deepEqual(toldBeside(canary, fleet, start), [1, 1]);
   },
 );
 
 story('who is scaled to zero in the middle of a rollout is waited for, and that is said', async (fleet) => {
   const start = await atRest(fleet);
-  await canaryBakes(fleet, start, 'v5');
+  await fleet.patch(ENDLESS_BAKE);
+  await canaryBakes(fleet, start, 'v2');
   await scale(fleet, 0);
   await fleet.until('it says so', ({ phase, because }) => phase === 'Progressing' && because === 'waiting for members: there are none');
+  await fleet.patch(SHORT_BAKE);
   // Nobody is Ready for a moment: whose app is only starting is not asked for what it cannot answer yet.
   await scale(fleet, 3);
   const reload = await fleet.ended(start.rollout);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
   await fleet.whole(3);
-  await servesSoon(fleet, 'v5');
+  await servesSoon(fleet, 'v2');
   assert.deepEqual(fleet.told(), each(fleet.told(), 1));
 });
 
@@ -103,13 +107,13 @@ story('an app in a crash loop keeps the last good, is told nothing until it is a
     process.kill(pidOf(fleet.pod(broken), 'app'), 'SIGKILL');
   }
   await until('it is down, and made to wait', () => restartsOf(fleet.pod(broken), 'app') === 2 && !isRunning(fleet, broken));
-  const canary = await canaryIsTold(fleet, start, 'v6');
+  const canary = await canaryIsTold(fleet, start, 'v2');
   assert.notEqual(canary, broken);
   assert.deepEqual([isRunning(fleet, broken), filesOf(fleet, broken)], [false, lastGood]);
   const reload = await fleet.ended(start.rollout);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
   await fleet.whole(3);
-  await servesSoon(fleet, 'v6');
+  await servesSoon(fleet, 'v2');
   assert.ok((since(start.old, fleet.told())[broken] ?? 0) <= 1);
   assert.deepEqual(toldBeside(broken, fleet, start), [1, 1]);
 });

@@ -1,28 +1,30 @@
-/** What GitOps tools make of a policy and its rollouts in each phase, and what Argo CD's actions do: two pods, and the scripts of integrations/argo-cd. */
+/** What GitOps tools make of a policy and its rollouts in each phase, and what Argo CD's actions do: the scripts of integrations/argo-cd. */
 
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { test } from 'node:test';
 import { parse } from 'yaml';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { FILE } from '../../integrations/argo-cd/config-map.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
-import { type Fleet, openFleet } from '../support/fleet.ts';
+import { type Fleet, makeAnew } from '../support/fleet.ts';
 import { action, enabled, type Parameters, type Seen, seen } from '../support/gitops.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
 import { stays } from '../support/stays.ts';
-import { storiesOf } from '../support/story.ts';
+import { storiesOf, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s, approval: Required }]';
 
-const story = storiesOf((cluster, operator) =>
-  openFleet('e2e-gitops', appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' }), cluster, operator),
-);
+const fleetOf = (replicas: number) => appFleet({ replicas, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' });
+const withoutPods = storiesOf(fleetOf(0));
+const withOnePod = storiesOf(fleetOf(1));
+const withTwoPods = storiesOf(fleetOf(2));
 
-story('a policy that is new, or whose spec nobody has looked at yet, is in progress', async (fleet) => {
+withoutPods('a policy that is new, or whose spec nobody has looked at yet, is in progress', async (fleet) => {
   const { apiVersion, kind, spec } = await policyOf(fleet);
   const made = { apiVersion, kind, metadata: { name: 'new' }, spec };
   const created = await kubectl(['create', '-n', fleet.namespace, '--dry-run=server', '-o', 'json', '-f', '-'], JSON.stringify(made));
@@ -33,14 +35,14 @@ story('a policy that is new, or whose spec nobody has looked at yet, is in progr
   await looks(ahead, { argoCd: 'Progressing', kstatus: 'InProgress' }, /^the operator has not looked at it yet$/);
 });
 
-story('on stable, all agree that it is healthy', async (fleet) => {
+withOnePod('on stable, all agree that it is healthy', async (fleet) => {
   const policy = await policyOf(fleet);
   await looks(policy, { argoCd: 'Healthy', kstatus: 'Current' }, /^the sources say /);
   assert.deepEqual(await enabled(policy), ['pause']);
   await waited(fleet, 'Ready');
 });
 
-story('while the canary bakes it is in progress, and so is its Reload, which Argo CD finds below the policy', async (fleet) => {
+withTwoPods('while the canary bakes it is in progress, and so is its Reload, which Argo CD finds below the policy', async (fleet) => {
   await fleet.patch({ waves: waves('1h') });
   const rollout = await begun(fleet, 'v2', /bakes/);
   const policy = await policyOf(fleet);
@@ -52,8 +54,9 @@ story('while the canary bakes it is in progress, and so is its Reload, which Arg
   assert.ok(owners.some(({ uid }) => uid === policy.metadata.uid));
 });
 
-story('paused by an action it is suspended, and by another one it goes on', async (fleet) => {
-  const { rollout = 0 } = fleet.status();
+withTwoPods('paused by an action it is suspended, and by another one it goes on', async (fleet) => {
+  await fleet.patch({ waves: waves('1h') });
+  const rollout = await begun(fleet, 'v2', /bakes/);
   await act(fleet, rollout, 'pause', { reason: 'we look at errors' });
   await fleet.until('it is paused', ({ phase }) => phase === 'Paused');
   await looks(await policyOf(fleet), { argoCd: 'Suspended', kstatus: 'InProgress' }, /paused by field manager \S+: we look at errors/);
@@ -65,10 +68,8 @@ story('paused by an action it is suspended, and by another one it goes on', asyn
   await fleet.until('it goes on', ({ phase }) => phase === 'Progressing');
 });
 
-story('a wave that waits for approval is suspended; the action approves no wave but the one that is named', async (fleet) => {
-  const { rollout = 0 } = fleet.status();
-  await fleet.patch({ waves: waves('1s') });
-  await fleet.until('it waits for approval', ({ because }) => /waits for approval/.test(because ?? ''));
+withTwoPods('a wave that waits for approval is suspended; the action approves no wave but the one that is named', async (fleet) => {
+  const rollout = await begun(fleet, 'v2', /waits for approval/);
   await looks(await policyOf(fleet), { argoCd: 'Suspended', kstatus: 'InProgress' }, /wave 2 of 2 waits for approval/);
   await assert.rejects(act(fleet, rollout, 'approve'), /say which wave may open/);
   await act(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
@@ -80,9 +81,9 @@ story('a wave that waits for approval is suspended; the action approves no wave 
   assert.deepEqual(await enabled(reload), []);
 });
 
-story('promoted by the action to a wave, and then wholly, it is over, whoever said what before', async (fleet) => {
+withTwoPods('promoted by the action to a wave, and then wholly, it is over, whoever said what before', async (fleet) => {
   await fleet.patch({ waves: waves('1h') });
-  const rollout = await begun(fleet, 'v3', /bakes/);
+  const rollout = await begun(fleet, 'v2', /bakes/);
   const said = JSON.stringify({ spec: { promote: { wave: 1, by: 'kubernetes-admin' } } });
   await kubectl([
     'patch',
@@ -99,12 +100,11 @@ story('promoted by the action to a wave, and then wholly, it is over, whoever sa
   await act(fleet, rollout, 'promote');
   const { status } = await fleet.ended(rollout);
   assert.equal(status?.outcome, 'Succeeded', status?.because);
-  await fleet.serves('v3');
+  await fleet.serves('v2');
 });
 
-story('what was refused is degraded, and no edit of the source; the action tries it again', async (fleet) => {
-  await fleet.patch({ waves: waves('1s') });
-  const refused = await fleet.rollOut(appConfig('v4', { refuse: 'no such backend' }));
+withOnePod('what was refused is degraded, and no edit of the source; the action tries it again', async (fleet) => {
+  const refused = await fleet.rollOut(appConfig('v2', { refuse: 'no such backend' }));
   const rollout = refused.spec.rollout ?? 0;
   await looks(await policyOf(fleet), { argoCd: 'Degraded', kstatus: 'Failed' }, /no such backend/);
   await waited(fleet, 'Stalled');
@@ -122,20 +122,20 @@ story('what was refused is degraded, and no edit of the source; the action tries
   assert.deepEqual([...new Set(managers)], ['kubectl-client-side-apply']);
 });
 
-story('aborted by the action, it went nowhere', async (fleet) => {
+withTwoPods('aborted by the action, it went nowhere', async (fleet) => {
   await fleet.patch({ waves: waves('1h') });
-  const rollout = await begun(fleet, 'v5', /bakes/);
+  const rollout = await begun(fleet, 'v2', /bakes/);
   await act(fleet, rollout, 'abort', { reason: 'wrong cluster' });
   const aborted = await fleet.ended(rollout);
   assert.equal(aborted.status?.outcome, 'Aborted');
   await looks(aborted, { argoCd: 'Degraded' }, /wrong cluster/);
   await looks(await policyOf(fleet), { argoCd: 'Degraded', kstatus: 'Failed' }, /wrong cluster/);
-  await fleet.serves('v3');
+  await fleet.serves('v1');
 });
 
-story('frozen, or paused as a whole by an action, it is suspended with an edit to come', async (fleet) => {
+withOnePod('frozen, or paused as a whole by an action, it is suspended with an edit to come', async (fleet) => {
   await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze=the audit is on']);
-  await fleet.edit(appConfig('v6'));
+  await fleet.edit(appConfig('v2'));
   await fleet.until('it is frozen', ({ because }) => /the audit is on/.test(because ?? ''));
   await looks(await policyOf(fleet), { argoCd: 'Suspended', kstatus: 'InProgress' }, /frozen: the audit is on/);
 
@@ -151,14 +151,14 @@ story('frozen, or paused as a whole by an action, it is suspended with an edit t
   assert.equal((await fleet.ended(next)).status?.outcome, 'Succeeded');
 });
 
-story('a mistake in the policy that only a person can mend is degraded', async (fleet) => {
+withOnePod('a mistake in the policy that only a person can mend is degraded', async (fleet) => {
   await fleet.patch({ windows: [{ cron: '0 2 31 2 *', duration: '1h', timeZone: 'Europe/Nowhere' }] });
-  await fleet.edit(appConfig('v7'));
+  await fleet.edit(appConfig('v2'));
   await fleet.until('it is stalled', ({ phase }) => phase === 'Degraded');
   await looks(await policyOf(fleet), { argoCd: 'Degraded', kstatus: 'Failed' }, /Europe\/Nowhere/);
 });
 
-story('a wish that is refused is degraded, and takes no verb', async (fleet) => {
+withoutPods('a wish that is refused is degraded, and takes no verb', async (fleet) => {
   const spec = { policy: 'web', revision: '0123456789abcdef', because: 'just so' };
   const wish = JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'Reload', metadata: { name: 'a-wish' }, spec });
   await kubectl(['create', '-n', fleet.namespace, '-f', '-'], wish);
@@ -168,7 +168,7 @@ story('a wish that is refused is degraded, and takes no verb', async (fleet) => 
   assert.deepEqual(await enabled(refused), []);
 });
 
-story('said again a verb has other words, since each is heard once; and what another one said beside it goes', async () => {
+test('said again a verb has other words, since each is heard once; and what another one said beside it goes', async () => {
   const said = (verb: object) => ({ kind: 'Reload', spec: { rollout: 1, ...verb } });
   const retried = { retry: { reason: 'retried in Argo CD' } };
   assert.deepEqual(await action('retry', said(retried)), { spec: { retry: { reason: 'retried in Argo CD, again' } } });
@@ -180,6 +180,7 @@ story('said again a verb has other words, since each is heard once; and what ano
 });
 
 story('helm --wait waits until a policy is on stable, and says of one that a person has to mend that it failed', async ({ namespace }) => {
+  await makeAnew(namespace);
   const chart = mkdtempSync(join(tmpdir(), 'a-chart-'));
   const helm = (verb: string, ...args: readonly string[]) => onCluster('helm', verb, 'shop', chart, '-n', namespace, '--wait', ...args);
   try {
@@ -195,13 +196,16 @@ story('helm --wait waits until a policy is on stable, and says of one that a per
 });
 
 story('argocd-cm takes the scripts up by the command of the docs', async ({ namespace }) => {
+  await makeAnew(namespace);
   await kubectl(['create', 'configmap', 'argocd-cm', '-n', namespace, '--from-literal=url=https://argocd.example.com']);
   await kubectl(['patch', 'configmap', 'argocd-cm', '-n', namespace, '--patch-file', FILE]);
   const { data } = JSON.parse(await kubectl(['get', 'configmap', 'argocd-cm', '-n', namespace, '-o', 'json'])) as { readonly data: object };
   assert.deepEqual(data, { ...(parse(readFileSync(FILE, 'utf8')) as { readonly data: object }).data, url: 'https://argocd.example.com' });
 });
 
-story('when the policy goes, as a sync that prunes lets it go, its Reloads stay', async (fleet) => {
+withOnePod('when the policy goes, as a sync that prunes lets it go, its Reloads stay', async (fleet) => {
+  await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+  for (const version of ['v2', 'v3']) await fleet.rollOut(appConfig(version));
   const names = async () => (await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', 'name'])).trim().split('\n');
   const before = await names();
   const uid = (await policyOf(fleet)).metadata.uid;

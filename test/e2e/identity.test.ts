@@ -5,20 +5,17 @@
 
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
-import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { aHello, aSidecar, type Closed } from '../../operator/link/testing/a-link.ts';
 import { type Assign, contentOf, type FromOperator, type Hello, LINK_PATH, SUBPROTOCOL } from '../../sidecar/protocol.ts';
 import { type BoundPod, makeNamespace, tokenOfPod } from '../support/bound-tokens.ts';
 import { CANARY } from '../support/canary.ts';
-import { type Cluster, openCluster } from '../support/cluster.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { installOperator, type Operator, SYSTEM } from '../support/operator.ts';
-import { keepWords } from '../support/said.ts';
+import { SYSTEM } from '../support/operator.ts';
+import { type Stage, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-const NAMESPACES = ['e2e-identity-a', 'e2e-identity-b'];
 const POLICIES = { web: 'configmaps/web', api: 'secrets/api' } as const;
 type Policy = keyof typeof POLICIES;
 type Sidecar = ReturnType<typeof aSidecar>;
@@ -30,44 +27,30 @@ type Texts = ReadonlyMap<string, string>;
 /** By the digest of what a source has ever said: NAMESPACE/POLICY. */
 const WHOSE = new Map<string, string>();
 
-let cluster: Cluster;
-let operator: Operator;
-/** Last made, first undone; what was not made is not. */
-const made = new AsyncDisposableStack();
-before(async () => {
-  cluster = await openCluster();
-  made.defer(() => cluster.close());
-  made.defer(async () => void (await kubectl(['delete', 'namespace', ...NAMESPACES, '--ignore-not-found', '--wait=false'])));
-  operator = await installOperator(cluster);
-  await kubectl(['delete', 'namespace', ...NAMESPACES, '--ignore-not-found', '--timeout=120s']);
-  for (const namespace of NAMESPACES) {
-    await makeNamespace(cluster.kube, namespace);
-    made.defer(() => keepWords(namespace, operator));
-  }
-});
-after(() => made.disposeAsync());
-
-test('of every policy the stable revision and the candidate are for its own pods alone, whatever others want', async () => {
-  const v1 = await edit();
-  for (const namespace of NAMESPACES) {
+story('of every policy the stable revision and the candidate are for its own pods alone, whatever others want', async (stage) => {
+  const namespaces = ['a', 'b'].map((suffix) => `${stage.namespace}-${suffix}`);
+  await kubectl(['delete', 'namespace', ...namespaces, '--ignore-not-found', '--timeout=120s']);
+  for (const namespace of namespaces) await makeNamespace(stage.cluster.kube, namespace);
+  const v1 = await edit(namespaces);
+  for (const namespace of namespaces) {
     await apply(namespace, ...names(POLICIES).map(policyOf));
     await kubectl(['wait', '-n', namespace, '--for=condition=Ready', '--timeout=60s', 'reloadpolicy/web', 'reloadpolicy/api']);
   }
-  const members = await Promise.all(NAMESPACES.flatMap((namespace) => names(POLICIES).map((policy) => aMember(namespace, policy))));
-  for (const member of members) await getsItsOwnAlone(member, v1, { booted: false });
+  const members = await Promise.all(namespaces.flatMap((namespace) => names(POLICIES).map((policy) => aMember(stage, namespace, policy))));
+  for (const member of members) await getsItsOwnAlone(stage, member, v1, { booted: false });
 
-  const v2 = await edit();
+  const v2 = await edit(namespaces);
   for (const member of members) {
     const running = { content: contentOf([fileOf(member, v1)]), revision: null, proof: 'Booted', agoMs: 0 } as const;
-    await getsItsOwnAlone(member, v2, { running });
+    await getsItsOwnAlone(stage, member, v2, { running });
   }
 });
 
 /** It wants the file of every policy, on a stream each. */
-async function getsItsOwnAlone(member: Member, texts: Texts, hello: Partial<Hello>): Promise<void> {
-  const refusals = await refused();
+async function getsItsOwnAlone(stage: Stage, member: Member, texts: Texts, hello: Partial<Hello>): Promise<void> {
+  const refusals = await refused(stage);
   for (const wanted of names(POLICIES)) {
-    const sidecar = connected(member);
+    const sidecar = connected(stage, member);
     await sidecar.opened;
     sidecar.say(aHello(hello));
     const own = fileOf(member, texts);
@@ -83,7 +66,7 @@ async function getsItsOwnAlone(member: Member, texts: Texts, hello: Partial<Hell
       [],
     );
   }
-  await until('the operator has counted it', async () => (await refused()) === refusals + names(POLICIES).length - 1);
+  await until('the operator has counted it', async () => (await refused(stage)) === refusals + names(POLICIES).length - 1);
 }
 
 /** The first of that content; before it may come the CA to trust, and what was assigned before the edit: never what is another's. */
@@ -105,14 +88,14 @@ async function inTime<T>(what: string, comes: Promise<T>): Promise<T> {
   return await Promise.race([comes, late]);
 }
 
-async function refused(): Promise<number> {
+async function refused({ operator }: Stage): Promise<number> {
   return Number(/^link_ended_total\{reason="not_its_file"\} (\d+)$/m.exec(await operator.metrics())?.[1] ?? 0);
 }
 
 /** Other content in every source. */
-async function edit(): Promise<Texts> {
+async function edit(namespaces: readonly string[]): Promise<Texts> {
   const texts = new Map<string, string>();
-  for (const namespace of NAMESPACES) {
+  for (const namespace of namespaces) {
     const [web, api] = [randomBytes(16).toString('hex'), `${CANARY} ${randomBytes(16).toString('hex')}`];
     await apply(
       namespace,
@@ -141,7 +124,7 @@ function policyOf(policy: Policy): object {
 }
 
 /** Ready, as far as the API server knows. */
-async function aMember(namespace: string, policy: Policy): Promise<Member> {
+async function aMember({ cluster }: Stage, namespace: string, policy: Policy): Promise<Member> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
   const app = { name: 'app', image: 'localhost/pause:1' };
   const { metadata } = await cluster.kube.create<{ readonly metadata: { readonly name: string; readonly uid: string } }>(path, {
@@ -169,11 +152,11 @@ async function aMember(namespace: string, policy: Policy): Promise<Member> {
   return { pod, policy, token: await tokenOfPod(cluster.kube, pod), ca: config?.data['ca.crt'] ?? '' };
 }
 
-function connected({ token, ca }: Member) {
+function connected({ operator, t }: Stage, { token, ca }: Member) {
   const url = `wss://${operator.leader().status?.podIP}:8443${LINK_PATH}`;
   const tls = { handshakeTimeout: ANSWER_MS, ca, servername: `fleet-reload.${SYSTEM}.svc` };
   const stream = new WebSocket(url, SUBPROTOCOL, { ...tls, headers: { authorization: `Bearer ${token}` } });
-  made.defer(async () => stream.terminate());
+  t.after(() => stream.terminate());
   return aSidecar(stream);
 }
 

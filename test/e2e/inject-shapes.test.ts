@@ -3,20 +3,20 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { after, before, describe, test } from 'node:test';
+import { before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { shapes } from '../../operator/inject/testing/shapes.ts';
-import { type Cluster, openCluster } from '../support/cluster.ts';
+import type { Cluster } from '../support/cluster.ts';
 import { linesOf, type Pod } from '../support/containers.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { installOperator } from '../support/operator.ts';
 import { podsAreLetIn } from '../support/pods-let-in.ts';
 import { asked, readsOnce, runnable, toldIn, twin } from '../support/shape-pods.ts';
+import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-/** All shapes at once keep the node busy. */
+/** Other stories keep the node busy. */
 const BUSY_MS = 180_000;
 /** Between two changes of a twin: each costs the kubelet a sync. */
 const CHANGE_EVERY_MS = 3_000;
@@ -76,34 +76,26 @@ function all(folder: string, mode = '644'): readonly string[] {
   return ['default.conf', 'mime.types', 'run.sh'].map((key) => `${folder}/${key} ${mode} ${key}`);
 }
 
-let cluster: Cluster;
-before(async () => {
-  assert.equal(readFileSync('/proc/sys/fs/protected_symlinks', 'utf8').trim(), '1', 'the node is one as distributions ship them');
-  cluster = await openCluster();
-  await installOperator(cluster);
-});
-after(async () => {
-  await kubectl(['delete', 'namespace', ...Object.keys(SHAPES).map(namespaceOf), '--ignore-not-found', '--wait=false']);
-  await cluster.close();
-});
+before(() =>
+  assert.equal(readFileSync('/proc/sys/fs/protected_symlinks', 'utf8').trim(), '1', 'the node is one as distributions ship them'),
+);
 
 const GOLDEN = shapes().filter(({ name }) => name in SHAPES);
 
-describe('an app reads what it would read without us, before and after an edit', { concurrency: GOLDEN.length }, () => {
+describe('an app reads what it would read without us, before and after an edit', { concurrency: 2 }, () => {
   for (const shape of GOLDEN)
-    test(`${shape.name}: ${shape.why}`, async () => {
+    story(`${shape.name}: ${shape.why}`, async ({ namespace, cluster }) => {
       const { reads = {}, comes = {}, alone = [], isRestricted = false } = SHAPES[shape.name] ?? {};
-      const namespace = namespaceOf(shape.name);
       const pod = runnable(shape);
-      await makeNamespace(namespace, isRestricted);
+      await makeNamespace(cluster, namespace, isRestricted);
       await edit(namespace, 'v1');
-      await adopt(namespace, shape.policy.spec);
-      const pair = await makePair(namespace, shape.name, pod);
+      await adopt(cluster, namespace, shape.policy.spec);
+      const pair = await makePair(cluster, namespace, shape.name, pod);
 
-      for (const [container, lines] of Object.entries(reads)) await bothShow(pair, 'v1', container, lines, alone);
+      for (const [container, lines] of Object.entries(reads)) await bothShow(cluster, pair, 'v1', container, lines, alone);
       await edit(namespace, 'v2');
       for (const [container, lines] of Object.entries(reads))
-        if (!readsOnce(pod, container)) await bothShow(pair, 'v2', container, [...lines, ...(comes[container] ?? [])], alone);
+        if (!readsOnce(pod, container)) await bothShow(cluster, pair, 'v2', container, [...lines, ...(comes[container] ?? [])], alone);
       const told = toldIn(shape);
       if (told !== null) await until(`${told} of ${shape.name} is told`, () => linesOf(pair.ours, told).includes('told'), BUSY_MS);
     });
@@ -112,7 +104,7 @@ describe('an app reads what it would read without us, before and after an edit',
 /** Ours, and its twin, which is nobody's member: the kubelet fills its volumes. */
 type Pair = { readonly ours: Pod; readonly kubelets: Pod };
 
-async function makePair(namespace: string, name: string, pod: ReturnType<typeof runnable>): Promise<Pair> {
+async function makePair(cluster: Cluster, namespace: string, name: string, pod: ReturnType<typeof runnable>): Promise<Pair> {
   const make = (body: object, query = {}) => cluster.kube.create<Pod>(`/api/v1/namespaces/${namespace}/pods`, body, { query });
   const asking = asked(pod, name);
   await until(`pods of ${namespace} are injected`, async () => hasSidecar(await make(asking, { dryRun: 'All' })), BUSY_MS);
@@ -123,6 +115,7 @@ async function makePair(namespace: string, name: string, pod: ReturnType<typeof 
 
 /** And so the same. The kubelet looks at once at a pod that was changed, and at others every minute. */
 async function bothShow(
+  cluster: Cluster,
   { ours, kubelets }: Pair,
   version: string,
   container: string,
@@ -158,11 +151,7 @@ function pathOf({ metadata: { namespace, name } }: Pod): string {
   return `/api/v1/namespaces/${namespace}/pods/${name}`;
 }
 
-function namespaceOf(shape: string): string {
-  return `e2e-shape-${shape}`;
-}
-
-async function makeNamespace(namespace: string, isRestricted: boolean): Promise<void> {
+async function makeNamespace(cluster: Cluster, namespace: string, isRestricted: boolean): Promise<void> {
   await kubectl(['delete', 'namespace', namespace, '--ignore-not-found', '--timeout=120s']);
   const labels = { 'pod-security.kubernetes.io/enforce': isRestricted ? 'restricted' : 'privileged' };
   await cluster.kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
@@ -184,7 +173,7 @@ async function edit(namespace: string, version: string): Promise<void> {
   await kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
 }
 
-async function adopt(namespace: string, spec: ReloadPolicy['spec']): Promise<void> {
+async function adopt(cluster: Cluster, namespace: string, spec: ReloadPolicy['spec']): Promise<void> {
   const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`;
   await cluster.kube.create(policies, { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'web' }, spec });
   const isAdopted = async () => (await cluster.kube.get<ReloadPolicy>(`${policies}/web`))?.status?.stableRevision !== undefined;

@@ -1,7 +1,7 @@
 /** Leaving is as safe as coming: pods that go back to the live ConfigMap do so in waves, and not while a bad edit is in it. */
 
 import assert from 'node:assert/strict';
-import { openFleet } from '../support/fleet.ts';
+import { hasSidecar } from '../support/injected-pods.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { badPage, nginxFleet, page } from '../support/nginx-fleet.ts';
 import { plainFleet } from '../support/plain-fleet.ts';
@@ -12,9 +12,7 @@ const waves = [
   { upTo: 1, bake: '3s' },
   { upTo: '100%', bake: '0s' },
 ];
-const story = storiesOf((cluster, operator) =>
-  openFleet('e2e-leave', plainFleet(nginxFleet({ replicas: 3, waves, maxUnavailable: 2 })), cluster, operator),
-);
+const story = storiesOf(plainFleet(nginxFleet({ replicas: 3, waves, maxUnavailable: 2 })));
 
 story('while a bad edit is in quarantine, the policy stays, and the reason is told', async (fleet) => {
   assert.equal((await fleet.rollOut(badPage('v2'))).status?.outcome, 'RolledBack');
@@ -28,6 +26,7 @@ story('while a bad edit is in quarantine, the policy stays, and the reason is to
 });
 
 story('one pod leaves first, then all, and nothing of ours is left in the namespace', async (fleet) => {
+  assert.equal((await fleet.rollOut(badPage('v2'))).status?.outcome, 'RolledBack');
   assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
   const ended = await plugin(['leave', 'web', '-n', fleet.namespace, '--timeout=3m'], { mostMs: 200_000 });
   assert.deepEqual(ended, { status: 0, stdout: 'web has left: its pods read the live objects\n', stderr: '' });
@@ -41,11 +40,6 @@ story('one pod leaves first, then all, and nothing of ours is left in the namesp
   const kept = await kubectl(['get', 'configmaps,reloadpolicies,reloads', '-n', fleet.namespace, '-o', 'name']);
   assert.deepEqual(kept.trim().split('\n').toSorted(), ['configmap/kube-root-ca.crt', 'configmap/web-config']);
 });
-
-function hasSidecar(pod: object): boolean {
-  const { spec } = pod as { readonly spec: { readonly initContainers?: readonly { readonly name: string }[] } };
-  return (spec.initContainers ?? []).some(({ name }) => name === 'fleet-reload');
-}
 
 function bornAt(pod: object): number {
   return Date.parse((pod as { readonly metadata: { readonly creationTimestamp: string } }).metadata.creationTimestamp);

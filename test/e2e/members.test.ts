@@ -3,33 +3,26 @@
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { pidOf, restartsOf } from '../support/containers.ts';
-import { counts, each, type Fleet, openFleet, since, type Told } from '../support/fleet.ts';
+import { counts, each, type Fleet, since, type Told } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
+import { canaryBakeStarts, ENDLESS_BAKE, SHORT_BAKE } from '../support/one-rollout.ts';
 import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-const story = storiesOf((cluster, operator) =>
-  openFleet(
-    'e2e-members',
-    appFleet({
-      replicas: 3,
-      waves: '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]',
-      maxUnavailable: 1,
-      reloadMs: 700,
-      source: 'ConfigMap',
-    }),
-    cluster,
-    operator,
-  ),
-);
+const fleetOf = (replicas: number) =>
+  appFleet({ replicas, waves: '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]', maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' });
+const withOnePod = storiesOf(fleetOf(1));
+const withTwoPods = storiesOf(fleetOf(2));
+const withThreePods = storiesOf(fleetOf(3));
 
-story('a pod that joins mid-rollout boots on stable, and gets the candidate in the last wave', async (fleet) => {
+withTwoPods('a pod that joins mid-rollout boots on stable, and gets the candidate in the last wave', async (fleet) => {
+  await fleet.patch(ENDLESS_BAKE);
   const old = fleet.told();
   await canaryBakes(fleet, 'v2');
   // No wave opens while a policy is paused.
-  await fleet.patch({ paused: true });
-  await fleet.scale(4);
-  await fleet.whole(4);
+  await fleet.patch({ paused: true, ...SHORT_BAKE });
+  await fleet.scale(3);
+  await fleet.whole(3);
   const [newcomer = ''] = Object.keys(fleet.told()).filter((name) => !(name in old));
   assert.deepEqual([(await fleet.serving())[newcomer], fleet.told()[newcomer]], ['v1', 0]);
 
@@ -40,60 +33,57 @@ story('a pod that joins mid-rollout boots on stable, and gets the candidate in t
   await fleet.serves('v2');
 });
 
-story('a pod that joins afterwards boots on the new stable, and is told nothing', async (fleet) => {
+withOnePod('a pod that joins afterwards boots on the new stable, and is told nothing', async (fleet) => {
+  await fleet.rollOut(appConfig('v2'));
   const old = fleet.told();
-  await fleet.scale(5);
-  await fleet.whole(5);
+  await fleet.scale(2);
+  await fleet.whole(2);
   await fleet.serves('v2');
   await fleet.quiet(old);
   assert.equal(fleet.status().rollout, 1);
-  await fleet.scale(4);
-  await fleet.whole(4);
 });
 
-story('a canary that is deleted in its bake is picked again, and the bake begins again', async (fleet) => {
-  const { canary, old } = await canaryBakes(fleet, 'v3');
-  const before = fleet.statuses().length - 1;
+withTwoPods('a canary that is deleted in its bake is picked again, and the bake begins again', async (fleet) => {
+  await fleet.patch(ENDLESS_BAKE);
+  const { canary, old } = await canaryBakes(fleet, 'v2');
   await kubectl(['delete', 'pod', canary, '-n', fleet.namespace, '--wait=false']);
+  await fleet.until('the bake begins again', () => canaryBakeStarts(fleet).length > 1);
+  await fleet.patch(SHORT_BAKE);
 
-  const reload = await fleet.ended(2);
+  const reload = await fleet.ended(1);
   assert.equal(reload.status?.outcome, 'Succeeded');
-  const bakes = new Set(
-    fleet
-      .statuses()
-      .slice(before)
-      .flatMap(({ wave, bakeStartedAt }) => (wave === 1 && bakeStartedAt ? [bakeStartedAt] : [])),
-  );
-  assert.equal(bakes.size, 2, `wave 1 baked from ${[...bakes].join(', ')}`);
-  await whoWasThereIsToldOnce(fleet, old, 'v3');
+  const bakes = canaryBakeStarts(fleet);
+  assert.equal(bakes.length, 2, `wave 1 baked from ${bakes.join(', ')}`);
+  await whoWasThereIsToldOnce(fleet, old, 'v2');
 });
 
-story('pods that are deleted in the middle of a wave, one mid-reload and one yet to be asked, leave the count', async (fleet) => {
-  const { canary, old } = await canaryBakes(fleet, 'v4');
+withThreePods('pods that are deleted in the middle of a wave, one mid-reload and one yet to be asked, leave the count', async (fleet) => {
+  const { canary, old } = await canaryBakes(fleet, 'v2');
   await until('the second one is told', () => counts(since(old, fleet.told())).filter((count) => count === 1).length === 2, 20_000);
   const told = since(old, fleet.told());
   const [asked = ''] = Object.keys(told).filter((name) => name !== canary && told[name] === 1);
   const [other = ''] = Object.keys(told).filter((name) => told[name] === 0);
   await kubectl(['delete', 'pod', asked, other, '-n', fleet.namespace, '--grace-period=0', '--force']);
 
-  const reload = await fleet.ended(3);
+  const reload = await fleet.ended(1);
   assert.equal(reload.status?.outcome, 'Succeeded');
-  await whoWasThereIsToldOnce(fleet, old, 'v4');
+  await whoWasThereIsToldOnce(fleet, old, 'v2');
 });
 
-story('a canary whose app is killed in its bake fails the gate, and nobody else was asked', async (fleet) => {
-  const { canary, old } = await canaryBakes(fleet, 'v5');
+withTwoPods('a canary whose app is killed in its bake fails the gate, and nobody else was asked', async (fleet) => {
+  await fleet.patch(ENDLESS_BAKE);
+  const { canary, old } = await canaryBakes(fleet, 'v2');
   process.kill(pidOf(fleet.pod(canary), 'app'), 'SIGKILL');
-  const reload = await fleet.ended(4);
+  const reload = await fleet.ended(1);
   assert.equal(reload.status?.outcome, 'RolledBack');
   assert.match(reload.status?.because ?? '', new RegExp(`^${canary} (restarted after it applied|applied \\S+, and is not Ready any more)`));
-  await fleet.whole(4);
-  await fleet.serves('v4');
+  await fleet.whole(2);
+  await fleet.serves('v1');
   assert.equal(restartsOf(fleet.pod(canary), 'app'), 1);
   const others = Object.entries(since(old, fleet.told())).filter(([name]) => name !== canary);
   assert.deepEqual(
     others.map(([, count]) => count),
-    [0, 0, 0],
+    [0],
   );
 });
 
@@ -109,7 +99,7 @@ async function canaryBakes(fleet: Fleet, version: string): Promise<{ readonly ca
 
 /** A pod that came meanwhile may have started on the new stable already. */
 async function whoWasThereIsToldOnce(fleet: Fleet, old: Told, version: string): Promise<void> {
-  await fleet.whole(4);
+  await fleet.whole(fleet.replicas);
   await fleet.serves(version);
   for (const [name, count] of Object.entries(since(old, fleet.told())))
     assert.ok(name in old ? count === 1 : count <= 1, `${name}: ${count}`);

@@ -2,19 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, describe, test } from 'node:test';
+import { describe } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { allContainers, type Container, type Pod as PodTemplate, type Volume } from '../../operator/inject/pod-spec.ts';
 import { referencesIn, type Referring } from '../../operator/kube/references.ts';
 import type { Shape } from '../coverage/coverage.ts';
 import { mostDifferent } from '../coverage/most-different.ts';
-import { type Cluster, openCluster } from '../support/cluster.ts';
 import { linesOf, type Pod } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { installOperator } from '../support/operator.ts';
 import { podsAreLetIn } from '../support/pods-let-in.ts';
+import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 const all = JSON.parse(readFileSync('test/coverage/pods.json', 'utf8')) as readonly Shape[];
@@ -22,54 +21,46 @@ const SHAPES = mostDifferent(
   all.filter(({ kind }) => kind !== 'Job' && kind !== 'CronJob'),
   12,
 );
-/** All shapes at once keep the node busy. */
+/** Other stories keep the node busy. */
 const BUSY_MS = 180_000;
 const REPLICAS = 2;
 /** As many charts ask for it. */
 const MAY_BE_ROOT = ['--overwrite', 'pod-security.kubernetes.io/enforce=privileged'];
 
-let cluster: Cluster;
-before(async () => {
-  cluster = await openCluster();
-  await installOperator(cluster);
-});
-after(async () => {
-  await kubectl(['delete', 'namespace', ...SHAPES.map(namespaceOf), '--ignore-not-found', '--wait=false']);
-  await cluster.close();
-});
-
-describe('pods of real charts start on each edit', { concurrency: SHAPES.length }, () => {
+describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
   for (const shape of SHAPES)
-    test(`${shape.id}, a ${shape.kind} that reads ${referencesIn(shape.pod.spec as Referring).join(', ')}`, async () => {
-      const namespace = namespaceOf(shape);
-      const template = runnable(shape.pod);
-      const apps = template.spec.containers.map(({ name }) => name);
-      const reads = (version: string) =>
-        template.spec.containers.map((container) => readBy(container, template).map((source) => `${source}@${version}`));
-      assert.notDeepEqual(reads('v1').flat(), []);
-      await makeAnew(namespace);
-      await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true', ...MAY_BE_ROOT]);
-      await podsAreLetIn(namespace);
-      const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
-      const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
-      const seen = () =>
-        pods
-          .list()
-          .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-          .map((pod) => apps.map((app) => linesOf(pod, app)));
-      const shows = async (version: string) => {
-        const expected = Array(shape.kind === 'DaemonSet' ? 1 : REPLICAS).fill(reads(version));
-        await until(`all pods read ${version}`, () => isDeepStrictEqual(seen(), expected), BUSY_MS).catch(() => undefined);
-        assert.deepEqual(seen(), expected);
-      };
+    story(
+      `${shape.id}, a ${shape.kind} that reads ${referencesIn(shape.pod.spec as Referring).join(', ')}`,
+      async ({ namespace, cluster }) => {
+        const template = runnable(shape.pod);
+        const apps = template.spec.containers.map(({ name }) => name);
+        const reads = (version: string) =>
+          template.spec.containers.map((container) => readBy(container, template).map((source) => `${source}@${version}`));
+        assert.notDeepEqual(reads('v1').flat(), []);
+        await makeAnew(namespace);
+        await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true', ...MAY_BE_ROOT]);
+        await podsAreLetIn(namespace);
+        const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
+        const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
+        const seen = () =>
+          pods
+            .list()
+            .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+            .map((pod) => apps.map((app) => linesOf(pod, app)));
+        const shows = async (version: string) => {
+          const expected = Array(shape.kind === 'DaemonSet' ? 1 : REPLICAS).fill(reads(version));
+          await until(`all pods read ${version}`, () => isDeepStrictEqual(seen(), expected), BUSY_MS).catch(() => undefined);
+          assert.deepEqual(seen(), expected);
+        };
 
-      await apply(namespace, ...sourcesOf(shape.pod, 'v1'), POLICY, workloadOf(shape.kind, template));
-      await shows('v1');
-      const isAdopted = () => policies.get(`${namespace}/web`)?.status?.phase === 'Healthy';
-      await until('its config is adopted', isAdopted, BUSY_MS);
-      await apply(namespace, ...sourcesOf(shape.pod, 'v2'));
-      await shows('v2');
-    });
+        await apply(namespace, ...sourcesOf(shape.pod, 'v1'), POLICY, workloadOf(shape.kind, template));
+        await shows('v1');
+        const isAdopted = () => policies.get(`${namespace}/web`)?.status?.phase === 'Healthy';
+        await until('its config is adopted', isAdopted, BUSY_MS);
+        await apply(namespace, ...sourcesOf(shape.pod, 'v2'));
+        await shows('v2');
+      },
+    );
 });
 
 type RunnablePod = PodTemplate & { readonly spec: { readonly terminationGracePeriodSeconds: number } };
@@ -89,10 +80,6 @@ const POLICY = {
 
 async function apply(namespace: string, ...items: readonly object[]): Promise<void> {
   await kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-}
-
-function namespaceOf({ id }: Shape): string {
-  return `e2e-real-${id}`;
 }
 
 /** The pod as it stands in its chart, but for its programs: each prints what it finds in its variables and files, and stays. */

@@ -1,21 +1,12 @@
 /** A ServiceAccount that knows the Secret of its app, and not the copy of it that we pin pods to: the API server refuses each pinned pod. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Cluster, openCluster } from '../support/cluster.ts';
 import { isReady, type Pod } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { installOperator } from '../support/operator.ts';
+import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
-
-let cluster: Cluster;
-before(async () => {
-  cluster = await openCluster();
-  if (process.env['OPERATOR'] !== 'there') await installOperator(cluster);
-});
-after(() => cluster.close());
 
 const manifests = (kind: string) => `
 apiVersion: v1
@@ -56,8 +47,7 @@ spec: { sources: [{ secret: { name: web } }], targets: { selector: { matchLabels
 `;
 
 for (const kind of ['Deployment', 'StatefulSet'])
-  test(`a ${kind} whose pods are refused with a pin gets them without one, and the policy says why`, async () => {
-    const namespace = `e2e-refused-${kind.toLowerCase()}`;
+  story(`a ${kind} whose pods are refused with a pin gets them without one, and the policy says why`, async ({ namespace, cluster }) => {
     await makeAnew(namespace);
     await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
     const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
@@ -70,5 +60,4 @@ for (const kind of ['Deployment', 'StatefulSet'])
     const ready = () => status()?.conditions?.find(({ type }) => type === 'Ready');
     await until('the policy says so', () => ready()?.reason === 'Unmanaged', 60_000);
     assert.match(ready()?.message ?? '', /with the pin the pod was refused: volume with secret\.secretName/);
-    await kubectl(['delete', 'namespace', namespace, '--wait=false']);
   });

@@ -1,19 +1,11 @@
 /** A pod template changes, its config, or both, by Helm: a test for each row of the table in docs/releases.md, for restarts and for hot reload. */
 
 import assert from 'node:assert/strict';
-import { after, before, suite, test } from 'node:test';
-import { type Cluster, openCluster } from '../support/cluster.ts';
-import { installOperator } from '../support/operator.ts';
+import { suite } from 'node:test';
 import type { Pod } from '../support/containers.ts';
 import { openReleasedFleet, type ReleasedFleet, type Shape, type Way } from '../support/released-fleet.ts';
+import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
-
-let cluster: Cluster;
-before(async () => {
-  cluster = await openCluster();
-  if (process.env['OPERATOR'] !== 'there') await installOperator(cluster);
-});
-after(() => cluster.close());
 
 const WAYS: readonly Way[] = ['restart', 'hot'];
 /** The second wave waits for a person. */
@@ -34,25 +26,24 @@ const CANARY = {
 const isHeld = ({ metadata }: Pod) => metadata.labels?.['fleetreload.dev/held'] === 'true';
 const both = (said: string) => [said, said];
 
-function row(title: string, name: string, shape: Shape, act: (fleet: ReleasedFleet, way: Way) => Promise<void>): void {
+function row(title: string, shape: Shape, act: (fleet: ReleasedFleet, way: Way) => Promise<void>): void {
   for (const way of WAYS)
-    test(`${way}: ${title}`, async () => {
-      const fleet = await openReleasedFleet(way, `release-${name}-${way}`, shape, cluster);
+    story(`${way}: ${title}`, async ({ namespace, cluster }) => {
+      const fleet = await openReleasedFleet(way, namespace, shape, cluster);
       await act(fleet, way);
-      await fleet.close();
     });
 }
 
 /** Two at once keep a processor busy. More only starve each other. */
 suite('releases', { concurrency: 2 }, () => {
-  row('config alone goes out in waves', 'config', { values: { checksum: false }, policy: APPROVAL }, async (fleet) => {
+  row('config alone goes out in waves', { values: { checksum: false }, policy: APPROVAL }, async (fleet) => {
     await fleet.upgrade({ config: '2' });
     await fleet.comesTo('v1 1', 'v1 2');
     await approve(fleet);
     await fleet.comesTo(...both('v1 2'));
   });
 
-  row('where the spec alone changes, new pods start on stable', 'spec', {}, async (fleet) => {
+  row('where the spec alone changes, new pods start on stable', {}, async (fleet) => {
     await fleet.upgrade({ version: 'v2' });
     await fleet.comesTo(...both('v2 1'));
     assert.equal(fleet.status().rollout, 0, 'no rollout began');
@@ -60,7 +51,6 @@ suite('releases', { concurrency: 2 }, () => {
 
   row(
     'where spec and config change, new pods start with the new config, and old ones keep theirs, also when they are made again',
-    'both',
     { values: { minReadySeconds: 8 } },
     async (fleet) => {
       const [old] = fleet.pods();
@@ -86,7 +76,7 @@ suite('releases', { concurrency: 2 }, () => {
     },
   );
 
-  row('the config may come seconds after the template', 'late', { values: { checksum: false } }, async (fleet) => {
+  row('the config may come seconds after the template', { values: { checksum: false } }, async (fleet) => {
     // Argo CD and Flux have no order of their own between the two.
     await fleet.kubectl('patch', 'deployment', 'web', '--type=json', '-p', JSON.stringify(NEEDS_LIMITS));
     await until('a pod of the new template is there', () => fleet.pods().length === 3);
@@ -95,33 +85,23 @@ suite('releases', { concurrency: 2 }, () => {
     await fleet.comesTo(...both('v2 2 many'));
   });
 
-  row(
-    'where config and a checksum change, the wave bounds who starts with the new config',
-    'checksum',
-    { policy: APPROVAL },
-    async (fleet) => {
-      await fleet.upgrade({ config: '2' });
-      await fleet.comesTo('v1 1', 'v1 2');
-      await approve(fleet);
-      await fleet.comesTo(...both('v1 2'));
-    },
-  );
+  row('where config and a checksum change, the wave bounds who starts with the new config', { policy: APPROVAL }, async (fleet) => {
+    await fleet.upgrade({ config: '2' });
+    await fleet.comesTo('v1 1', 'v1 2');
+    await approve(fleet);
+    await fleet.comesTo(...both('v1 2'));
+  });
 
-  row(
-    'kubectl rollout undo brings back the config that the old template ran on',
-    'undo',
-    { values: { checksum: false } },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'v2', config: '2' });
-      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.kubectl('rollout', 'undo', 'deployment/web');
-      await fleet.comesTo(...both('v1 1'));
-      await fleet.until('the newer config is held back', ({ because = '' }) => /is held back: Deployment web went back/.test(because));
-      assert.equal(await fleet.kubectl('get', 'configmap', 'web-config', '-o', 'jsonpath={.data.version}'), '2');
-    },
-  );
+  row('kubectl rollout undo brings back the config that the old template ran on', { values: { checksum: false } }, async (fleet) => {
+    await fleet.upgrade({ version: 'v2', config: '2' });
+    await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+    await fleet.kubectl('rollout', 'undo', 'deployment/web');
+    await fleet.comesTo(...both('v1 1'));
+    await fleet.until('the newer config is held back', ({ because = '' }) => /is held back: Deployment web went back/.test(because));
+    assert.equal(await fleet.kubectl('get', 'configmap', 'web-config', '-o', 'jsonpath={.data.version}'), '2');
+  });
 
-  row('kubectl rollout undo keeps config that was edited since the release', 'since', { values: { checksum: false } }, async (fleet) => {
+  row('kubectl rollout undo keeps config that was edited since the release', { values: { checksum: false } }, async (fleet) => {
     await fleet.upgrade({ version: 'v2', config: '2' });
     await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
     await fleet.upgrade({ config: '3' });
@@ -132,33 +112,34 @@ suite('releases', { concurrency: 2 }, () => {
   });
 
   // A hot reload has to name its sources, and so another policy with each of them.
-  test('restart: where the template names another ConfigMap, old pods keep theirs, also when it is gone and they are made again', async () => {
-    const shape = { values: { hashed: true, minReadySeconds: 8 }, policy: { sources: [] } };
-    const fleet = await openReleasedFleet('restart', 'release-hashed-restart', shape, cluster);
-    const names = () => fleet.kubectl('get', 'configmap', '-l', 'app.kubernetes.io/managed-by=Helm', '-o', 'name');
-    const [old] = fleet.pods();
-    const before = await names();
-    await fleet.upgrade({ config: '2' }, { wait: false });
-    await until('the old ConfigMap is gone', async () => (await names()) !== before);
-    await until('a new pod serves', async () => (await fleet.says()).includes('v1 2'), 180_000);
-    await fleet.kubectl('delete', 'pod', old?.metadata.name ?? '', '--wait=false');
-    const said = new Set<string>();
-    await until(
-      'the release is out',
-      async () => {
-        for (const it of await fleet.says()) said.add(it);
-        return (await fleet.says()).join() === both('v1 2').join();
-      },
-      180_000,
-    );
-    assert.deepEqual([...said].filter((it) => it.startsWith('v')).toSorted(), ['v1 1', 'v1 2']);
-    await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
-    await fleet.close();
-  });
+  story(
+    'restart: where the template names another ConfigMap, old pods keep theirs, also when it is gone and they are made again',
+    async ({ namespace, cluster }) => {
+      const shape = { values: { hashed: true, minReadySeconds: 8 }, policy: { sources: [] } };
+      const fleet = await openReleasedFleet('restart', namespace, shape, cluster);
+      const names = () => fleet.kubectl('get', 'configmap', '-l', 'app.kubernetes.io/managed-by=Helm', '-o', 'name');
+      const [old] = fleet.pods();
+      const before = await names();
+      await fleet.upgrade({ config: '2' }, { wait: false });
+      await until('the old ConfigMap is gone', async () => (await names()) !== before);
+      await until('a new pod serves', async () => (await fleet.says()).includes('v1 2'), 180_000);
+      await fleet.kubectl('delete', 'pod', old?.metadata.name ?? '', '--wait=false');
+      const said = new Set<string>();
+      await until(
+        'the release is out',
+        async () => {
+          for (const it of await fleet.says()) said.add(it);
+          return (await fleet.says()).join() === both('v1 2').join();
+        },
+        180_000,
+      );
+      assert.deepEqual([...said].filter((it) => it.startsWith('v')).toSorted(), ['v1 1', 'v1 2']);
+      await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+    },
+  );
 
   row(
     'with releases: Canary, a bad version costs one pod until it is mended or undone',
-    'canary',
     { values: { replicas: 4 }, policy: CANARY },
     async (fleet) => {
       let most = 0;
@@ -191,7 +172,7 @@ suite('releases', { concurrency: 2 }, () => {
     },
   );
 
-  row('a release whose config fails leaves the old pods alone, and helm rollback takes both back', 'bad', {}, async (fleet) => {
+  row('a release whose config fails leaves the old pods alone, and helm rollback takes both back', {}, async (fleet) => {
     await fleet.upgrade({ version: 'v2', config: 'bad' }, { wait: false });
     await fleet.until('it failed', ({ because = '' }) => /undo the release, or release a fix/.test(because));
     assert.deepEqual(

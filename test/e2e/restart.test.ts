@@ -1,39 +1,21 @@
 /** Apps that read their config only as they start, and restart in waves. Kubernetes' own controllers make and end the pods. */
 
 import assert from 'node:assert/strict';
-import { after, before, suite, test } from 'node:test';
+import { suite } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Cluster, openCluster } from '../support/cluster.ts';
-import { followOperator, installOperator, type Operator } from '../support/operator.ts';
-import type { Pod } from '../support/containers.ts';
-import { ask, openStartingFleet, type Shape, type StartingFleet } from '../support/starting-fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { plugin } from '../support/plugin.ts';
+import { ask, openStartingFleet, type Shape, type StartingFleet } from '../support/starting-fleet.ts';
+import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-let cluster: Cluster;
-let operator: Operator;
-before(async () => {
-  cluster = await openCluster();
-  operator = process.env['OPERATOR'] === 'there' ? await followOperator(cluster) : await installOperator(cluster);
-});
-after(() => cluster.close());
-
-const stories: (() => void)[] = [];
-function story(title: string, namespace: string, shape: Shape, act: (fleet: StartingFleet) => Promise<void>): void {
-  const tell = async () => {
-    const fleet = await openStartingFleet(namespace, shape, cluster);
-    await act(fleet);
-    await fleet.close();
-  };
-  stories.push(() => void test(title, tell));
+function withFleet(title: string, shape: Shape, act: (fleet: StartingFleet) => Promise<void>): void {
+  story(title, async ({ namespace, cluster }) => act(await openStartingFleet(namespace, shape, cluster)));
 }
 
-story(
-  'an edit reaches files, files mounted alone, and variables: one pod first, then all',
-  'restart-all',
-  { replicas: 4 },
-  async (fleet) => {
+/** Two at once: each waits for pods most of the time. */
+suite('restarts', { concurrency: 2 }, () => {
+  withFleet('an edit reaches files, files mounted alone, and variables: one pod first, then all', { replicas: 4 }, async (fleet) => {
     assert.deepEqual(await fleet.says(), Array(4).fill('1 1 1'));
     const first = fleet.seen().size;
     await fleet.edit('2');
@@ -42,139 +24,130 @@ story(
     await fleet.whole(4);
     assert.deepEqual(await fleet.says(), Array(4).fill('2 2 2'));
     assert.equal(fleet.seen().size, first + 4, 'each pod is replaced once');
-  },
-);
-
-story('a canary that crashes costs one pod, and its reason is in the status', 'restart-bad', { replicas: 3 }, async (fleet) => {
-  const first = fleet.seen().size;
-  await fleet.edit('bad');
-  await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-  assert.match(fleet.status().quarantined?.[0]?.because ?? '', /^web-\S+ failed on \w+: container app ended with exit code 3/);
-  await fleet.whole(3);
-  assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
-  assert.equal(fleet.seen().size, first + 2, 'the canary, and the pod that comes after it');
-});
-
-story('one replica with minAvailable 1 is replaced without a failed request', 'restart-one', { replicas: 1 }, async (fleet) => {
-  await fleet.apply({
-    apiVersion: 'policy/v1',
-    kind: 'PodDisruptionBudget',
-    metadata: { name: 'web' },
-    spec: { minAvailable: 1, selector: { matchLabels: { app: 'web' } } },
   });
-  const ip = await kubectl(['get', 'service', 'web', '-n', fleet.namespace, '-o', 'jsonpath={.spec.clusterIP}']);
-  const answers = new Map<string, number>();
-  let isOver = false;
-  const asking = (async () => {
-    while (!isOver) {
-      const answer = await ask(`http://${ip}/`);
-      answers.set(answer, (answers.get(answer) ?? 0) + 1);
-    }
-  })();
-  await fleet.edit('2');
-  await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-  await fleet.whole(1);
-  await sleep(1_000);
-  isOver = true;
-  await asking;
-  assert.deepEqual([...answers.keys()].toSorted(), ['1 1 1', '2 2 2'], JSON.stringify([...answers]));
-});
 
-story(
-  'a StatefulSet never has more than one pod away, and goes from the highest down',
-  'restart-set',
-  { kind: 'StatefulSet', replicas: 3, policy: { maxUnavailable: '100%', waves: [{ upTo: '100%', bake: '0s' }] } },
-  async (fleet) => {
-    const before = [...fleet.seen().keys()];
-    await fleet.edit('2');
-    await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-    await fleet.whole(3);
-    const came = [...fleet.seen().values()].filter(({ metadata }) => !before.includes(metadata.uid));
-    assert.deepEqual(
-      came.map(({ metadata }) => metadata.name),
-      ['web-2', 'web-1', 'web-0'],
-    );
-    assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2'));
-  },
-);
-
-story(
-  'pods that were there before their policy are replaced by an edit, and by nothing else',
-  'restart-adopt',
-  { replicas: 2, adopted: true },
-  async (fleet) => {
+  withFleet('a canary that crashes costs one pod, and its reason is in the status', { replicas: 3 }, async (fleet) => {
     const first = fleet.seen().size;
-    await sleep(3_000);
-    assert.equal(fleet.seen().size, first);
+    await fleet.edit('bad');
+    await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    assert.match(fleet.status().quarantined?.[0]?.because ?? '', /^web-\S+ failed on \w+: container app ended with exit code 3/);
+    await fleet.whole(3);
+    assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
+    assert.equal(fleet.seen().size, first + 2, 'the canary, and the pod that comes after it');
+  });
+
+  withFleet('one replica with minAvailable 1 is replaced without a failed request', { replicas: 1 }, async (fleet) => {
+    await fleet.apply({
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata: { name: 'web' },
+      spec: { minAvailable: 1, selector: { matchLabels: { app: 'web' } } },
+    });
+    const ip = await kubectl(['get', 'service', 'web', '-n', fleet.namespace, '-o', 'jsonpath={.spec.clusterIP}']);
+    const answers = new Map<string, number>();
+    let isOver = false;
+    const asking = (async () => {
+      while (!isOver) {
+        const answer = await ask(`http://${ip}/`);
+        answers.set(answer, (answers.get(answer) ?? 0) + 1);
+      }
+    })();
     await fleet.edit('2');
     await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-    await fleet.whole(2);
-    assert.deepEqual(await fleet.says(), Array(2).fill('2 2 2'));
-  },
-);
+    await fleet.whole(1);
+    await sleep(1_000);
+    isOver = true;
+    await asking;
+    assert.deepEqual([...answers.keys()].toSorted(), ['1 1 1', '2 2 2'], JSON.stringify([...answers]));
+  });
 
-story(
-  'with restartOn, an edit of a variable replaces pods, and an edit of a file reloads them, in the same waves',
-  'restart-on',
-  { replicas: 3, policy: { handle: { http: { port: 8080, path: '/reload' }, restartOn: { variables: true, timeout: '30s' } } } },
-  async (fleet) => {
-    const edit = (version: string, greeting: string) =>
-      fleet.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web-config' }, data: { version, greeting } });
-    const ended = (rollout: number, outcome: string) =>
-      fleet.until(`rollout ${rollout} has ${outcome}`, (it) => it.rollout === rollout && it.outcome === outcome);
-    const first = [...fleet.seen().keys()];
-    await edit('1', 'hello');
-    await ended(1, 'Succeeded');
-    assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1 hello'));
-    assert.deepEqual([...fleet.seen().keys()], first, 'no pod was replaced');
+  withFleet(
+    'a StatefulSet never has more than one pod away, and goes from the highest down',
+    { kind: 'StatefulSet', replicas: 3, policy: { maxUnavailable: '100%', waves: [{ upTo: '100%', bake: '0s' }] } },
+    async (fleet) => {
+      const before = [...fleet.seen().keys()];
+      await fleet.edit('2');
+      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await fleet.whole(3);
+      const came = [...fleet.seen().values()].filter(({ metadata }) => !before.includes(metadata.uid));
+      assert.deepEqual(
+        came.map(({ metadata }) => metadata.name),
+        ['web-2', 'web-1', 'web-0'],
+      );
+      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2'));
+    },
+  );
 
-    await edit('2', 'hi');
-    await until('one pod has the edit', async () => (await fleet.says()).filter((it) => it === '2 2 2 hi').length === 1, 60_000);
-    await ended(2, 'Succeeded');
-    await fleet.whole(3);
-    assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2 hi'));
-    assert.equal(fleet.seen().size, first.length + 3, 'each pod was replaced once');
+  withFleet(
+    'pods that were there before their policy are replaced by an edit, and by nothing else',
+    { replicas: 2, adopted: true },
+    async (fleet) => {
+      const first = fleet.seen().size;
+      await sleep(3_000);
+      assert.equal(fleet.seen().size, first);
+      await fleet.edit('2');
+      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await fleet.whole(2);
+      assert.deepEqual(await fleet.says(), Array(2).fill('2 2 2'));
+    },
+  );
 
-    await edit('bad', 'hey');
-    await ended(3, 'RolledBack');
-    await fleet.whole(3);
-    assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2 hi'));
-    assert.equal(fleet.seen().size, first.length + 5, 'the canary, and the pod that came after it');
-  },
-);
+  withFleet(
+    'with restartOn, an edit of a variable replaces pods, and an edit of a file reloads them, in the same waves',
+    { replicas: 3, policy: { handle: { http: { port: 8080, path: '/reload' }, restartOn: { variables: true, timeout: '30s' } } } },
+    async (fleet) => {
+      const edit = (version: string, greeting: string) =>
+        fleet.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web-config' }, data: { version, greeting } });
+      const ended = (rollout: number, outcome: string) =>
+        fleet.until(`rollout ${rollout} has ${outcome}`, (it) => it.rollout === rollout && it.outcome === outcome);
+      const first = [...fleet.seen().keys()];
+      await edit('1', 'hello');
+      await ended(1, 'Succeeded');
+      assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1 hello'));
+      assert.deepEqual([...fleet.seen().keys()], first, 'no pod was replaced');
 
-story(
-  'kubectl reload pin replaces pods that were there before their policy, and the policy is as it was then',
-  'restart-pin',
-  { replicas: 2, adopted: true },
-  async (fleet) => {
-    const { status, stdout, stderr } = await plugin(['pin', 'web', '-n', fleet.namespace, '--timeout=3m'], { mostMs: 200_000 });
-    assert.deepEqual([status, stdout], [0, 'every pod of web that takes part has a pin\n'], stderr);
-    await fleet.whole(2);
-    for (const pod of fleet.pods()) assert.match(JSON.stringify(pod), /"name":"web-config-[0-9a-f]{16}"/, `${pod.metadata.name} is pinned`);
-    assert.deepEqual(await fleet.says(), Array(2).fill('1 1 1'));
-    assert.equal(await kubectl(['get', 'reloadpolicy', 'web', '-n', fleet.namespace, '-o', 'jsonpath={.spec.pin}']), '');
-  },
-);
+      await edit('2', 'hi');
+      await until('one pod has the edit', async () => (await fleet.says()).filter((it) => it === '2 2 2 hi').length === 1, 60_000);
+      await ended(2, 'Succeeded');
+      await fleet.whole(3);
+      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2 hi'));
+      assert.equal(fleet.seen().size, first.length + 3, 'each pod was replaced once');
 
-story(
-  'a StatefulSet that is undone while a pod of its new template cannot start gets well by itself',
-  'restart-set-undo',
-  { kind: 'StatefulSet', replicas: 2 },
-  async (fleet) => {
-    const image = [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'localhost/none:1' }];
-    await kubectl(['patch', 'statefulset', 'web', '-n', fleet.namespace, '--type=json', '-p', JSON.stringify(image)]);
-    await until('its last pod cannot start', () => /ErrImage|ImagePullBackOff/.test(JSON.stringify(fleet.pods())), 60_000);
-    await kubectl(['rollout', 'undo', 'statefulset/web', '-n', fleet.namespace]);
-    await fleet.whole(2);
-  },
-);
+      await edit('bad', 'hey');
+      await ended(3, 'RolledBack');
+      await fleet.whole(3);
+      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2 hi'));
+      assert.equal(fleet.seen().size, first.length + 5, 'the canary, and the pod that came after it');
+    },
+  );
 
-story(
-  'a policy that is deleted while an old pod waits for its successor leaves the fleet whole',
-  'restart-gone',
-  { replicas: 2 },
-  async (fleet) => {
+  withFleet(
+    'kubectl reload pin replaces pods that were there before their policy, and the policy is as it was then',
+    { replicas: 2, adopted: true },
+    async (fleet) => {
+      const { status, stdout, stderr } = await plugin(['pin', 'web', '-n', fleet.namespace, '--timeout=3m'], { mostMs: 200_000 });
+      assert.deepEqual([status, stdout], [0, 'every pod of web that takes part has a pin\n'], stderr);
+      await fleet.whole(2);
+      for (const pod of fleet.pods())
+        assert.match(JSON.stringify(pod), /"name":"web-config-[0-9a-f]{16}"/, `${pod.metadata.name} is pinned`);
+      assert.deepEqual(await fleet.says(), Array(2).fill('1 1 1'));
+      assert.equal(await kubectl(['get', 'reloadpolicy', 'web', '-n', fleet.namespace, '-o', 'jsonpath={.spec.pin}']), '');
+    },
+  );
+
+  withFleet(
+    'a StatefulSet that is undone while a pod of its new template cannot start gets well by itself',
+    { kind: 'StatefulSet', replicas: 2 },
+    async (fleet) => {
+      const image = [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'localhost/none:1' }];
+      await kubectl(['patch', 'statefulset', 'web', '-n', fleet.namespace, '--type=json', '-p', JSON.stringify(image)]);
+      await until('its last pod cannot start', () => /ErrImage|ImagePullBackOff/.test(JSON.stringify(fleet.pods())), 60_000);
+      await kubectl(['rollout', 'undo', 'statefulset/web', '-n', fleet.namespace]);
+      await fleet.whole(2);
+    },
+  );
+
+  withFleet('a policy that is deleted while an old pod waits for its successor leaves the fleet whole', { replicas: 2 }, async (fleet) => {
     const old = fleet.pods().map(({ metadata }) => metadata.uid);
     await fleet.edit('slow');
     await until('an old pod waits for its successor', () => fleet.pods().length === 3, 60_000);
@@ -188,36 +161,5 @@ story(
       new Set(old),
       'the pods of before, and all of them in their ReplicaSet',
     );
-  },
-);
-
-/** Two at once: each has a namespace of its own, and waits for pods most of the time. */
-suite('restarts', { concurrency: 2 }, () => {
-  for (const tell of stories) tell();
-});
-
-/** After the others, which need an operator that lives. */
-for (const kind of ['Deployment', 'StatefulSet'] as const)
-  test(`the leader is killed as a pod of a ${kind} goes: the next one goes on, and no pod that has the edit is replaced`, async () => {
-    const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
-    const fleet = await openStartingFleet(`restart-killed-${kind.toLowerCase()}`, { kind, replicas: 4, policy }, cluster);
-    await operator.settle();
-    const old = fleet.pods().map(({ metadata }) => metadata.uid);
-    const isGoing = ({ metadata }: Pod) =>
-      metadata.deletionTimestamp !== undefined || metadata.labels?.['pod-template-hash']?.startsWith('released-');
-    await fleet.edit('2');
-    await until('a pod goes', () => old.some((uid) => isGoing(fleet.seen().get(uid) as Pod)), 60_000);
-    const leader = operator.identity();
-    operator.killLeader();
-    await operator.otherLeads(leader);
-    await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-    await fleet.whole(4);
-    assert.deepEqual(await fleet.says(), Array(4).fill('2 2 2'));
-    const { stableRevision } = fleet.status();
-    const withEdit = [...fleet.seen().values()].filter(
-      ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === stableRevision,
-    );
-    // On a busy machine a pod may be made before anybody leads: it starts on the config before, and is replaced once more.
-    assert.equal(withEdit.length, 4, 'no pod that has the edit is replaced');
-    await fleet.close();
   });
+});

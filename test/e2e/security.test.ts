@@ -2,40 +2,34 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import { type Cluster, openCluster } from '../support/cluster.ts';
 import { pidOf } from '../support/containers.ts';
 import { kubectl } from '../support/kubectl.ts';
+import { SYSTEM } from '../support/operator.ts';
 import { letsNoRootIn } from '../support/pod-security.ts';
-import { installOperator, type Operator, SYSTEM } from '../support/operator.ts';
+import { story } from '../support/story.ts';
 
-let cluster: Cluster;
-let operator: Operator;
-before(async () => {
-  cluster = await openCluster();
-  operator = await installOperator(cluster);
-});
-after(() => cluster.close());
+story(
+  'operator and webhook run as 65532, without capabilities or new privileges, on a root that cannot be written',
+  async ({ operator }) => {
+    const pids = [...operator.pods().map((pod) => pidOf(pod, 'operator')), ...operator.webhooks().map((pod) => pidOf(pod, 'webhook'))];
+    for (const pid of pids) {
+      const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+      assert.match(status, /^Uid:\t65532\t65532\t65532\t65532$/m);
+      assert.match(status, /^Gid:\t65532\t65532\t65532\t65532$/m);
+      for (const set of ['CapPrm', 'CapEff', 'CapBnd']) assert.match(status, new RegExp(`^${set}:\t0{16}$`, 'm'));
+      assert.match(status, /^NoNewPrivs:\t1$/m);
+      assert.match(status, /^Seccomp:\t2$/m);
+      const root = readFileSync(`/proc/${pid}/mountinfo`, 'utf8')
+        .split('\n')
+        .find((line) => line.split(' ')[4] === '/');
+      assert.match(root ?? '', / \/ ro,/);
+    }
+  },
+);
 
-test('operator and webhook run as 65532, without capabilities or new privileges, on a root that cannot be written', () => {
-  const pids = [...operator.pods().map((pod) => pidOf(pod, 'operator')), ...operator.webhooks().map((pod) => pidOf(pod, 'webhook'))];
-  for (const pid of pids) {
-    const status = readFileSync(`/proc/${pid}/status`, 'utf8');
-    assert.match(status, /^Uid:\t65532\t65532\t65532\t65532$/m);
-    assert.match(status, /^Gid:\t65532\t65532\t65532\t65532$/m);
-    for (const set of ['CapPrm', 'CapEff', 'CapBnd']) assert.match(status, new RegExp(`^${set}:\t0{16}$`, 'm'));
-    assert.match(status, /^NoNewPrivs:\t1$/m);
-    assert.match(status, /^Seccomp:\t2$/m);
-    const root = readFileSync(`/proc/${pid}/mountinfo`, 'utf8')
-      .split('\n')
-      .find((line) => line.split(' ')[4] === '/');
-    assert.match(root ?? '', / \/ ro,/);
-  }
-});
+story("PodSecurity restricted is enforced on the operator's namespace", () => letsNoRootIn(SYSTEM));
 
-test("PodSecurity restricted is enforced on the operator's namespace", () => letsNoRootIn(SYSTEM));
-
-test('the operator may not read or write what it has no business with', async () => {
+story('the operator may not read or write what it has no business with', async () => {
   const as = `system:serviceaccount:${SYSTEM}:fleet-reload`;
   for (const [verb, resource] of [
     ['create', 'pods'],

@@ -1,39 +1,27 @@
 /** Two apps in a pod, each with a config and a policy of its own; all of it is applied at once, the policies last, as Helm does. */
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Store } from '../../operator/kube/reflector.ts';
-import { type Cluster, openCluster } from '../support/cluster.ts';
 import { isReady, linesOf, type Pod, SOME_CPU } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { installOperator } from '../support/operator.ts';
 import { ask } from '../support/starting-fleet.ts';
+import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-const NAMESPACE = 'e2e-several';
 const APPS = { web: { port: 8080, user: 101 }, proxy: { port: 8081, user: 102 } } as const;
 type App = keyof typeof APPS;
 const NAMES: readonly App[] = ['web', 'proxy'];
 
-let cluster: Cluster;
-let pods: Store<Pod>;
-let policies: Store<ReloadPolicy>;
-before(async () => {
-  cluster = await openCluster();
-  await installOperator(cluster);
-  await makeAnew(NAMESPACE);
-  pods = await cluster.follow<Pod>(`/api/v1/namespaces/${NAMESPACE}/pods`);
-  policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`);
-});
-after(async () => {
-  await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']);
-  await cluster.close();
-});
+type Apps = { readonly namespace: string; readonly pods: Store<Pod>; readonly policies: Store<ReloadPolicy> };
 
-test('each app is told of its own edits alone, and a bad edit of one leaves the other where it is', async () => {
-  await apply(...NAMES.map((app) => configOf(app, 'v1')), deployment(), ...NAMES.map(policyOf));
+story('each app is told of its own edits alone, and a bad edit of one leaves the other where it is', async ({ namespace, cluster }) => {
+  await makeAnew(namespace);
+  const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
+  const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
+  const apps = { namespace, pods, policies };
+  await apply(apps, ...NAMES.map((app) => configOf(app, 'v1')), deployment(), ...NAMES.map(policyOf));
   await until('two pods are Ready', () => pods.list().length === 2 && pods.list().every(isReady), 60_000);
   for (const { metadata, status } of pods.list())
     assert.deepEqual(
@@ -41,27 +29,27 @@ test('each app is told of its own edits alone, and a bad edit of one leaves the 
       ['fleet-reload-for-proxy', 'fleet-reload-for-web'],
       metadata.name,
     );
-  await serve('web v1,proxy v1');
-  for (const app of NAMES) await stands(app, ({ phase, members }) => phase === 'Healthy' && members?.connected === 2);
+  await serve(apps, 'web v1,proxy v1');
+  for (const app of NAMES) await stands(apps, app, ({ phase, members }) => phase === 'Healthy' && members?.connected === 2);
 
-  await apply(configOf('web', 'v2'));
-  await serve('web v2,proxy v1');
-  await apply(configOf('proxy', 'v2'));
-  await serve('web v2,proxy v2');
-  for (const app of NAMES) await stands(app, ({ phase, rollout }) => phase === 'Healthy' && rollout === 1);
-  assert.deepEqual(told(), { web: [1, 1], proxy: [1, 1] });
+  await apply(apps, configOf('web', 'v2'));
+  await serve(apps, 'web v2,proxy v1');
+  await apply(apps, configOf('proxy', 'v2'));
+  await serve(apps, 'web v2,proxy v2');
+  for (const app of NAMES) await stands(apps, app, ({ phase, rollout }) => phase === 'Healthy' && rollout === 1);
+  assert.deepEqual(told(apps), { web: [1, 1], proxy: [1, 1] });
 
-  await apply(configOf('proxy', 'bad', 'keepalive_timeot 65;'));
-  await stands('proxy', ({ rollout, outcome }) => rollout === 2 && outcome === 'RolledBack');
-  await serve('web v2,proxy v2');
-  assert.deepEqual(told().web, [1, 1]);
+  await apply(apps, configOf('proxy', 'bad', 'keepalive_timeot 65;'));
+  await stands(apps, 'proxy', ({ rollout, outcome }) => rollout === 2 && outcome === 'RolledBack');
+  await serve(apps, 'web v2,proxy v2');
+  assert.deepEqual(told(apps).web, [1, 1]);
 });
 
-async function apply(...items: readonly object[]): Promise<void> {
-  await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+async function apply({ namespace }: Apps, ...items: readonly object[]): Promise<void> {
+  await kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
 }
 
-async function serve(expected: string): Promise<void> {
+async function serve({ pods }: Apps, expected: string): Promise<void> {
   const answers = () =>
     Promise.all(
       pods.list().map(async ({ status }) => {
@@ -72,15 +60,19 @@ async function serve(expected: string): Promise<void> {
   await until(`both pods serve ${expected}`, async () => (await answers()).every((it) => it === expected), 60_000);
 }
 
-async function stands(app: App, holds: (status: NonNullable<ReloadPolicy['status']>) => boolean): Promise<void> {
-  const status = () => policies.get(`${NAMESPACE}/${app}`)?.status ?? {};
+async function stands(
+  { namespace, policies }: Apps,
+  app: App,
+  holds: (status: NonNullable<ReloadPolicy['status']>) => boolean,
+): Promise<void> {
+  const status = () => policies.get(`${namespace}/${app}`)?.status ?? {};
   await until(`policy ${app} stands so`, () => holds(status()), 60_000).catch((error: unknown) => {
     throw new Error(`${String(error)}: ${JSON.stringify(status(), null, 1)}`);
   });
 }
 
 /** How often each pod's app was signalled. */
-function told(): Readonly<Record<App, readonly number[]>> {
+function told({ pods }: Apps): Readonly<Record<App, readonly number[]>> {
   const signals = (app: App) =>
     pods.list().map((pod) => linesOf(pod, app).filter((line) => line.includes('signal 1 (SIGHUP) received')).length);
   return { web: signals('web'), proxy: signals('proxy') };

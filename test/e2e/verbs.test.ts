@@ -1,19 +1,13 @@
-/** What people say to a rollout, and what comes of it: four nginx pods, which are counted by what nginx was told in its own log. */
+/** What people say to a rollout, and what comes of it: nginx pods, which are counted by what nginx was told in its own log. */
 
 import assert from 'node:assert/strict';
 import type { Reload } from '../../crds/reload.ts';
-import { counts, each, type Fleet, openFleet, since } from '../support/fleet.ts';
+import { counts, each, type Fleet, since } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { badPage, nginxFleet, page } from '../support/nginx-fleet.ts';
-import { storiesOf } from '../support/story.ts';
 import { stays } from '../support/stays.ts';
+import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
-
-const story = storiesOf(async (cluster, operator) => {
-  const fleet = await openFleet('e2e-verbs', nginxFleet({ replicas: 4, waves: QUICK, maxUnavailable: '50%' }), cluster, operator);
-  await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], ALICE);
-  return fleet;
-});
 
 const QUICK = [
   { upTo: 1, bake: '1s' },
@@ -30,48 +24,58 @@ const APPROVED = [
   { upTo: '100%', bake: '1s' },
 ];
 
-story('a wave that needs approval opens for nobody who lies about their name, nor out of turn, but for who approves it', async (fleet) => {
-  await fleet.patch({ waves: APPROVED });
-  const rollout = await begun(fleet, page('v2'), /waits for approval/);
-  assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
-  await assert.rejects(
-    say(fleet, rollout, { approve: { wave: 2, by: 'bob' } }, ALICE_IS),
-    /spec\.approve\.by must be your own user name, alice, or be left out/,
-  );
-  await say(fleet, rollout, { approve: { wave: 3, by: 'alice' } }, ALICE_IS);
-  const refused = await heard(fleet, rollout, 'approve', (it) => it.refused !== undefined);
-  assert.equal(refused.refused, 'wave 2 comes before wave 3');
-  assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
+const fleetOf = (replicas: number) => nginxFleet({ replicas, waves: QUICK, maxUnavailable: 2 });
+const withOnePod = storiesOf(fleetOf(1));
+const withTwoPods = storiesOf(fleetOf(2));
+const withFourPods = storiesOf(fleetOf(4));
 
-  await say(fleet, rollout, { approve: { wave: 2, by: 'alice', reason: 'the canary looks good' } }, ALICE_IS);
-  const { status } = await fleet.ended(rollout);
-  assert.equal(status?.outcome, 'Succeeded');
-  assert.deepEqual(
-    status?.waves?.map(({ approvedBy }) => approvedBy),
-    [undefined, 'alice', undefined],
-  );
-  assert.deepEqual(fleet.told(), each(fleet.told(), 1));
-  const events = (await fleet.events()).map(({ reason, message }) => `${reason} ${message}`);
-  for (const told of [/^VerbRefused .*wave 2 comes before wave 3/, /^Approved .*wave 2 approved by alice: the canary looks good/])
-    assert.ok(
-      events.some((event) => told.test(event)),
-      `${told} in ${events.join('\n')}`,
+withFourPods(
+  'a wave that needs approval opens for nobody who lies about their name, nor out of turn, but for who approves it',
+  async (fleet) => {
+    await admitAlice(fleet);
+    await fleet.patch({ waves: APPROVED });
+    const rollout = await begun(fleet, page('v2'), /waits for approval/);
+    assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
+    await assert.rejects(
+      say(fleet, rollout, { approve: { wave: 2, by: 'bob' } }, ALICE_IS),
+      /spec\.approve\.by must be your own user name, alice, or be left out/,
     );
-});
+    await say(fleet, rollout, { approve: { wave: 3, by: 'alice' } }, ALICE_IS);
+    const refused = await heard(fleet, rollout, 'approve', (it) => it.refused !== undefined);
+    assert.equal(refused.refused, 'wave 2 comes before wave 3');
+    assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
 
-story('who approves without a name is known by what they wrote with', async (fleet) => {
+    await say(fleet, rollout, { approve: { wave: 2, by: 'alice', reason: 'the canary looks good' } }, ALICE_IS);
+    const { status } = await fleet.ended(rollout);
+    assert.equal(status?.outcome, 'Succeeded');
+    assert.deepEqual(
+      status?.waves?.map(({ approvedBy }) => approvedBy),
+      [undefined, 'alice', undefined],
+    );
+    assert.deepEqual(fleet.told(), each(fleet.told(), 1));
+    const events = (await fleet.events()).map(({ reason, message }) => `${reason} ${message}`);
+    for (const told of [/^VerbRefused .*wave 2 comes before wave 3/, /^Approved .*wave 2 approved by alice: the canary looks good/])
+      assert.ok(
+        events.some((event) => told.test(event)),
+        `${told} in ${events.join('\n')}`,
+      );
+  },
+);
+
+withTwoPods('who approves without a name is known by what they wrote with', async (fleet) => {
+  await fleet.patch({ waves: [QUICK[0], { ...QUICK[1], approval: 'Required' }] });
   const before = fleet.told();
-  const rollout = await begun(fleet, page('v3'), /waits for approval/);
+  const rollout = await begun(fleet, page('v2'), /waits for approval/);
   await say(fleet, rollout, { approve: { wave: 2 } });
   const { status } = await fleet.ended(rollout);
   assert.equal(status?.waves?.[1]?.approvedBy, 'field manager kubectl-patch');
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
 });
 
-story('a pause holds, also where its Reload is deleted, and when it is taken away the rollout goes on', async (fleet) => {
+withTwoPods('a pause holds, also where its Reload is deleted, and when it is taken away the rollout goes on', async (fleet) => {
   const before = fleet.told();
   await fleet.patch({ waves: SLOW });
-  const rollout = await begun(fleet, page('v4'), /bakes/);
+  const rollout = await begun(fleet, page('v2'), /bakes/);
   await say(fleet, rollout, { pause: { reason: 'lunch' } });
   await fleet.until(
     'it is paused',
@@ -81,7 +85,7 @@ story('a pause holds, also where its Reload is deleted, and when it is taken awa
   await until('its Reload is made again', async () => (await fleet.reload(rollout))?.spec.pause?.reason === 'lunch');
   await fleet.patch({ waves: QUICK });
   // Thrice the bake by now.
-  await stays('only the canary was told', () => counts(since(before, fleet.told())).join() === '0,0,0,1', 3000);
+  await stays('only the canary was told', () => counts(since(before, fleet.told())).join() === '0,1', 3000);
 
   await kubectl([
     'patch',
@@ -97,10 +101,10 @@ story('a pause holds, also where its Reload is deleted, and when it is taken awa
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
 });
 
-story('promoted to wave 2, it opens that one at once, and bakes there; promoted fully, it is over', async (fleet) => {
+withFourPods('promoted to wave 2, it opens that one at once, and bakes there; promoted fully, it is over', async (fleet) => {
   const before = fleet.told();
   await fleet.patch({ waves: SLOW });
-  const rollout = await begun(fleet, page('v5'), /bakes/);
+  const rollout = await begun(fleet, page('v2'), /bakes/);
   await say(fleet, rollout, { promote: { wave: 2 } });
   await fleet.until('wave 2 bakes', ({ wave, bakeStartedAt }) => wave === 2 && bakeStartedAt !== undefined);
   assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
@@ -112,23 +116,29 @@ story('promoted to wave 2, it opens that one at once, and bakes there; promoted 
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
 });
 
-story('aborted, it takes back whom it reached; of two verbs at once the one that ends it is heard first', async (fleet) => {
+withTwoPods('aborted, it takes back whom it reached; of two verbs at once the one that ends it is heard first', async (fleet) => {
+  await admitAlice(fleet);
+  await fleet.patch({ waves: SLOW });
   const before = fleet.told();
-  const rollout = await begun(fleet, page('v6'), /bakes/);
+  const rollout = await begun(fleet, page('v2'), /bakes/);
   await say(fleet, rollout, { promote: {}, abort: { by: 'alice', reason: 'wrong day' } }, ALICE_IS);
   const { status } = await fleet.ended(rollout);
   assert.deepEqual([status?.outcome, status?.because], ['Aborted', 'aborted by alice: wrong day']);
   const promoted = await heard(fleet, rollout, 'promote', () => true);
   assert.match(promoted.refused ?? '', /its members are on their way back to stable already|the rollout has ended: Aborted/);
-  assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
-  await fleet.serves('v5');
+  assert.deepEqual(counts(since(before, fleet.told())), [0, 2]);
+  await fleet.serves('v1');
   await assert.rejects(say(fleet, rollout, { pause: {} }), /the rollout has ended: of it only retry can still be said/);
 });
 
-story('a person may let what was aborted be tried again, and says why', async (fleet) => {
+withTwoPods('a person may let what was aborted be tried again, and says why', async (fleet) => {
+  await admitAlice(fleet);
+  await fleet.patch({ waves: SLOW });
+  const rollout = await begun(fleet, page('v2'), /bakes/);
+  await say(fleet, rollout, { abort: { reason: 'wrong day' } });
+  await fleet.ended(rollout);
   const before = fleet.told();
   await fleet.patch({ waves: QUICK });
-  const rollout = fleet.status().rollout ?? 0;
   await assert.rejects(say(fleet, rollout, { retry: {} }), /reason/);
   await say(fleet, rollout, { retry: { by: 'alice', reason: 'it is the right day' } }, ALICE_IS);
   const { spec, status } = await fleet.ended(rollout + 1);
@@ -138,9 +148,9 @@ story('a person may let what was aborted be tried again, and says why', async (f
   assert.deepEqual([answer?.rollout, answer?.reason], [rollout + 1, 'it is the right day']);
 });
 
-story('a bad revision that is retried fails again, at the canary; of the older rollout nothing is left to retry', async (fleet) => {
+withTwoPods('a bad revision that is retried fails again, at the canary; of the older rollout nothing is left to retry', async (fleet) => {
   const before = fleet.told();
-  const first = (await fleet.rollOut(badPage('v7'))).spec.rollout ?? 0;
+  const first = (await fleet.rollOut(badPage('v2'))).spec.rollout ?? 0;
   await say(fleet, first, { retry: { reason: 'a hope' } });
   assert.equal((await fleet.ended(first + 1)).status?.outcome, 'RolledBack');
   assert.deepEqual(
@@ -158,29 +168,33 @@ story('a bad revision that is retried fails again, at the canary; of the older r
   assert.equal(fleet.status().rollout, first + 1);
 });
 
-story('undone, the fleet goes to an older revision, and what the sources say is passed over until it is something else', async (fleet) => {
-  const older = fleet.status().stableRevision ?? '';
-  await fleet.rollOut(page('v8'));
-  const before = fleet.told();
-  const last = fleet.status().rollout ?? 0;
-  const wish = await wishFor(fleet, older, 'v8 is slow', ALICE_IS, 'alice');
-  const { spec, status } = await fleet.ended(last + 1);
-  assert.deepEqual([status?.outcome, spec.revision, spec.because], ['Succeeded', older, 'undone by alice: v8 is slow']);
-  await fleet.serves('v6');
-  assert.deepEqual(since(before, fleet.told()), each(before, 1));
-  const closed = await answered(fleet, wish, (it) => it.outcome !== undefined);
-  assert.deepEqual([closed.outcome, closed.answer?.rollout], ['Succeeded', last + 1]);
+withTwoPods(
+  'undone, the fleet goes to an older revision, and what the sources say is passed over until it is something else',
+  async (fleet) => {
+    await admitAlice(fleet);
+    const older = fleet.status().stableRevision ?? '';
+    await fleet.rollOut(page('v2'));
+    const before = fleet.told();
+    const last = fleet.status().rollout ?? 0;
+    const wish = await wishFor(fleet, older, 'v2 is slow', ALICE_IS, 'alice');
+    const { spec, status } = await fleet.ended(last + 1);
+    assert.deepEqual([status?.outcome, spec.revision, spec.because], ['Succeeded', older, 'undone by alice: v2 is slow']);
+    await fleet.serves('v1');
+    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+    const closed = await answered(fleet, wish, (it) => it.outcome !== undefined);
+    assert.deepEqual([closed.outcome, closed.answer?.rollout], ['Succeeded', last + 1]);
 
-  const version = await fleet.edit(page('v8'), { 'example.com/commit': 'again' });
-  await fleet.until('the edit is seen', (it) => it.observedSources?.[0]?.resourceVersion === version);
-  assert.match(fleet.status().because ?? '', /undone by alice: v8 is slow/);
-  await stays('nobody is told', () => counts(since(before, fleet.told())).every((count) => count === 1), 1000);
+    const version = await fleet.edit(page('v2'), { 'example.com/commit': 'again' });
+    await fleet.until('the edit is seen', (it) => it.observedSources?.[0]?.resourceVersion === version);
+    assert.match(fleet.status().because ?? '', /undone by alice: v2 is slow/);
+    await stays('nobody is told', () => counts(since(before, fleet.told())).every((count) => count === 1), 1000);
 
-  assert.equal((await fleet.rollOut(page('v9'))).status?.outcome, 'Succeeded');
-  await fleet.serves('v9');
-});
+    assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
+    await fleet.serves('v3');
+  },
+);
 
-story('a wish for a revision that is not kept, or is stable already, is refused in words on the wish itself', async (fleet) => {
+withOnePod('a wish for a revision that is not kept, or is stable already, is refused in words on the wish itself', async (fleet) => {
   const before = fleet.told();
   const { rollout, stableRevision = '' } = fleet.status();
   for (const [revision, because] of [
@@ -245,6 +259,10 @@ async function answered({ cluster, namespace }: Fleet, wish: string, is: (status
 
 function reloadOf(revision: string, metadata: object, spec: object = { because: 'just so' }): string {
   return JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'Reload', metadata, spec: { policy: 'web', revision, ...spec } });
+}
+
+async function admitAlice({ namespace }: Fleet): Promise<void> {
+  await kubectl(['apply', '-n', namespace, '-f', '-'], ALICE);
 }
 
 const ALICE_IS = ['--as=alice'];

@@ -3,31 +3,21 @@
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { CANARY, hitsIn } from '../support/canary.ts';
-import { openFleet } from '../support/fleet.ts';
+import { type Fleet, makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { everythingSaid } from '../support/said.ts';
-import { storiesOf } from '../support/story.ts';
+import { storiesOf, story } from '../support/story.ts';
 
-const story = storiesOf((cluster, operator) =>
-  openFleet(
-    'e2e-hygiene',
-    appFleet({ replicas: 2, waves: '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
-    cluster,
-    operator,
-  ),
-);
+const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';
+const withSecret = storiesOf(appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }));
 
-story('a Secret goes to every member, and one that its app quotes as it refuses comes back', async (fleet) => {
-  const good = await fleet.rollOut(appConfig('v2', { password: CANARY }));
-  assert.equal(good.status?.outcome, 'Succeeded', good.status?.because);
-  const bad = await fleet.rollOut(appConfig('v3', { refuse: `cannot log in with ${CANARY}` }));
-  assert.equal(bad.status?.outcome, 'RolledBack');
-  assert.match(bad.status?.because ?? '', /refused \S+: POST \S+ answered 500; back on /);
-});
+withSecret('a Secret goes to every member, and one that its app quotes as it refuses comes back', rollOutGoodAndBad);
 
-story(
+withSecret(
   'of all logs, objects, Events, metrics, arguments and environments of the run, none has the canary that is in the Secrets',
-  async ({ namespace, operator }) => {
+  async (fleet) => {
+    const { namespace, operator } = fleet;
+    await rollOutGoodAndBad(fleet);
     const said = await everythingSaid(operator);
     for (const where of [
       new RegExp(`/podlogs/${namespace}_web-\\S+/fleet-reload/`),
@@ -49,6 +39,7 @@ story(
 );
 
 story('what is planted in a ConfigMap, as it is or in base64, is found', async ({ namespace, operator }) => {
+  await makeAnew(namespace);
   const planted = { 'as-it-is': CANARY, encoded: Buffer.from(`user:${CANARY}`).toString('base64') };
   for (const [name, text] of Object.entries(planted))
     await kubectl(['create', 'configmap', name, '-n', namespace, `--from-literal=a=${text}`]);
@@ -62,3 +53,11 @@ story('what is planted in a ConfigMap, as it is or in base64, is found', async (
     await kubectl(['delete', 'configmap', '-n', namespace, ...Object.keys(planted)]);
   }
 });
+
+async function rollOutGoodAndBad(fleet: Fleet): Promise<void> {
+  const good = await fleet.rollOut(appConfig('v2', { password: CANARY }));
+  assert.equal(good.status?.outcome, 'Succeeded', good.status?.because);
+  const bad = await fleet.rollOut(appConfig('v3', { refuse: `cannot log in with ${CANARY}` }));
+  assert.equal(bad.status?.outcome, 'RolledBack');
+  assert.match(bad.status?.because ?? '', /refused \S+: POST \S+ answered 500; back on /);
+}

@@ -1,17 +1,15 @@
 /** Runs behind all other e2e tests: nothing of ours has written to what a user made, whatever was rolled out, refused, undone or killed meanwhile. */
 
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
-import { openFleet } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { type Managed, type Manager, managedBefore, managedIn } from '../support/managers.ts';
+import { type Managed, managedBefore, managedIn, type Manager } from '../support/managers.ts';
 import { storiesOf } from '../support/story.ts';
 
 const WAVES = '[{ upTo: 100%, bake: 0s }]';
 
-const story = storiesOf((cluster, operator) =>
-  openFleet('e2e-untouched', appFleet({ replicas: 1, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }), cluster, operator),
-);
+const story = storiesOf(appFleet({ replicas: 1, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }));
 
 story('a good revision and a bad one leave no trace of ours on what the user made', async (fleet) => {
   assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
@@ -24,7 +22,7 @@ story('a good revision and a bad one leave no trace of ours on what the user mad
   assert.deepEqual(touched(all), []);
 });
 
-story('nor do all the stories before', async () => {
+test('nor do all the stories before', () => {
   assert.deepEqual(touched(managedBefore()), []);
 });
 
@@ -38,6 +36,7 @@ story('what one of ours writes to a source, or to a Namespace, is found', async 
     `Namespace ${namespace}: kubectl-reload`,
     `Secret ${namespace}/web-config: fleet-reload`,
   ]);
+  // The next run of this file looks through what this story leaves.
   await kubectl(['annotate', 'secret', 'web-config', '-n', namespace, 'example.com/a-']);
   await kubectl(['annotate', 'namespace', namespace, 'example.com/a-', 'fleetreload.dev/freeze-']);
 });

@@ -6,7 +6,6 @@ import { parseAllDocuments } from 'yaml';
 import { applyDefinitions } from '../support/definitions.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
-import { helm } from '../support/operator.ts';
 import { until } from '../support/until.ts';
 
 const SHOP = 'kept-shop';
@@ -20,8 +19,6 @@ const RULES = ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding', 
 let rules = '';
 
 before(async () => {
-  // That of the tests before is of all namespaces.
-  await helm('uninstall', '--ignore-not-found', '--wait');
   await applyDefinitions();
   await Promise.all([SHOP, ELSEWHERE].map(makeAnew));
   for (const namespace of [SHOP, ELSEWHERE])

@@ -5,7 +5,8 @@ import type { Cluster } from './cluster.ts';
 import { isReady, linesOf, type Pod } from './containers.ts';
 import { kubectl } from './kubectl.ts';
 import type { Operator } from './operator.ts';
-import { keepLogs, keepWords } from './said.ts';
+import { podsAreLetIn } from './pods-let-in.ts';
+import { keepLogs } from './said.ts';
 import { stays } from './stays.ts';
 import { until } from './until.ts';
 
@@ -14,6 +15,8 @@ export type Fleet = {
   readonly namespace: string;
   readonly cluster: Cluster;
   readonly operator: Operator;
+  /** How many pods the fleet began with. */
+  readonly replicas: number;
   /** What the API server says of the policy of that name; empty before the operator has looked. */
   readonly status: (policy?: string) => ReloadPolicyStatus;
   /** Every status of `web` since the start, oldest first. */
@@ -45,7 +48,6 @@ export type Fleet = {
   readonly scale: (replicas: number) => Promise<void>;
   /** Every pod is Ready, and its sidecar is connected to the present leader. */
   readonly whole: (replicas: number) => Promise<void>;
-  readonly close: () => Promise<void>;
 };
 
 export type Told = Readonly<Record<string, number>>;
@@ -91,6 +93,7 @@ export async function openFleet(
     namespace,
     cluster,
     operator,
+    replicas: kind.replicas,
     status,
     statuses: () => statuses,
     pods,
@@ -144,14 +147,6 @@ export async function openFleet(
         },
         120_000,
       ),
-    close: async () => {
-      pods().forEach(keepLogs);
-      try {
-        await keepWords(namespace, operator);
-      } finally {
-        await kubectl(['delete', 'namespace', namespace, '--ignore-not-found', '--wait=false']);
-      }
-    },
   };
 
   await fleet.edit(kind.first);
@@ -162,6 +157,7 @@ export async function openFleet(
   );
   await apply(kind.manifests.pods);
   await fleet.whole(kind.replicas);
+  if (kind.replicas === 0) await podsAreLetIn(namespace);
   return fleet;
 }
 

@@ -4,14 +4,33 @@ import { pidOf } from './containers.ts';
 import { counts, each, type Fleet, since, type Told } from './fleet.ts';
 import { until } from './until.ts';
 
-/** How often each app of three was told before a rollout, and the rollout's number. */
+/** How often each app was told before a rollout, and the rollout's number. */
 export type Start = { readonly old: Told; readonly rollout: number };
 
-/** Whatever the story before did: two replicas of the operator, three pods that are Ready and connected. */
+/** Waits for two replicas of the operator, and until all pods are Ready and connected. */
 export async function atRest(fleet: Fleet): Promise<Start> {
   await fleet.operator.settle();
-  await fleet.whole(3);
+  await fleet.whole(fleet.replicas);
   return { old: fleet.told(), rollout: (fleet.status().rollout ?? 0) + 1 };
+}
+
+/** With these waves the canary bakes until the story gives the policy other waves. So the story cannot miss the bake. */
+export const ENDLESS_BAKE = {
+  waves: [
+    { upTo: 1, bake: '1h' },
+    { upTo: '100%', bake: '1s' },
+  ],
+};
+export const SHORT_BAKE = {
+  waves: [
+    { upTo: 1, bake: '1s' },
+    { upTo: '100%', bake: '1s' },
+  ],
+};
+
+/** Each different start of the canary's bake, in all statuses so far. */
+export function canaryBakeStarts(fleet: Fleet): readonly string[] {
+  return [...new Set(fleet.statuses().flatMap(({ wave, bakeStartedAt }) => (wave === 1 && bakeStartedAt ? [bakeStartedAt] : [])))];
 }
 
 /** An edit, and the name of the one member that runs it. */

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../operator/kube/watch-events.ts';
 import type { Cluster } from './cluster.ts';
-import { isReady, linesOf, type Pod, pidOf, restartsOf } from './containers.ts';
+import { isReady, linesOf, pidOf, type Pod, restartsOf } from './containers.ts';
 import { assertOwnCluster, isShared, kubectl, onCluster } from './kubectl.ts';
 import { keepLogs } from './said.ts';
 import { until } from './until.ts';
@@ -37,10 +37,23 @@ export const USUAL_LEASE = ['lease.duration=15s', 'lease.renewDeadline=10s', 'le
 const ALLOWED = ['secrets.enabled=true'];
 const LEADER = 'fleetreload.dev/leader';
 
+/** What `describeInstall` gave after the last install of this process. */
+let lastInstall = '';
+
 /** Installs our release with these values, whatever a story did to it before. An operator that stories share is only followed. */
 export async function installOperator(cluster: Cluster, values: readonly string[] = []): Promise<Operator> {
-  if (!isShared() || values.length > 0) await applyOperator(values);
+  const isOwn = !isShared() || values.length > 0;
+  if (isOwn && lastInstall !== (await describeInstall(values))) {
+    await applyOperator(values);
+    lastInstall = await describeInstall(values);
+  }
   return await followOperator(cluster);
+}
+
+/** The result changes with the values, with each change of a Deployment, and with each change by Helm, which keeps a Secret for each revision. */
+async function describeInstall(values: readonly string[]): Promise<string> {
+  const versions = 'jsonpath={.items[*].metadata.uid} {.items[*].metadata.generation}';
+  return `${values.join()} ${await kubectl(['get', 'deployments,secrets', '-n', SYSTEM, '-o', versions])}`;
 }
 
 /** The one that is installed already, whoever did it. */

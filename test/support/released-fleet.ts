@@ -29,7 +29,6 @@ export type ReleasedFleet = {
   readonly until: (what: string, holds: (status: Status) => boolean) => Promise<void>;
   /** The record of the last rollout. */
   readonly reload: () => Promise<Reload>;
-  readonly close: () => Promise<void>;
 };
 
 export type Way = 'restart' | 'hot';
@@ -69,7 +68,6 @@ export async function openReleasedFleet(way: Way, namespace: string, { values = 
     kubectl: run,
     until: (what, holds) => untilIt(what, () => holds(status())),
     reload: async () => JSON.parse(await run('get', 'reload', `web-${status().rollout}`, '-o', 'json')) as Reload,
-    close: async () => void (await kubectl(['delete', 'namespace', namespace, '--ignore-not-found', '--wait=false'])),
   };
   const made = {
     apiVersion: 'fleetreload.dev/v1alpha1',

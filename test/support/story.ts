@@ -2,8 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { KubeObject } from '../../operator/kube/watch-events.ts';
 import { type Cluster, openCluster } from './cluster.ts';
 import { linesOf } from './containers.ts';
 import { type Fleet, type Kind, openFleet } from './fleet.ts';
@@ -11,7 +12,7 @@ import { kubectl } from './kubectl.ts';
 import { installOperator, type Operator } from './operator.ts';
 import { keepWords } from './said.ts';
 
-/** What a story gets. The story creates the namespace, usually with `openFleet`. The namespace is deleted after the story. */
+/** What a story gets. The story creates the namespace, usually with `openFleet`. It is deleted after the story, as is each `NAMESPACE-…`. */
 export type Stage = { readonly namespace: string; readonly cluster: Cluster; readonly operator: Operator; readonly t: TestContext };
 
 /** `values` are for the chart, as `--set` takes them. Only stories in test/disruptive can have values. */
@@ -32,9 +33,7 @@ export function story(title: string, act: (stage: Stage) => Promise<void>, { val
       if (error instanceof Error) error.stack = `${error.stack}\n${await describeState(stage)}`;
       throw error;
     } finally {
-      // The tier `hygiene` searches these for the bytes of Secrets.
-      if (process.env['HYGIENE'] !== undefined) await keepWords(namespace, operator);
-      await cluster.kube.remove(`/api/v1/namespaces/${namespace}`).catch(() => {});
+      await removeNamespaces(stage);
     }
   });
 }
@@ -48,6 +47,15 @@ export function story(title: string, act: (stage: Stage) => Promise<void>, { val
 export function storiesOf(kind: Kind, options: StoryOptions = {}) {
   return (title: string, act: (fleet: Fleet, t: TestContext) => Promise<void>): void =>
     story(title, async ({ namespace, cluster, operator, t }) => act(await openFleet(namespace, kind, cluster, operator), t), options);
+}
+
+async function removeNamespaces({ namespace, cluster: { kube }, operator }: Stage): Promise<void> {
+  const { items } = await kube.list<KubeObject>('/api/v1/namespaces');
+  for (const name of items.map(({ metadata }) => metadata.name).filter((it) => `${it}-`.startsWith(`${namespace}-`))) {
+    // The tier `hygiene` searches these for the bytes of Secrets.
+    if (process.env['HYGIENE'] !== undefined) await keepWords(name, operator);
+    await kube.remove(`/api/v1/namespaces/${name}`).catch(() => {});
+  }
 }
 
 /** At most 45 lines: what an engineer on call asks for first. */

@@ -1,20 +1,16 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import type { Fleet } from './fleet.ts';
 import type { Ended } from './plugin.ts';
-import type { storiesOf } from './story.ts';
 
 /** What was typed and what came of it, as a text that is kept: names that are made by chance and times are masked. UPDATE=1 writes it anew. */
 export type Transcript = {
   readonly add: (command: string, ended: Ended) => void;
-  /** What was added is what the file has under that title. */
+  /** What was added since the last call is what the file has under that title. */
   readonly matches: (title: string) => void;
-  /** What was added: with it, what comes next would match nothing. */
-  readonly forget: () => void;
 };
 
-export function transcript(file: string): Transcript {
-  const mask = masking();
+export function transcript(file: string, namespace: string): Transcript {
+  const mask = masking(namespace);
   let added = '';
   return {
     add: (command, { status, stdout, stderr }) => {
@@ -22,29 +18,12 @@ export function transcript(file: string): Transcript {
     },
     matches: (title) => {
       const kept = sectionsOf(file);
-      if (process.env['UPDATE']) write(file, kept.set(title, added));
-      else assert.equal(added, kept.get(title), `${file} has something else under "${title}": UPDATE=1 writes it anew`);
-    },
-    forget: () => {
+      const section = added;
       added = '';
+      if (process.env['UPDATE']) write(file, kept.set(title, section));
+      else assert.equal(section, kept.get(title), `${file} has something else under "${title}": UPDATE=1 writes it anew`);
     },
   };
-}
-
-/** Stories of which each keeps what it says under its own title. */
-export function keptIn(
-  said: Transcript,
-  story: ReturnType<typeof storiesOf>,
-): (title: string, act: (fleet: Fleet) => Promise<void>) => void {
-  return (title, act) =>
-    story(title, async (fleet) => {
-      try {
-        await act(fleet);
-        said.matches(title);
-      } finally {
-        said.forget();
-      }
-    });
 }
 
 function sectionsOf(file: string): Map<string, string> {
@@ -64,7 +43,7 @@ function write(file: string, sections: ReadonlyMap<string, string>): void {
 }
 
 /** The same name is the same mask, whenever it comes. */
-function masking(): (text: string) => string {
+function masking(namespace: string): (text: string) => string {
   const names = new Map<string, string>();
   const count: Record<string, number> = {};
   const masked = (what: string) => (name: string) => {
@@ -74,6 +53,7 @@ function masking(): (text: string) => string {
   };
   return (text) =>
     text
+      .replaceAll(namespace, '<namespace>')
       .replaceAll(/\b[0-9a-f]{16}\b/g, masked('revision'))
       // Which of them is the canary, their names decide.
       .replaceAll(/\bweb-[0-9a-z]{6,10}-[0-9a-z]{5}\b/g, '<pod>')

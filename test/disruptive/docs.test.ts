@@ -1,0 +1,44 @@
+/** The pages whose commands a new user types, typed on a real cluster. These pages change the install. */
+
+import { test } from 'node:test';
+import { parseAllDocuments, stringify } from 'yaml';
+import { importImage, kubectl, onCluster } from '../support/kubectl.ts';
+import { SYSTEM } from '../support/operator.ts';
+import { examples } from '../support/pages.ts';
+import { story } from '../support/story.ts';
+import { walk } from '../support/walkthrough.ts';
+
+test('docs/quickstart.md does what it says', async (t) => {
+  t.after(() => kubectl(['delete', 'namespace', 'quickstart', '--ignore-not-found', '--timeout=120s']));
+  // A new user has nothing yet. Definitions stay when the release goes, and tests of the API alone brought theirs by kubectl.
+  await onCluster('helm', 'uninstall', 'fleet-reload', '-n', SYSTEM, '--ignore-not-found', '--wait');
+  const definitions = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
+  await kubectl(['delete', 'customresourcedefinitions', ...definitions, '--ignore-not-found', '--timeout=120s']);
+  await walk('docs/quickstart.md');
+});
+
+story('docs/external-config.md does what it says', async ({ t }) => {
+  t.after(() => kubectl(['delete', 'namespace', 'config-demo', '--ignore-not-found', '--timeout=120s']));
+  await importImage('busybox');
+  // Tests of the API alone bring it by kubectl, and Helm takes over nothing that is not its own.
+  await kubectl(['delete', 'customresourcedefinition', 'externalconfigs.fleetreload.dev', '--ignore-not-found', '--timeout=60s']);
+  await walk('docs/external-config.md');
+});
+
+story('the API server takes every example of every page', async () => {
+  // The release has this kind only where it is turned on.
+  const definition = 'crds/fleetreload.dev_externalconfigs.yaml';
+  await kubectl(['apply', '-f', definition]);
+  await kubectl(['wait', '--for=condition=Established', '--timeout=30s', '-f', definition]);
+  for (const { page, line, text } of examples()) {
+    // Of its namespace only the example knows.
+    const objects = parseAllDocuments(text)
+      .map((document) => document.toJS() as { readonly metadata: object })
+      .map((object) => ({ ...object, metadata: { ...object.metadata, namespace: 'default' } }));
+    const manifests = objects.map((object) => stringify(object)).join('---\n');
+    await kubectl(['create', '--dry-run=server', '-f', '-'], manifests).catch((error: unknown) => {
+      throw new Error(`${page}:${line} is not taken`, { cause: error });
+    });
+  }
+  await kubectl(['delete', '-f', definition, '--timeout=120s']);
+});

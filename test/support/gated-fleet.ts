@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { appFleet } from './app-fleet.ts';
+import { counts, type Fleet, since } from './fleet.ts';
+
+/** An app that takes every config, says it is Ready, and is not well with some. */
+export const GATED_FLEET = appFleet({
+  replicas: 2,
+  waves: '[{ upTo: 1, bake: 4s }, { upTo: 100%, bake: 1s }]',
+  maxUnavailable: 2,
+  reloadMs: 0,
+  source: 'ConfigMap',
+});
+
+/** The policy's gates, and no others. */
+export function gated(fleet: Fleet, gates: object): Promise<void> {
+  return fleet.patch({ gates: { http: null, metrics: null, job: null, ...gates } });
+}
+
+/** An edit that the canary takes and that is then taken back: it is told twice, and the other pod never. */
+export async function comesBack(fleet: Fleet, content: string): Promise<{ readonly because: string; readonly canary: string }> {
+  const before = fleet.told();
+  const reload = await fleet.rollOut(content);
+  assert.equal(reload.status?.outcome, 'RolledBack');
+  const told = since(before, fleet.told());
+  assert.deepEqual(counts(told), [0, 2]);
+  const [canary = ''] = Object.entries(told).flatMap(([name, count]) => (count > 0 ? [name] : []));
+  return { because: reload.status?.because ?? '', canary };
+}

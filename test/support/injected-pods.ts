@@ -1,0 +1,62 @@
+import type { Pod } from './containers.ts';
+import type { Fleet, Kind } from './fleet.ts';
+import { nginxFleet } from './nginx-fleet.ts';
+import { INJECT, plainFleet } from './plain-fleet.ts';
+
+export const CONFIGURATION = 'mutatingwebhookconfigurations.admissionregistration.k8s.io';
+
+/** nginx pods that get their sidecar from the webhook. */
+export function injectedFleet(replicas: number): Kind {
+  const waves = [
+    { upTo: 1, bake: '2s' },
+    { upTo: '100%', bake: '0s' },
+  ];
+  return plainFleet(nginxFleet({ replicas, waves, maxUnavailable: 2 }));
+}
+
+/** A pod that is only tried. */
+export async function isInjected(fleet: Fleet): Promise<boolean> {
+  const made = await fleet.cluster.kube.create<Pod>(`/api/v1/namespaces/${fleet.namespace}/pods`, JSON.parse(aPod('tried')), {
+    query: { dryRun: 'All' },
+  });
+  return hasSidecar(made);
+}
+
+export function hasSidecar(pod: object): boolean {
+  const { spec } = pod as { readonly spec: { readonly initContainers?: readonly { readonly name: string }[] } };
+  return (spec.initContainers ?? []).some(({ name }) => name === 'fleet-reload');
+}
+
+export function messageOf(fleet: Fleet): string {
+  return fleet.status().conditions?.find(({ type }) => type === 'Ready')?.message ?? '';
+}
+
+/** One more nginx beside the Deployment's. */
+export function aPod(name: string, mount: object = {}): string {
+  const locked = { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } };
+  return JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, labels: { app: 'web', ...INJECT } },
+    spec: {
+      automountServiceAccountToken: false,
+      terminationGracePeriodSeconds: 1,
+      securityContext: { runAsNonRoot: true, runAsUser: 101, runAsGroup: 101, fsGroup: 101, seccompProfile: { type: 'RuntimeDefault' } },
+      containers: [
+        {
+          name: 'nginx',
+          image: 'localhost/nginx:1',
+          securityContext: locked,
+          volumeMounts: [
+            { name: 'web-config', mountPath: '/etc/nginx/conf.d', ...mount },
+            { name: 'tmp', mountPath: '/tmp' },
+          ],
+        },
+      ],
+      volumes: [
+        { name: 'web-config', configMap: { name: 'web-config' } },
+        { name: 'tmp', emptyDir: {} },
+      ],
+    },
+  });
+}
