@@ -1,7 +1,7 @@
 import type { ReloadPolicy } from '../crds/reload-policy.ts';
 import type { Pod } from '../operator/kube/pods.ts';
 import { isOlder } from '../operator/inject/claim.ts';
-import { conflictWith } from '../operator/observe/conflict.ts';
+import { conflictWith } from '../operator/inject/policy-conflict.ts';
 
 /** Which policy has a pod of these already: the older one has it, and this one would send nothing. Null where none has. */
 export function olderOver(policy: ReloadPolicy, pods: readonly Pod[], policies: readonly ReloadPolicy[]): string | null {

@@ -1,4 +1,4 @@
-import { type GateName, gatesIn, type GatesSpec } from '../crds/gates.ts';
+import type { GateName, GatesSpec } from '../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../crds/reload-policy.ts';
 import type { Gate as Measurable } from '../operator/gates/gate.ts';
 import { httpGate } from '../operator/gates/http/http.ts';
@@ -9,6 +9,7 @@ import type { Pod } from '../operator/kube/pods.ts';
 import { faultIn } from '../operator/plan/steps/measured-gates.ts';
 import { planned } from '../operator/observe/planned-policy.ts';
 import type { Measurement } from '../operator/plan/situation.ts';
+import { mapGates } from '../operator/gates/table.ts';
 import { sentenceOf } from './sentence.ts';
 import { serviceIn, throughPods, throughServices } from './through.ts';
 
@@ -26,7 +27,7 @@ const WITHIN_MS = 10_000;
 export async function gatesNow(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GateNow[]> {
   const asked = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, MEMBERS);
   return await Promise.all(
-    gatesIn(policy.spec.gates, async (gate, entry, kind) => {
+    mapGates(policy.spec.gates, async (gate, entry, kind) => {
       const { name } = gate.plan(entry);
       const look = FROM_HERE[kind];
       const now =

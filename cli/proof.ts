@@ -1,4 +1,4 @@
-import { gatesIn } from '../crds/gates.ts';
+import { gatesIn } from '../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../crds/reload-policy.ts';
 
 type Spec = ReloadPolicy['spec'];

@@ -1,20 +1,20 @@
 import { z } from 'zod';
-import { contains } from '../external/events/event.ts';
-import { EVENTS } from '../external/events/table.ts';
-import { PRESETS } from '../external/presets/table.ts';
 import { conditionOf } from './condition.ts';
 import { durationField } from './duration.ts';
+import { BROKERS } from './external/brokers.ts';
+import { contains } from './external/fields.ts';
+import { SERVERS } from './external/servers.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { objectName } from './names.ts';
 import { type Rule, ruled } from './rule.ts';
 import { time } from './time.ts';
 import { mapOf } from './unique.ts';
 
-const names = Object.keys(PRESETS) as readonly (keyof typeof PRESETS)[];
+const names = Object.keys(SERVERS) as readonly (keyof typeof SERVERS)[];
 
-type Schemas = { readonly [Name in keyof typeof PRESETS]: z.ZodOptional<(typeof PRESETS)[Name]['schema']> };
+type Schemas = { readonly [Name in keyof typeof SERVERS]: z.ZodOptional<(typeof SERVERS)[Name]['schema']> };
 const schemas = Object.fromEntries(
-  Object.entries(PRESETS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
+  Object.entries(SERVERS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
 ) as unknown as Schemas;
 
 const From = ruled(z.object(schemas), exactlyOne('from', names));
@@ -43,11 +43,11 @@ const Webhook = z.object({
   secret: named('Secret').describe('A Secret of the same namespace, with the key webhookSecret.'),
   contains: contains(),
 });
-type EventSchemas = { readonly [Name in keyof typeof EVENTS]: z.ZodOptional<(typeof EVENTS)[Name]['schema']> };
+type EventSchemas = { readonly [Name in keyof typeof BROKERS]: z.ZodOptional<(typeof BROKERS)[Name]['schema']> };
 const events = Object.fromEntries(
-  Object.entries(EVENTS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
+  Object.entries(BROKERS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
 ) as unknown as EventSchemas;
-const speakers = ['webhook', ...Object.keys(EVENTS)] as const;
+const speakers = ['webhook', ...Object.keys(BROKERS)] as const;
 
 const RefreshOn = ruled(
   z.object({

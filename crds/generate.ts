@@ -2,8 +2,8 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
-import { GATES } from '../operator/gates/table.ts';
-import { HANDLES } from '../sidecar/handles/index.ts';
+import { GATES } from './gates/gates.ts';
+import { HANDLES } from './handles/handle.ts';
 import { definition } from './definition.ts';
 import { externalConfigKind } from './external-config.ts';
 import { GROUP, type Kind } from './kind.ts';

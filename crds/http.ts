@@ -1,12 +1,10 @@
 import { z } from 'zod';
-import { LOGINS, SCHEMES } from '../sidecar/handles/access.ts';
+import { LOGINS, SCHEMES } from './access.ts';
 import { jsonPath } from './json-path.ts';
 import { dataKey, objectName } from './names.ts';
 import { expression } from './re2.ts';
 import { matches, type Rule, ruled } from './rule.ts';
 import { setOf } from './unique.ts';
-
-export { keysOf, tellAccess } from '../sidecar/handles/access.ts';
 
 export function port() {
   return z.int().min(1).max(65_535).describe("The app's port, on the pod's own loopback.");

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { BECAUSE_MAX, because, LISTED_BECAUSE_MAX } from './because.ts';
 import { Conditions } from './condition.ts';
-import { GATES_MAX } from './gates.ts';
+import { GATES_MAX } from './gates/gates.ts';
 import { RevisionSources, revisionName, SourceKind } from './revision.ts';
 import { Outcome, rolloutNumber, WaveRecords } from './rollout.ts';
 import { Release, RELEASES_MAX } from './release.ts';

@@ -1,8 +1,7 @@
 import { z } from 'zod';
-import { HANDLES } from '../sidecar/handles/index.ts';
 import { durationField } from './duration.ts';
-import { Gates } from './gates.ts';
-import { Handle } from './handle.ts';
+import { Gates } from './gates/gates.ts';
+import { Handle, HANDLES } from './handles/handle.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { Preflight } from './preflight.ts';
 import { ReloadPolicyStatus } from './reload-policy-status.ts';

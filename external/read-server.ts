@@ -5,7 +5,7 @@ import { type Answer, type Ask, failureOf, type Question, TOO_SLOW, type Unanswe
 import { readKeys, readSecretFor } from '../operator/gates/secret-keys.ts';
 import { caFault } from '../operator/gates/trust.ts';
 import type { Kube } from '../operator/kube/client.ts';
-import { keysOf } from '../sidecar/handles/access.ts';
+import { keysOf } from '../crds/access.ts';
 import type { AssumeRole } from './aws-roles.ts';
 import type { Locate } from './locate.ts';
 import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server } from './presets/preset.ts';

@@ -6,7 +6,9 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { Expect } from './handles/expect.ts';
+import type { Access, SourcePath } from '../crds/access.ts';
+
+export type { Access, MountedKey, SourcePath } from '../crds/access.ts';
 
 /** Grows when a frame changes its meaning; a peer of another version is refused with a close reason. */
 export const PROTOCOL_VERSION = 1;
@@ -35,9 +37,6 @@ export type Epoch = readonly [transitions: number, sequence: number];
 
 /** Names one try: `<rollout>.<try>`, such as `7.1`. One (member, revision, attempt) has at most one effect on the app. */
 export type Attempt = string;
-
-/** `configmaps/NAME` or `secrets/NAME`. */
-export type SourcePath = `configmaps/${string}` | `secrets/${string}`;
 
 export type FileEntry = {
   readonly source: SourcePath;
@@ -82,17 +81,6 @@ export const TOO_OLD = 'this sidecar is too old for the handle of its policy: re
 
 /** How the app is told: `kind` is one of sidecar/handles, and the other fields are what that kind tells. */
 export type Handle = { readonly kind: string; readonly verify: Verify | null; readonly [field: string]: unknown };
-
-/** A key of a ConfigMap or Secret that is mounted into the sidecar alone. */
-export type MountedKey = { readonly source: SourcePath; readonly key: string };
-
-/** How a request reaches the app, where that is not plain HTTP without a login, and what is expected of its answer. No login is in it, only the name of the Secret that has it. */
-export type Access = {
-  readonly scheme: 'HTTP' | 'HTTPS';
-  readonly ca: MountedKey | null;
-  readonly auth: { readonly type: 'Basic' | 'Bearer'; readonly secret: string } | null;
-  readonly expect: Expect;
-};
 
 export type Verify =
   | { readonly kind: 'workers' }

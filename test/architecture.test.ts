@@ -7,7 +7,16 @@ import { test } from 'node:test';
 // The sidecar may take types from anywhere: they are not in its image.
 const mayImport: Record<string, readonly string[]> = {
   'operator/plan': ['operator/plan', 'operator/text/cut.ts', 'node:crypto', 'node:util'],
-  'operator/kube': ['operator/kube', 'operator/process.ts', 'operator/text', 'crds', 'node:', '@kubernetes/client-node', 'undici'],
+  'operator/kube': [
+    'operator/kube',
+    'operator/process.ts',
+    'operator/text',
+    'crds',
+    'node:',
+    '@kubernetes/client-node',
+    'undici',
+    'prom-client',
+  ],
   'operator/link': [
     'operator/link',
     'operator/slots.ts',
@@ -60,7 +69,7 @@ const mayImport: Record<string, readonly string[]> = {
     'zod',
   ],
   // And re2js, where a policy has an expression: it is imported as it is needed.
-  sidecar: ['sidecar', 'operator/text/cut.ts', 'node:', 'ws'],
+  sidecar: ['sidecar', 'crds/access.ts', 'crds/handles/enums.ts', 'operator/text/cut.ts', 'node:', 'ws'],
   // A program of its own. It shares with the operator how the API server and strangers are asked, and nothing of rollouts.
   external: [
     'external',
@@ -77,7 +86,6 @@ const mayImport: Record<string, readonly string[]> = {
     'operator/link/rate-limits.ts',
     'operator/link/stop-reading.ts',
     'operator/slots.ts',
-    'operator/metrics/replica-metrics.ts',
     'operator/watches/reflectors.ts',
     'sidecar/handles/access.ts',
     'sidecar/handles/json-path.ts',
@@ -89,18 +97,7 @@ const mayImport: Record<string, readonly string[]> = {
     'prom-client',
     'zod',
   ],
-  crds: [
-    'crds',
-    'sidecar/handles',
-    'sidecar/protocol.ts',
-    'operator/gates',
-    'external/presets',
-    'external/events',
-    'node:',
-    'zod',
-    'yaml',
-    're2js',
-  ],
+  crds: ['crds', 'node:', 'zod', 'yaml', 're2js'],
 };
 
 for (const [folder, allowed] of Object.entries(mayImport)) {

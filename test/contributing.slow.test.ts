@@ -1,4 +1,4 @@
-/** The examples of CONTRIBUTING.md, added to a copy of the project: a new kind is one folder and one line, and all else follows. */
+/** The examples of CONTRIBUTING.md, added to a copy of the project: a new kind is its fields, its code and two lines, and all else follows. */
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -36,10 +36,10 @@ const examples = readFileSync(join(ROOT, 'CONTRIBUTING.md'), 'utf8')
   )
   .filter((changes) => changes.length > 0);
 
-test('a new gate and a new handle are three files each, and the types, the API and their stories hold with them', (t) => {
+test('a new gate and a new handle are five files each, and the types, the API and their stories hold with them', (t) => {
   assert.deepEqual(
     examples.map((changes) => changes.length),
-    [3, 3],
+    [5, 5],
   );
   const copy = aCopy(t);
   for (const { path, language, text } of examples.flat()) {

@@ -1,4 +1,4 @@
-import { gatesIn, type GatesSpec } from '../../crds/gates.ts';
+import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { filledIn } from '../../operator/gates/metrics/metrics.ts';
 import type { Kube } from '../../operator/kube/client.ts';

@@ -1,6 +1,5 @@
 /** What the dashboard shows, as plain data without a page: also for other programs, by `dashboard -o json`. Pure. */
 
-import { gatesIn } from '../../crds/gates.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { planned } from '../../operator/observe/planned-policy.ts';
@@ -11,6 +10,7 @@ import type { Member } from '../members.ts';
 import { sayUnproved } from '../proof.ts';
 import { standingOf } from '../show/member-branches.ts';
 import { why } from '../show/why.ts';
+import { mapGates } from '../../operator/gates/table.ts';
 import type { GateLine } from './gate-lines.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
@@ -177,7 +177,7 @@ function wavesOf({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
 }
 
 function gatesOf({ spec, status }: ReloadPolicy, lines: Known['lines']): readonly GateView[] {
-  return gatesIn(spec.gates, (kind, entry): GateView => {
+  return mapGates(spec.gates, (kind, entry): GateView => {
     const { name } = kind.plan(entry);
     const last = status?.gates?.find((it) => it.name === name);
     const because = oneLine(last?.because ?? 'measured while a wave bakes');

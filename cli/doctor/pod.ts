@@ -1,11 +1,11 @@
-import { targetOf } from '../../crds/handle.ts';
+import { targetOf } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { appsOf, RUN_AS_USER } from '../../operator/inject/identity.ts';
 import { injectEach, type Pod } from '../../operator/inject/inject.ts';
 import { allContainers } from '../../operator/inject/pod-spec.ts';
 import { type RawPod, stripPod } from '../../operator/kube/pods.ts';
 import { claimsOf, provingPolicy, sidecarOf } from '../../operator/inject/claim.ts';
-import { conflictWith } from '../../operator/observe/conflict.ts';
+import { conflictWith } from '../../operator/inject/policy-conflict.ts';
 import type { Words } from '../words.ts';
 import { oneLine } from '../../operator/text/one-line.ts';
 import type { Finding } from './finding.ts';

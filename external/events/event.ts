@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { z } from 'zod';
+import type { z } from 'zod';
 import type { Answer, Question } from '../../operator/gates/ask.ts';
 import type { HttpServer, Read, Reached } from '../presets/preset.ts';
 import type { Place } from '../talk.ts';
@@ -7,9 +7,6 @@ import type { Job, Outgoing } from './job.ts';
 
 /** Who may say that a server should be asked now, such as a topic of Kafka: a file beside this one, and a line in table.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
-  /** `spec.refreshOn[].<kind>`. */
-  readonly schema: Schema;
-  readonly describe: string;
   readonly open: (spec: z.output<Schema>) => Reached & {
     /** Ends only with the signal, or throws why nobody can be heard. */
     readonly listen: (world: World) => Promise<void>;
@@ -63,9 +60,4 @@ export async function pause(signal: AbortSignal): Promise<void> {
 
 export function eventKind<Schema extends z.ZodType>(kind: EventKind<Schema>): EventKind<Schema> {
   return kind;
-}
-
-/** The same filter for all. What is inside of a message, such as an event of S3 in one of SNS, has its names as they are. */
-export function contains() {
-  return z.string().min(1).max(256).optional().describe('Only messages with this text count, such as shop/app.yaml. Without it, all do.');
 }

@@ -2,6 +2,7 @@
 
 import type { ConnectionOptions } from 'node:tls';
 import type { MessagePort } from 'node:worker_threads';
+import type { MECHANISMS } from '../../crds/external/brokers.ts';
 
 /** A message about a rollout. `headers` has its id and its signature. */
 export type Outgoing = {
@@ -10,8 +11,6 @@ export type Outgoing = {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
 };
-
-export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 export type Topic = { readonly address: string; readonly topic: string; readonly mechanism: (typeof MECHANISMS)[number] };
 export type Exchange = { readonly address: string; readonly vhost: string; readonly exchange: string; readonly routingKey: string };

@@ -1,22 +1,9 @@
-import { z } from 'zod';
-import { ca, certificate, password, passwordKeys, socketAddress } from '../presets/preset.ts';
-import { contains, eventKind, type Publisher } from './event.ts';
-import { MECHANISMS } from './job.ts';
-
-const Topic = z.object({
-  address: socketAddress('tcp://kafka:9092'),
-  topic: z.string().min(1).max(249).describe('The topic, such as config-changes.'),
-  contains: contains(),
-  login: password(),
-  mechanism: z.enum(MECHANISMS).default('SCRAM-SHA-512').describe('How the login is sent.'),
-  certificate: certificate(),
-  ca: ca(),
-});
+import { type BROKERS, Topic } from '../../crds/external/brokers.ts';
+import { passwordKeys } from '../presets/preset.ts';
+import { eventKind, type Publisher } from './event.ts';
 
 /** Without a consumer group: what was said before we listened is of no use, and nobody has to be told what was read. */
-export const kafka = eventKind({
-  describe: 'A topic of Kafka.',
-  schema: Topic,
+export const kafka = eventKind<typeof BROKERS.kafka.schema>({
   open: ({ address, topic, login, mechanism, certificate: shown, ca: authority }) => ({
     address,
     ca: authority,

@@ -1,21 +1,10 @@
 import { z } from 'zod';
-import { ca, password, passwordKeys, socketAddress } from '../presets/preset.ts';
-import { contains, eventKind, type Publisher } from './event.ts';
-
-const Exchange = z.object({
-  address: socketAddress('tcp://rabbitmq:5672'),
-  vhost: z.string().min(1).max(255).default('/').describe('The virtual host.'),
-  exchange: z.string().min(1).max(255).describe('The exchange, such as springCloudBus.'),
-  routingKey: z.string().min(1).max(255).default('#').describe('Which of its messages are heard. # stands for all.'),
-  contains: contains(),
-  login: password(),
-  ca: ca(),
-});
+import { type BROKERS, Exchange } from '../../crds/external/brokers.ts';
+import { passwordKeys } from '../presets/preset.ts';
+import { eventKind, type Publisher } from './event.ts';
 
 /** The queue is ours alone: nobody misses a message, and none piles up while we are away. */
-export const rabbitmq = eventKind({
-  describe: 'An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue for it is made, and goes with the connection.',
-  schema: Exchange,
+export const rabbitmq = eventKind<typeof BROKERS.rabbitmq.schema>({
   open: ({ address, login, ca: authority, vhost, exchange, routingKey }) => ({
     address,
     ca: authority,

@@ -1,10 +1,11 @@
 import { z } from 'zod';
-import { matches, ruled } from '../../crds/rule.ts';
-import { SIGNING_KEYS } from '../../sidecar/handles/model/aws-signature.ts';
-import { awsLogin, credentials, region, sign } from '../presets/aws.ts';
-import { ca, type HttpServer, refused } from '../presets/preset.ts';
+import { type BROKERS, queue } from '../../crds/external/brokers.ts';
+import { SIGNING_KEYS } from '../../crds/access.ts';
+import { region } from '../../crds/external/fields.ts';
+import { awsLogin, sign } from '../presets/aws.ts';
+import { type HttpServer, refused } from '../presets/preset.ts';
 import { jsonOf } from '../presets/tree.ts';
-import { contains, eventKind, MessageRefused, pause, type Publisher } from './event.ts';
+import { eventKind, MessageRefused, pause, type Publisher } from './event.ts';
 
 /** AWS' most. */
 const WAIT_S = 20;
@@ -14,24 +15,7 @@ const Failure = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
 /** About one message. InvalidParameterValue is the answer to a message that is too long for the queue. */
 const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Exception)?)$/;
 
-const queue = ruled(
-  z.string().max(1024),
-  matches(
-    /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[-A-Za-z0-9_./]+$/,
-    'queue must be the URL of a queue, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop',
-  ),
-);
-
-export const sqs = eventKind({
-  describe:
-    'A queue of AWS SQS, with events of S3 or of SNS, or with messages of your own. It must be for this alone: what was read is deleted.',
-  schema: z.object({
-    queue: queue.describe("The queue's URL, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop."),
-    region: region(),
-    credentials: credentials(),
-    contains: contains(),
-    ca: ca(),
-  }),
+export const sqs = eventKind<typeof BROKERS.sqs.schema>({
   open: (spec) => {
     const { origin: address } = new URL(spec.queue);
     const login = awsLogin(spec);

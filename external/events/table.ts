@@ -1,13 +1,14 @@
 import type { z } from 'zod';
+import type { BROKERS } from '../../crds/external/brokers.ts';
 import type { EventKind } from './event.ts';
 import { kafka } from './kafka.ts';
 import { rabbitmq } from './rabbitmq.ts';
 import { sqs } from './sqs.ts';
 
-/** Whose messages have a server asked at once. To add one is a file beside this one, and a line here. */
-export const EVENTS = { kafka, rabbitmq, sqs } as const;
+/** Whose messages have a server asked at once. To add one is a file beside this one, a line here, and its fields in crds/external/brokers.ts. */
+export const EVENTS = { kafka, rabbitmq, sqs } as const satisfies Record<keyof typeof BROKERS, unknown>;
 
-type Entry = { readonly [Name in keyof typeof EVENTS]?: z.output<(typeof EVENTS)[Name]['schema']> | undefined };
+type Entry = { readonly [Name in keyof typeof EVENTS]?: z.output<(typeof BROKERS)[Name]['schema']> | undefined };
 
 /** Null for a webhook, which comes by itself. */
 export function eventsOf(entry: Entry): { readonly kind: EventKind; readonly spec: { readonly contains?: string | undefined } } | null {

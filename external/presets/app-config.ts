@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import { awsLogin, credentials, region, sign } from './aws.ts';
-import { address, ca, fileKey, preset, refused } from './preset.ts';
+import type { SERVERS } from '../../crds/external/servers.ts';
+import { awsLogin, sign } from './aws.ts';
+import { preset, refused } from './preset.ts';
 import { jsonOf } from './tree.ts';
 
-const name = (what: string) => z.string().min(1).max(128).describe(`The name or the id of the ${what}.`);
 const Session = z.object({ InitialConfigurationToken: z.string().min(1) });
 /** AWS' least. It says how long it really wants. */
 const LEAST_S = 15;
@@ -12,18 +12,7 @@ const LEAST_S = 15;
 const TOKEN_MS = 23 * 60 * 60 * 1000;
 
 /** A session begins with a token, and each answer has the token for the next request. */
-export const appConfig = preset({
-  describe: 'A configuration profile of AWS AppConfig, as it is deployed to an environment. It is asked no more often than AWS wants.',
-  schema: z.object({
-    address: address('https://appconfigdata.eu-central-1.amazonaws.com'),
-    region: region(),
-    application: name('application'),
-    environment: name('environment'),
-    profile: name('configuration profile'),
-    file: fileKey('app.yaml'),
-    credentials: credentials(),
-    ca: ca(),
-  }),
+export const appConfig = preset<typeof SERVERS.appConfig.schema>({
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,

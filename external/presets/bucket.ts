@@ -1,29 +1,8 @@
-import { z } from 'zod';
-import { matches, ruled } from '../../crds/rule.ts';
+import type { z } from 'zod';
+import type { AwsCredentials, ca, Model } from '../../crds/external/fields.ts';
 import { escaped } from '../../sidecar/handles/model/aws-signature.ts';
-import { type AwsCredentials, awsLogin, sign } from './aws.ts';
-import { type Answered, type ca, fileKey, type Refused, refused, type Server } from './preset.ts';
-
-const Model = z.object({
-  name: z.string().min(1).max(128).describe("The model's name, such as fraud."),
-  path: z.string().min(1).max(256).describe("Where the object belongs below the version's folder, such as 1/model.onnx."),
-});
-
-/** Of each kind of bucket. `own`: what it has besides. */
-export function objectFields<Own extends z.ZodRawShape, Credentials extends z.ZodType>(own: Own, credentials: Credentials) {
-  return z.object({
-    ...own,
-    bucket: ruled(z.string().max(63), matches(/^[a-z0-9][a-z0-9._-]+$/, 'bucket must be the name of a bucket')).describe(
-      "The bucket's name.",
-    ),
-    key: z.string().min(1).max(1024).describe("The object's key, such as shop/app.yaml."),
-    file: fileKey('app.yaml'),
-    model: Model.optional().describe(
-      'For an object that is too large for a ConfigMap: the file is the model.json that handle.model reads, with address, size and sha256 of the object. The sidecar fetches it.',
-    ),
-    credentials,
-  });
-}
+import { awsLogin, sign } from './aws.ts';
+import { type Answered, type Refused, refused, type Server } from './preset.ts';
 
 type Spec = {
   readonly address: string;

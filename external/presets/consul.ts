@@ -1,15 +1,13 @@
 import { z } from 'zod';
-import { ruled } from '../../crds/rule.ts';
-import { address, ca, preset, refused, token } from './preset.ts';
-import { jsonOf, keyOrPrefix, treeFields, valuesIn } from './tree.ts';
+import type { SERVERS } from '../../crds/external/servers.ts';
+import { preset, refused } from './preset.ts';
+import { jsonOf, valuesIn } from './tree.ts';
 
 /** Consul adds up to a sixteenth, so that not all clients come back at once. */
 const WAIT_S = 55;
 const Pairs = z.array(z.object({ Key: z.string(), Value: z.string().nullable() }));
 
-export const consul = preset({
-  describe: "Keys of Consul. A change is known at once, by Consul's blocking queries.",
-  schema: ruled(z.object({ address: address('https://consul:8501'), ...treeFields(), token: token(), ca: ca() }), keyOrPrefix('consul')),
+export const consul = preset<typeof SERVERS.consul.schema>({
   isWatched: true,
   open: (spec) => ({
     address: spec.address,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { ruled } from '../../crds/rule.ts';
-import { address, ca, certificate, preset, type Read, refused } from './preset.ts';
-import { jsonOf, keyOrPrefix, treeFields, valuesIn } from './tree.ts';
+import type { SERVERS } from '../../crds/external/servers.ts';
+import { preset, type Read, refused } from './preset.ts';
+import { jsonOf, valuesIn } from './tree.ts';
 
 const WAIT_MS = 50_000;
 /** The gateway writes numbers of 64 bits as texts. */
@@ -12,12 +12,7 @@ const Range = z.object({
 });
 
 /** By the JSON gateway, which every etcd has: a watch says that there is news, and the next request reads the keys. */
-export const etcd = preset({
-  describe: 'Keys of etcd. A change is known at once, by a watch.',
-  schema: ruled(
-    z.object({ address: address('https://etcd:2379'), ...treeFields(), certificate: certificate(), ca: ca() }),
-    keyOrPrefix('etcd'),
-  ),
+export const etcd = preset<typeof SERVERS.etcd.schema>({
   isWatched: true,
   open: (spec) => ({
     address: spec.address,

@@ -1,36 +1,14 @@
 import { z } from 'zod';
-import { jsonPath } from '../../crds/json-path.ts';
-import { matches, ruled } from '../../crds/rule.ts';
-import { authorization, loginKeys } from '../../sidecar/handles/access.ts';
+import type { Place, SERVERS } from '../../crds/external/servers.ts';
+import { loginKeys } from '../../crds/access.ts';
+import { authorization } from '../../sidecar/handles/access.ts';
 import { atPath } from '../../sidecar/handles/json-path.ts';
-import { address, type Answered, auth, ca, fileKey, preset, refused } from './preset.ts';
+import type { auth } from '../../crds/external/fields.ts';
+import { type Answered, preset, refused } from './preset.ts';
 import { jsonOf } from './tree.ts';
 
-const Place = ruled(
-  z.object({
-    header: ruled(z.string().max(128), matches(/^[A-Za-z0-9-]+$/, 'header must be the name of a header, such as X-Version'))
-      .optional()
-      .describe('A header of the answer, such as X-Version.'),
-    jsonPath: jsonPath().optional().describe('A path in the JSON of the answer, such as $.meta.version.'),
-  }),
-  {
-    cel: 'has(self.header) != has(self.jsonPath)',
-    message: 'exactly one of header, jsonPath must be set',
-    holds: ({ header, jsonPath: path }) => (header === undefined) !== (path === undefined),
-  },
-);
-
 /** One file from a web server. */
-export const http = preset({
-  describe: 'One file from a web server. With an ETag, only a changed file is sent again.',
-  schema: z.object({
-    address: address('https://config.example.com/shop/app.yaml', true),
-    file: fileKey('app.yaml'),
-    auth: auth(),
-    ca: ca(),
-    version: Place.optional().describe('Where the answer says its version. Without it, the version is the ETag.'),
-    changedBy: Place.optional().describe('Where the answer says who changed the file.'),
-  }),
+export const http = preset<typeof SERVERS.http.schema>({
   open: (spec) => ({
     address: new URL(spec.address).origin,
     ca: spec.ca,

@@ -1,24 +1,15 @@
 import { z } from 'zod';
+import type { SERVERS } from '../../crds/external/servers.ts';
 import { headersOf, loginOf } from './http.ts';
-import { address, auth, ca, fileKey, preset, refused } from './preset.ts';
+import { preset, refused } from './preset.ts';
 import { jsonOf } from './tree.ts';
 
-const name = (what: string) => z.string().min(1).max(256).describe(what);
 const Answer = z.object({
   model_version: z.object({ name: z.string(), version: z.string(), source: z.string().optional(), user_id: z.string().optional() }),
 });
 
 /** The file is what `handle.model` of a ReloadPolicy reads. */
-export const mlflow = preset({
-  describe: 'Which version an alias of a registered model of MLflow means, as the model.json that handle.model reads.',
-  schema: z.object({
-    address: address('http://mlflow:5000'),
-    model: name('The registered model, such as fraud.'),
-    alias: name('Its alias, such as champion.'),
-    file: fileKey('model.json').default('model.json'),
-    auth: auth(),
-    ca: ca(),
-  }),
+export const mlflow = preset<typeof SERVERS.mlflow.schema>({
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,

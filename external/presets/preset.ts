@@ -1,17 +1,12 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import { z } from 'zod';
-import { authIn, caIn } from '../../crds/http.ts';
-import { dataKey, objectName } from '../../crds/names.ts';
-import { matches, ruled } from '../../crds/rule.ts';
+import type { z } from 'zod';
+import type { password } from '../../crds/external/fields.ts';
+import type { caIn } from '../../crds/http.ts';
 import type { Reason } from '../reasons.ts';
 
 /** A kind of server that config is copied from: a file beside this one, and a line in table.ts. */
 export type Preset<Schema extends z.ZodType = z.ZodType> = {
-  /** `spec.from.<kind>`. */
-  readonly schema: Schema;
-  /** For the API's reference and for docs/external-config.md. */
-  readonly describe: string;
   /** The server keeps a request until there is a change. The next one follows at once, without `spec.refresh`. */
   readonly isWatched?: true;
   readonly open: (spec: z.output<Schema>) => Server;
@@ -109,75 +104,13 @@ export function refused(reason: Reason, because: string): Refused {
   return { kind: 'refused', reason, because };
 }
 
-const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
-const WITH_QUERY = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/+,:=@]*)?(\?[-A-Za-z0-9._~%/+,:=@&]*)?$/;
-
-/** `isWhole`: nothing follows the address, so it may have a query. */
-export function address(example: string, isWhole = false) {
-  const says = `address must be an http or https address without user${isWhole ? ' and fragment' : ', query and fragment'}, such as ${example}`;
-  return ruled(z.string().max(1024), matches(isWhole ? WITH_QUERY : ADDRESS, says)).describe(`Where the server is, such as ${example}.`);
-}
-
-/** Of a server that speaks no HTTP. */
-export function socketAddress(example: string) {
-  const says = `address must be tcp:// or tls:// with a host and a port, such as ${example}`;
-  return ruled(z.string().max(300), matches(/^(tcp|tls):\/\/[-A-Za-z0-9._:[\]]+:[0-9]{1,5}$/, says)).describe(
-    `Where the server is, such as ${example}. With tls:// the connection is encrypted.`,
-  );
-}
-
 /** What a Secret names in fleetreload.dev/send-to. `URL.origin` knows only that of the web. */
 export function originOf({ protocol, host }: URL): string {
   return `${protocol}//${host}`;
 }
 
-const WHOSE = "the ExternalConfig's";
-
-export function ca() {
-  return caIn(WHOSE)
-    .optional()
-    .describe('The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.');
-}
-
-export function auth() {
-  return authIn(WHOSE).optional().describe(`The login to send. ${ONLY_THERE}`);
-}
-
-export function token() {
-  const key = z.object({ name: objectName('name').describe("The Secret's name."), key: dataKey('key').describe('The key in it.') });
-  return z
-    .object({ secret: key.describe(`A Secret of ${WHOSE} namespace.`) })
-    .optional()
-    .describe(`The token to send. ${ONLY_THERE}`);
-}
-
-export function password() {
-  return z
-    .object({
-      secret: z.object({ name: objectName('name').describe("The Secret's name.") }).describe('With the keys username and password.'),
-    })
-    .optional()
-    .describe(`The login. ${ONLY_THERE}`);
-}
-
 export function passwordKeys(login: z.output<ReturnType<typeof password>>) {
   return login === undefined ? [] : ['username', 'password'].map((key) => ({ secret: { name: login.secret.name, key } }));
-}
-
-export function certificate() {
-  const secret = z.object({ name: objectName('name').describe("The Secret's name.") });
-  return z
-    .object({ secret: secret.describe(`A Secret of ${WHOSE} namespace, with the keys tls.crt and tls.key.`) })
-    .optional()
-    .describe(`The certificate to show, where the server asks for one. ${ONLY_THERE}`);
-}
-
-export const ONLY_THERE =
-  'The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com.';
-
-/** The key that gets a whole file. */
-export function fileKey(example: string) {
-  return dataKey('file').describe(`The key in the ConfigMap or Secret that gets the content, such as ${example}.`);
 }
 
 /** The API server takes 1 MiB, with all metadata. */

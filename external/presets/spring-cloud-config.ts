@@ -1,24 +1,10 @@
 import { z } from 'zod';
-import { matches, ruled } from '../../crds/rule.ts';
+import type { SERVERS } from '../../crds/external/servers.ts';
 import { headersOf, loginOf } from './http.ts';
-import { address, auth, ca, fileKey, preset, refused, refuseIfTooLarge } from './preset.ts';
+import { preset, refused, refuseIfTooLarge } from './preset.ts';
 import { jsonOf } from './tree.ts';
 
-const part = (field: string) =>
-  ruled(z.string().min(1).max(253), matches(/^[-A-Za-z0-9._,/]+$/, `${field} must have letters, digits, -, _, ., / and , only`));
-
-export const springCloudConfig = preset({
-  describe:
-    "The properties of an application from a Spring Cloud Config Server, as one .properties file. The version is the server's Git commit.",
-  schema: z.object({
-    address: address('http://config-server:8888'),
-    application: part('application').describe('spring.application.name, such as shop.'),
-    profile: part('profile').default('default').describe('Its profiles, such as production or production,eu.'),
-    label: part('label').optional().describe("A branch, tag or commit. Without it, the server's default."),
-    file: fileKey('application.properties').default('application.properties'),
-    auth: auth(),
-    ca: ca(),
-  }),
+export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>({
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,

@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import type { SERVERS } from '../../crds/external/servers.ts';
 import { appConfig } from './app-config.ts';
 import { consul } from './consul.ts';
 import { etcd } from './etcd.ts';
@@ -10,7 +11,7 @@ import { s3 } from './s3.ts';
 import { springCloudConfig } from './spring-cloud-config.ts';
 import { zookeeper } from './zookeeper.ts';
 
-/** What config is copied from. To add one is a file beside this one, and a line here. */
+/** What config is copied from. To add one is a file beside this one, a line here, and its fields in crds/external/servers.ts. */
 export const PRESETS = {
   http,
   consul,
@@ -21,9 +22,9 @@ export const PRESETS = {
   gcs,
   appConfig,
   mlflow,
-} as const;
+} as const satisfies Record<keyof typeof SERVERS, unknown>;
 
-type From = { readonly [Name in keyof typeof PRESETS]?: z.output<(typeof PRESETS)[Name]['schema']> | undefined };
+type From = { readonly [Name in keyof typeof PRESETS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined };
 
 export function serverOf(from: From): Server {
   const [name, preset] = presetIn(from);

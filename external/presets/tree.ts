@@ -1,29 +1,7 @@
-import { z } from 'zod';
-import { matches, type Rule, ruled } from '../../crds/rule.ts';
+import type { z } from 'zod';
+import type { Tree } from '../../crds/external/fields.ts';
 import { weighJson } from '../../operator/kube/json-weight.ts';
 import { type Refused, refused } from './preset.ts';
-
-/** For servers whose keys are paths, such as `shop/app.yaml`. */
-export function treeFields() {
-  return {
-    key: ruled(z.string().max(512), matches(/[^/]$/, 'key must be a whole key, such as shop/app.yaml'))
-      .optional()
-      .describe('One key, such as shop/app.yaml. It becomes app.yaml.'),
-    prefix: ruled(z.string().max(512), matches(/[^/]\/$/, 'prefix must end in /, such as shop/'))
-      .optional()
-      .describe('All keys below it, such as shop/. What follows the prefix is the name, with . for each /.'),
-  };
-}
-
-type Tree = { readonly key?: string | undefined; readonly prefix?: string | undefined };
-
-export function keyOrPrefix(kind: string): Rule<Tree> {
-  return {
-    cel: 'has(self.key) != has(self.prefix)',
-    message: `${kind} must have exactly one of key, prefix`,
-    holds: ({ key, prefix }) => (key === undefined) !== (prefix === undefined),
-  };
-}
 
 /** The values by the keys of the ConfigMap. */
 export function valuesIn(

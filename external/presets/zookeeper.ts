@@ -1,25 +1,14 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { z } from 'zod';
-import { ruled } from '../../crds/rule.ts';
-import { ca, password, passwordKeys, preset, type Read, refused, socketAddress } from './preset.ts';
-import { keyOrPrefix, treeFields, valuesIn } from './tree.ts';
+import type { SERVERS } from '../../crds/external/servers.ts';
+import { passwordKeys, preset, type Read, refused } from './preset.ts';
+import { valuesIn } from './tree.ts';
 import { type Node, openZooKeeper, SESSION_MS, ZooKeeperError } from './zookeeper-client.ts';
 
 const MOST_NODES = 2_000;
 
 /** Each look has a session of its own: it reads the nodes, and where they are as before, their watches say when there is news. */
-export const zookeeper = preset({
-  describe: 'Nodes of ZooKeeper. A change is known at once, by watches.',
-  schema: ruled(
-    z.object({
-      address: socketAddress('tcp://zookeeper:2181'),
-      ...treeFields(),
-      login: password(),
-      ca: ca(),
-    }),
-    keyOrPrefix('zookeeper'),
-  ),
+export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
   isWatched: true,
   open: (spec) => ({
     address: spec.address,

@@ -1,4 +1,4 @@
-import { gatesIn, type GatesSpec } from '../../crds/gates.ts';
+import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../process.ts';
 import { isElsewhere, openAsk } from './ask.ts';
 import { type Bake, type Edge, type Gate, type Outcome, unknown } from './gate.ts';
@@ -6,6 +6,7 @@ import { openReads, openShares, REQUESTS } from './shares.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Measure, Measured, Measurement } from '../plan/situation.ts';
 import { reasonOf } from '../text/one-line.ts';
+import { mapGates } from './table.ts';
 
 type GatesOptions = Pick<Edge, 'kube' | 'podOf' | 'askMember'> & {
   /** Something was measured for the policy of that key, `NAMESPACE/NAME`: look again. */
@@ -21,7 +22,7 @@ export function openGates(options: GatesOptions): Gates {
   return keepMeasuring({
     ...options,
     gatesOf: (spec, namespace) =>
-      gatesIn(spec, (kind, entry) => kind.measure(entry, { ...options, ...shareOf(namespace), kube: kubeOf(namespace) })),
+      mapGates(spec, (kind, entry) => kind.measure(entry, { ...options, ...shareOf(namespace), kube: kubeOf(namespace) })),
   });
 }
 

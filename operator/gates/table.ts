@@ -1,10 +1,20 @@
+import { type GateEntry, type GateName, gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
+import type { GateRunner } from './gate.ts';
 import { http } from './http/http.ts';
 import { job } from './job/job.ts';
 import { metrics } from './metrics/metrics.ts';
 
-/** The kinds of gates that are measured. To add one is a folder beside these, and a line here: CONTRIBUTING.md shows it. */
-export const GATES = {
+const RUNNERS: { readonly [Name in GateName]: GateRunner<GateEntry<Name>> } = {
   http,
   metrics,
   job,
-} as const;
+};
+
+/** Calls `use` for every gate that the policy sets, with the runner of its kind. */
+export function mapGates<Result>(
+  gates: GatesSpec,
+  use: <Entry>(runner: GateRunner<Entry>, entry: Entry, name: GateName) => Result,
+): readonly Result[] {
+  // The compiler does not see that the runner and the entry are of one kind.
+  return gatesIn(gates, (_kind, entry, name) => use(RUNNERS[name] as GateRunner<unknown>, entry, name));
+}

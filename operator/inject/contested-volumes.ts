@@ -1,4 +1,4 @@
-import { targetOf } from '../../crds/handle.ts';
+import { targetOf } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { SourcePath } from '../../sidecar/protocol.ts';

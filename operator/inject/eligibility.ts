@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { targetOf } from '../../crds/handle.ts';
+import { targetOf } from '../../crds/handles/handle.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { FILLED_KIB, filledBy, withAlone, withMountPoints } from './filled-volumes.ts';
 import { ownVolumes } from './own-volumes.ts';

@@ -1,4 +1,4 @@
-import { targetOf } from '../../crds/handle.ts';
+import { targetOf } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { isSidecar } from '../kube/pod-marks.ts';

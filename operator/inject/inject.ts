@@ -1,4 +1,4 @@
-import { mountedFor, targetOf, writtenFor } from '../../crds/handle.ts';
+import { mountedFor, targetOf, writtenFor } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../../sidecar/protocol.ts';
@@ -14,7 +14,7 @@ import { allContainers, type Container, type Pod, type User } from './pod-spec.t
 import { refusalOf } from './eligibility.ts';
 import { exemptedBy } from './exempted.ts';
 import { fillingToo, type InjectOptions, sidecarFor } from './sidecar-container.ts';
-import { gatesIn } from '../../crds/gates.ts';
+import { gatesIn } from '../../crds/gates/gates.ts';
 
 export type { Pod } from './pod-spec.ts';
 export type { InjectOptions } from './sidecar-container.ts';

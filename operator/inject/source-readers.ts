@@ -1,4 +1,4 @@
-import { handleKindIn } from '../../crds/handle.ts';
+import { handleKindIn } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aloneIn, type Found, type Shown, shownBy, sourceIn } from './filled-volumes.ts';
 import type { Own } from './own-volumes.ts';

@@ -1,5 +1,5 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Reload, ReloadStatus } from '../../crds/reload.ts';
+import type { ReloadStatus } from '../../crds/reload.ts';
 import { type Made, openMade } from '../kube/cache.ts';
 import type { Burst } from '../observe/edits.ts';
 import type { Changes } from '../observe/edits.ts';
@@ -114,9 +114,4 @@ export function openRecall(): Recall {
       for (const kept of [contents, written, times, boots, ...Object.values(byPolicy)]) kept.delete(uid);
     },
   };
-}
-
-/** What the watch says of its status, and what was written since. */
-export function knownStatus({ metadata, status }: Reload, { reloads: { told } }: Pick<Recall, 'reloads'>): ReloadStatus {
-  return { ...status, ...told.get(metadata.uid) };
 }

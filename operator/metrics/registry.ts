@@ -7,7 +7,7 @@ import { passMetrics } from './replica-metrics.ts';
 import { policyMetrics } from './policy-metrics.ts';
 import { reloadMetrics } from './reload-metrics.ts';
 import type { Standing } from './policy-standing.ts';
-import { watchMetrics } from './replica-metrics.ts';
+import { watchMetrics } from '../kube/watch-metrics.ts';
 
 export type Metrics = ReturnType<typeof openMetrics>;
 

@@ -1,5 +1,5 @@
 import { text as textOf } from 'node:stream/consumers';
-import { handleKindIn, mountedFor, targetOf } from '../../crds/handle.ts';
+import { handleKindIn, mountedFor, targetOf } from '../../crds/handles/handle.ts';
 import { firstLine, mayQuote, withoutQuotes } from '../text/one-line.ts';
 import type { Kube, Query } from '../kube/client.ts';
 import { hasSecret } from '../kube/references.ts';

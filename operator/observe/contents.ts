@@ -13,8 +13,7 @@ import type { Workloads } from './observe-fleet.ts';
 import { grouped } from './regroup.ts';
 import { hasRoom, NO_ROOM } from './revision-room.ts';
 import { addressesIn, isThere, selectedPods } from './selected-pods.ts';
-import { knownStatus } from '../leader/recall.ts';
-import { keptRevisions } from '../reloads/policy-reloads.ts';
+import { knownStatus, keptRevisions } from '../reloads/policy-reloads.ts';
 import { requestsOf } from '../reloads/verbs-and-wishes.ts';
 
 type Contents = {
@@ -146,7 +145,7 @@ export function wishesOf(
   reloads: readonly Reload[],
   { recall }: Pick<World, 'recall'>,
 ): { readonly requests: readonly Request[]; readonly wanted: Wanted } {
-  const requests = requestsOf(policy, reloads, (reload) => knownStatus(reload, recall));
+  const requests = requestsOf(policy, reloads, (reload) => knownStatus(reload, recall.reloads));
   const [first] = requests;
   const sources = first?.kind === 'goTo' ? keptRevisions(policy, reloads).get(first.revision) : undefined;
   return { requests, wanted: new Map(first && sources ? [[first.revision, sources]] : []) };

@@ -1,4 +1,4 @@
-import { targetOf } from '../../crds/handle.ts';
+import { targetOf } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { ownedBy, replacesPods } from '../inject/claim.ts';
 import type { Pod } from '../kube/pods.ts';

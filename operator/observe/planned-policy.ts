@@ -1,8 +1,8 @@
 import { millis } from '../../crds/duration.ts';
-import { gatesIn } from '../../crds/gates.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Policy, Trigger } from '../plan/situation.ts';
 import { FEW_FILES } from '../sources/content.ts';
+import { mapGates } from '../gates/table.ts';
 
 /** For a sidecar to lay out one of many files, on a busy node. */
 const FILE_MS = 2;
@@ -26,7 +26,7 @@ export function planned(spec: ReloadPolicySpec, files = 0): Policy {
     deadlineMs: millis(spec.deadline),
     onFailure: spec.onFailure,
     onNewRevision: spec.onNewRevision,
-    gates: gatesIn(spec.gates, (kind, entry) => kind.plan(entry)),
+    gates: mapGates(spec.gates, (kind, entry) => kind.plan(entry)),
   };
 }
 

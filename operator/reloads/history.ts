@@ -6,11 +6,11 @@ import { isKube } from '../kube/errors.ts';
 import { pathOf, reloadsAt } from '../kube/paths.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Heard, Plan, Progress, Revision } from '../plan/situation.ts';
-import { knownStatus, type Recall } from '../leader/recall.ts';
+import type { Recall } from '../leader/recall.ts';
 import type { World } from '../pass/world.ts';
 import { collectReloads } from './collect.ts';
 import { dueStatus, podsAtTurn, type Turn } from './reload-status.ts';
-import { reloadsOf, rolloutOf } from './policy-reloads.ts';
+import { knownStatus, reloadsOf, rolloutOf } from './policy-reloads.ts';
 import { BECAUSE_MAX } from '../../crds/because.ts';
 import { cut } from '../text/cut.ts';
 import { sayStart } from '../plan/words.ts';
@@ -36,7 +36,7 @@ export async function keepHistory(
   const record = recordOf(observed, policy, after);
   if (record !== null) await begin(policy, record, world);
 
-  const statusOf = (reload: Reload) => knownStatus(reload, world.recall);
+  const statusOf = (reload: Reload) => knownStatus(reload, world.recall.reloads);
   const recordedOf = (rollout: number): ReloadStatus | null => {
     const reload = reloads.find((it) => rolloutOf(it) === rollout);
     return reload === undefined ? null : statusOf(reload);

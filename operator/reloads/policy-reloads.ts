@@ -1,4 +1,4 @@
-import type { Reload } from '../../crds/reload.ts';
+import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { Revision } from '../plan/situation.ts';
@@ -80,4 +80,9 @@ export function keptRevisions(policy: ReloadPolicy, reloads: readonly Reload[]):
   const alive = (policy.status?.revisions ?? []).map(({ name, sources }) => [name, sources] as const);
   const isKept = (name: Revision, sources: Sources) => sources.length > 0 && sources.every(isOwn) && revisionName(sources) === name;
   return new Map([...alive, ...recorded.filter(([name, sources]) => isKept(name, sources))]);
+}
+
+/** The status of a Reload as the watch reports it, and what the leader has written since. `told` is keyed by the Reload's uid. */
+export function knownStatus({ metadata, status }: Reload, { told }: { readonly told: ReadonlyMap<string, ReloadStatus> }): ReloadStatus {
+  return { ...status, ...told.get(metadata.uid) };
 }

@@ -1,4 +1,4 @@
-import type { RestartOn } from '../../crds/handle.ts';
+import type { RestartOn } from '../../crds/handles/handle.ts';
 import type { Pod } from '../kube/pods.ts';
 import { replacesNow } from '../plan/replace/replace.ts';
 import type { Progress, Revision } from '../plan/situation.ts';

@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { Handle, tellHandle } from '../../crds/handle.ts';
+import { Handle, tellHandle } from '../../crds/handles/handle.ts';
 import { testCa } from '../test/certificate.ts';
 import { kindOf, readHandle, type World } from './index.ts';
 

@@ -4,51 +4,10 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { type Fields, integer, list, object, oneOf, sourcePath, string } from '../frame-fields.ts';
 import type { Access, MountedKey } from '../protocol.ts';
-import { ANY_2XX, type Expect } from './expect.ts';
-
-export const SCHEMES = ['HTTP', 'HTTPS'] as const;
-/** Each kind of login, and the keys that its Secret has. */
-const LOGIN_KEYS = { Basic: ['username', 'password'], Bearer: ['token'] } as const;
-export const LOGINS = ['Basic', 'Bearer'] as const;
-
-type KeyIn = { readonly name: string; readonly key: string };
-/** These fields in a policy. */
-export type AccessSpec = {
-  readonly scheme: (typeof SCHEMES)[number];
-  readonly ca?: { readonly configMap?: KeyIn | undefined; readonly secret?: KeyIn | undefined } | undefined;
-  readonly auth?: { readonly type: (typeof LOGINS)[number]; readonly secret: { readonly name: string } } | undefined;
-  readonly expect?: { readonly [Field in keyof Expect]?: Expect[Field] | undefined } | undefined;
-};
+import { type Expect, LOGINS, SCHEMES } from '../../crds/access.ts';
+import { ANY_2XX } from './expect.ts';
 
 export const PLAIN: Access = { scheme: 'HTTP', ca: null, auth: null, expect: ANY_2XX };
-
-export function tellAccess({ scheme, ca, auth, expect }: AccessSpec): Access {
-  return {
-    scheme,
-    ca: caOf(ca),
-    auth: auth === undefined ? null : { type: auth.type, secret: auth.secret.name },
-    expect: tellExpect(expect),
-  };
-}
-
-export function tellExpect({ status = null, jsonPath = null, matches = null }: AccessSpec['expect'] = {}): Expect {
-  return { status, jsonPath, matches };
-}
-
-/** What the sidecar has to read for it. */
-export function keysOf(spec: AccessSpec): readonly MountedKey[] {
-  const { ca, auth } = tellAccess(spec);
-  return [...(ca === null ? [] : [ca]), ...(auth === null ? [] : loginKeys(auth))];
-}
-
-export function loginKeys({ type, secret }: NonNullable<Access['auth']>): readonly MountedKey[] {
-  return LOGIN_KEYS[type].map((key) => ({ source: `secrets/${secret}`, key }));
-}
-
-function caOf(ca: AccessSpec['ca']): MountedKey | null {
-  if (ca?.configMap !== undefined) return { source: `configmaps/${ca.configMap.name}`, key: ca.configMap.key };
-  return ca?.secret === undefined ? null : { source: `secrets/${ca.secret.name}`, key: ca.secret.key };
-}
 
 /** In a frame. Without it the app is asked by plain HTTP, and nobody logs in. */
 export function readAccess(frame: Fields): { readonly access?: Access } {

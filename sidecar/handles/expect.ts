@@ -1,15 +1,8 @@
 /** How an answer of the app is judged. The sidecar does it for `handle.http` and `verify.http`, and the operator for `gates.http`. */
 
+import type { Expect } from '../../crds/access.ts';
 import { oneLine } from '../sentence.ts';
 import { atPath } from './json-path.ts';
-
-/** What a good answer looks like. Null: any 2xx, the whole body, any value. */
-export type Expect = {
-  readonly status: readonly number[] | null;
-  readonly jsonPath: string | null;
-  /** In RE2's syntax. */
-  readonly matches: string | null;
-};
 
 export const ANY_2XX: Expect = { status: null, jsonPath: null, matches: null };
 

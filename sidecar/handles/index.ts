@@ -1,26 +1,24 @@
-import type { z } from 'zod';
+import type { HandleName } from '../../crds/handles/handle.ts';
 import type { Fields } from '../frame-fields.ts';
 import { type Handle, TOO_OLD, type Verify } from '../protocol.ts';
 import { fileWatch } from './file-watch/file-watch.ts';
 import { http } from './http/http.ts';
-import type { HandleKind } from './kind.ts';
+import type { HandleRunner } from './kind.ts';
 import { model } from './model/model.ts';
 import { signal } from './signal/signal.ts';
 
 export type { World } from './kind.ts';
 
-/** The kinds of handles. To add one is a folder beside these, and a line here: CONTRIBUTING.md shows it. */
-export const HANDLES = {
+/** A runner for each kind of handle. CONTRIBUTING.md shows how to add one. */
+const RUNNERS = {
   signal,
   http,
   fileWatch,
   model,
-} as const;
+} as const satisfies Record<HandleName, unknown>;
 
-export type HandleName = keyof typeof HANDLES;
-
-/** Of any kind. The compiler cannot follow a kind and its handle through a frame: `readHandle` has paired them. */
-export type AnyKind = HandleKind<z.ZodType, object>;
+/** The compiler cannot follow a kind and its handle through a frame: `readHandle` has paired them. */
+type AnyKind = HandleRunner<object>;
 type Acting = Pick<AnyKind, 'name' | 'look' | 'fire' | 'swapTells' | 'keep'>;
 
 /** What comes of a frame's `handle`. A kind that this sidecar does not know is kept by its name: `kindOf` answers for it. */
@@ -34,7 +32,7 @@ export function kindOf({ kind }: Handle): Acting {
 }
 
 function known(kind: string): AnyKind | null {
-  return Object.hasOwn(HANDLES, kind) ? (HANDLES[kind as HandleName] as unknown as AnyKind) : null;
+  return Object.hasOwn(RUNNERS, kind) ? (RUNNERS[kind as HandleName] as unknown as AnyKind) : null;
 }
 
 /** The operator is newer than this sidecar. The pod's next one is as new as the operator. */

@@ -1,8 +1,6 @@
-import type { z } from 'zod';
-import type * as fields from '../../crds/fields.ts';
 import type { Fields } from '../frame-fields.ts';
 import type { Placed, Seen } from '../journal.ts';
-import type { MountedKey, SourcePath, Verify } from '../protocol.ts';
+import type { SourcePath, Verify } from '../protocol.ts';
 import type { Quote } from '../quote.ts';
 import type { Result } from '../work.ts';
 
@@ -35,36 +33,11 @@ export type World = {
 export type Found = Extract<Result, { kind: 'seen' | 'failed' }>;
 export type Fired = Extract<Result, { kind: 'fired' | 'failed' }>;
 
-/** A process that a handle reaches: the pod shares its process namespace, and the sidecar runs as the same user. */
-export type Target = { readonly process: string; readonly container?: string | undefined; readonly by: string };
-
-/**
- * A kind of handle: a way to tell an app of new files. All of it is here: its fields in `spec.handle`, what the operator tells the sidecar, and what
- * the sidecar does.
- */
-export type HandleKind<Schema extends z.ZodType, Told extends object> = {
-  /** `spec.handle.<kind>`. */
-  readonly schema: (tools: typeof fields) => Schema;
-  /** For the API's reference. */
-  readonly describe: string;
-  /** Its row in docs/reloadpolicy.md: for which apps, and what the pod needs. */
-  readonly docs: { readonly when: string; readonly needs: string };
-  /** Which process it reaches; absent where it reaches none. */
-  readonly target?: (spec: z.output<Schema>) => Target;
-  /** `verify.workers` can prove it: it reaches a master that has workers. */
-  readonly hasWorkers?: true;
-  /** The app answers when it has reloaded, and says what it dislikes: an answer that comes later is of the new files. */
-  readonly answers?: true;
+/** What the sidecar does for a kind of handle: a way to tell an app of new files. The kind's fields are in crds/handles/. */
+export type HandleRunner<Told extends object> = {
   /** The swap of the files is what tells the app. */
   readonly swapTells?: true;
-  /** Keys of Secrets and ConfigMaps that the sidecar needs for it: they are mounted into the sidecar alone. */
-  readonly mounts?: (spec: z.output<Schema>) => readonly MountedKey[];
-  /** A volume of the pod that the sidecar writes, besides those of sources. Null: none. */
-  readonly writes?: (spec: z.output<Schema>) => string | null;
-  /** What the sidecar is told of the spec. */
-  readonly tell: (spec: z.output<Schema>, tools: Pick<typeof fields, 'millis'>) => Told;
-
-  /** In the sidecar: the same, as it comes in a frame. */
+  /** Reads from a frame what the kind's `tell` returned. */
   readonly read: (told: Fields) => Told;
   /** In words, such as `SIGHUP`. */
   readonly name: (handle: Told) => string;
@@ -86,7 +59,7 @@ export type HandleKind<Schema extends z.ZodType, Told extends object> = {
 
 export type WithVerify<Told> = Told & { readonly verify: Verify | null };
 
-/** Nothing but a place where the compiler finds out what a kind's functions take. */
-export function handleKind<Schema extends z.ZodType, Told extends object>(kind: HandleKind<Schema, Told>): HandleKind<Schema, Told> {
-  return kind;
+/** Lets the compiler infer `Told` from `read`. */
+export function handleRunner<Told extends object>(runner: HandleRunner<Told>): HandleRunner<Told> {
+  return runner;
 }

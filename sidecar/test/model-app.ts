@@ -1,4 +1,4 @@
-import { Handle, tellHandle } from '../../crds/handle.ts';
+import { Handle, tellHandle } from '../../crds/handles/handle.ts';
 import { kindOf, readHandle, type World } from '../handles/index.ts';
 import type { Placed } from '../journal.ts';
 

@@ -1,4 +1,4 @@
-import type { GatesSpec } from '../../crds/gates.ts';
+import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Gate as MeasuredGate, Outcome } from '../../operator/gates/gate.ts';
 import { type Gates, keepMeasuring } from '../../operator/gates/measuring.ts';
 import type { Measure } from '../../operator/plan/situation.ts';

@@ -1,35 +1,19 @@
 import { isIPv6 } from 'node:net';
 import pLimit from 'p-limit';
-import { z } from 'zod';
 import { RE2JS } from 're2js';
+import type { HttpSpec } from '../../../crds/gates/http.ts';
 import { cut } from '../../text/cut.ts';
-import { durationField, millis } from '../../../crds/duration.ts';
-import { access, caNeedsHttps, httpPath, port } from '../../../crds/http.ts';
+import { millis } from '../../../crds/duration.ts';
 import { isLaborious } from '../../../crds/re2.ts';
-import { ruled } from '../../../crds/rule.ts';
-import { authorization, keysOf, loginKeys, tellAccess, tellExpect, tlsFor } from '../../../sidecar/handles/access.ts';
-import { type Expect, type Judge, type Looked, lookFor, wrongWith } from '../../../sidecar/handles/expect.ts';
+import { type Expect, keysOf, loginKeys, tellAccess, tellExpect } from '../../../crds/access.ts';
+import { authorization, tlsFor } from '../../../sidecar/handles/access.ts';
+import { type Judge, type Looked, lookFor, wrongWith } from '../../../sidecar/handles/expect.ts';
 import { hasSecret } from '../../kube/references.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import type { InTurn, Question } from '../ask.ts';
-import { type Edge, type Gate, type GatedPolicy, gateName, mistake, reachable, severalOf, unknown } from '../gate.ts';
+import { type Edge, type Gate, type GateRunner, type GatedPolicy, mistake, reachable, unknown } from '../gate.ts';
 import { readKeys } from '../secret-keys.ts';
 import { trustIn } from '../trust.ts';
-
-type HttpSpec = z.output<typeof HttpGate>;
-const HttpGate = ruled(
-  z.object({
-    name: gateName(),
-    port: port().describe("The app's port, on the pod's own address."),
-    path: httpPath('/health/config'),
-    ...access(),
-    interval: durationField('interval', { from: '1s', upTo: '10m' })
-      .default('10s')
-      .describe('How often the members are asked. A duration from 1s to 10m.'),
-    failures: z.int().min(1).max(10).default(3).describe('After this number of rounds in a row with a wrong answer, the rollout fails.'),
-  }),
-  caNeedsHttps,
-);
 
 const TIMEOUT_MS = 5_000;
 const BODY_BYTES = 64 * 1024;
@@ -38,14 +22,10 @@ const AT_ONCE = 16;
 const BECAUSE_MAX = 160;
 const DOOR_MAX = 40;
 
-export const http = severalOf(HttpGate, {
-  most: 8,
-  describe: 'Asked of every member on the candidate while the wave bakes: the answer must be as expected.',
-  docs: 'an endpoint of each pod, such as `/health/config`. The answer must be 2xx, or what [`expect`](reference/reloadpolicy.md#spec.gates.http.expect) says.',
+export const http: GateRunner<HttpSpec> = {
   plan: ({ name, failures }) => ({ kind: 'answers', name, failures }),
-  mounts: (spec) => keysOf(spec),
   measure: httpGate,
-});
+};
 
 type Asking = Pick<Edge, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askMember'>;
 type Member = ReturnType<typeof reachable>[number];

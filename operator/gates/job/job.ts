@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import type { JobSpec } from '../../../crds/gates/job.ts';
 import {
   digest,
   endOf,
@@ -18,25 +18,8 @@ import { pathOf } from '../../kube/paths.ts';
 import { hasSecret, referencesIn } from '../../kube/references.ts';
 import { matches } from '../../kube/selector.ts';
 import { firstLine, mayQuote } from '../../text/one-line.ts';
-import { type Bake, type Edge, type Gate, type GatedPolicy, mistake, oneOf, type Outcome, reachable, unknown } from '../gate.ts';
-import { durationField, millis } from '../../../crds/duration.ts';
-
-/** As the user wrote it; what is wrong with it, the API server says when the Job is made. */
-const asWritten = () => z.looseObject({}).meta({ 'x-kubernetes-preserve-unknown-fields': true });
-
-const PodTemplate = z.object({
-  metadata: asWritten().optional().describe("The pod's labels and annotations."),
-  spec: asWritten().describe("The pod's spec, as in a Job."),
-});
-
-const JobGate = z.object({
-  template: PodTemplate.describe('The pod of the Job, as in spec.template of a Job.'),
-  timeout: durationField('timeout', { from: '10s', upTo: '24h' })
-    .default('10m')
-    .describe('How long the Job may take. A duration from 10s to 24h.'),
-});
-
-type JobSpec = z.output<typeof JobGate>;
+import { type Bake, type Edge, type Gate, type GateRunner, type GatedPolicy, mistake, type Outcome, reachable, unknown } from '../gate.ts';
+import { millis } from '../../../crds/duration.ts';
 
 const REVISION = 'fleetreload.dev/revision';
 /** Kept for so long, for people. */
@@ -44,12 +27,10 @@ const KEPT_SECONDS = 3600;
 const POLL_MS = 2_000;
 const WORDS_MAX = 160;
 
-export const job = oneOf(JobGate, {
-  describe: 'A smoke test: a Job that is run once in each bake and must succeed. The name of this gate is job.',
-  docs: 'your own smoke test, as one Job for each wave. It needs the Helm value `jobGate`. With that value, people who write policies can run pods.',
+export const job: GateRunner<JobSpec> = {
   plan: () => ({ kind: 'job', name: 'job' }),
   measure: jobGate,
-});
+};
 
 /** Runs one Job in each bake. Named by the rollout and the wave, so that the next leader takes it up again and makes no second one. */
 export function jobGate(spec: JobSpec, { kube, podOf }: Pick<Edge, 'kube' | 'podOf'>): Gate {

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { Handle, tellHandle } from '../../../crds/handle.ts';
+import { Handle, tellHandle } from '../../../crds/handles/handle.ts';
 import { kindOf, readHandle, type World } from '../index.ts';
 
 const { signal } = new AbortController();

@@ -1,12 +1,4 @@
 import { createHash, createHmac } from 'node:crypto';
-import type { MountedKey } from '../../protocol.ts';
-
-/** The keys of a Secret that signs requests, in the order in which `signed` takes their values. */
-export const SIGNING_KEYS = ['accessKeyId', 'secretAccessKey'] as const;
-
-export function signingKeys(secret: string): readonly MountedKey[] {
-  return SIGNING_KEYS.map((key) => ({ source: `secrets/${secret}`, key }));
-}
 
 type Signing = {
   readonly service: 's3' | 'appconfig' | 'sqs';

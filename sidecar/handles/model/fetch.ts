@@ -7,8 +7,9 @@ import { inVolume } from '../../disk-errors.ts';
 import { eachName, type Folder, isCode, isFolder, openBelow, openFolder, pathIn, remove, removeAll, within } from '../../folder.ts';
 import type { Access } from '../../protocol.ts';
 import { reasonOf, seconds } from '../../sentence.ts';
-import { authorization, loginKeys, readKeys } from '../access.ts';
-import { signed, signingKeys } from './aws-signature.ts';
+import { loginKeys, signingKeys } from '../../../crds/access.ts';
+import { authorization, readKeys } from '../access.ts';
+import { signed } from './aws-signature.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 
 /** `handle.model.fetch`, as the sidecar is told. */

@@ -9,7 +9,8 @@ import { differ } from './differ.ts';
 import { type Fetching, fetchModel, forgetModels } from './fetch.ts';
 import { idOf, type Model, readPointer } from './pointer.ts';
 import { roomAt } from './room.ts';
-import { type ServerName, SERVERS } from './servers/index.ts';
+import type { ServerName } from '../../../crds/handles/enums.ts';
+import { SERVERS } from './servers/index.ts';
 import type { Call, HttpSteps, Line, Send } from './servers/server.ts';
 import type { State, Step } from './steps.ts';
 

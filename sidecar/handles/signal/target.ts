@@ -1,9 +1,8 @@
+import type { SIGNALS } from '../../../crds/handles/enums.ts';
 import { isCode } from '../../folder.ts';
 import type { Seen } from '../../journal.ts';
 import type { Fired, Found } from '../kind.ts';
 import { cgroupOf, isQuitting, isSame, processes, processOf, type Running, titleOf } from '../processes.ts';
-
-export const SIGNALS = ['SIGHUP', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
 
 export type Signal = {
   readonly signal: (typeof SIGNALS)[number];

@@ -1,10 +1,9 @@
+import type { ServerName } from '../../../../crds/handles/enums.ts';
 import { Http } from './http.ts';
 import { RayServe } from './ray-serve.ts';
 import { TensorFlow } from './tensorflow.ts';
 import { Triton, V2 } from './v2.ts';
 import { Vllm } from './vllm.ts';
 
-/** The protocols of model servers. To add one is a file beside these, and a line here. */
-export const SERVERS = { Triton, V2, vLLM: Vllm, TensorFlow, RayServe, HTTP: Http } as const;
-export type ServerName = keyof typeof SERVERS;
-export const SERVER_NAMES = Object.keys(SERVERS) as [ServerName, ...ServerName[]];
+/** The protocols of model servers. To add one is a file beside these, a line here, and its name in crds/handles/enums.ts. */
+export const SERVERS = { Triton, V2, vLLM: Vllm, TensorFlow, RayServe, HTTP: Http } as const satisfies Record<ServerName, unknown>;

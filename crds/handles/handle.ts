@@ -1,18 +1,30 @@
 import { z } from 'zod';
-import { type AnyKind, type HandleName, HANDLES } from '../sidecar/handles/index.ts';
-import type { Target } from '../sidecar/handles/kind.ts';
-import type { MountedKey } from '../sidecar/protocol.ts';
-import { durationField } from './duration.ts';
-import * as fields from './fields.ts';
-import { keysOf } from './http.ts';
-import { matches, ruled } from './rule.ts';
-import { setOf } from './unique.ts';
-import { Verify } from './verify.ts';
+import { keysOf, type MountedKey } from '../access.ts';
+import { durationField } from '../duration.ts';
+import { matches, ruled } from '../rule.ts';
+import { setOf } from '../unique.ts';
+import { Verify } from '../verify.ts';
+import { fileWatch } from './file-watch.ts';
+import type { HandleKind, Target } from './handle-kind.ts';
+import { http } from './http.ts';
+import { model } from './model.ts';
+import { signal } from './signal.ts';
 
-type Specs = { -readonly [Name in HandleName]: z.ZodOptional<ReturnType<(typeof HANDLES)[Name]['schema']>> };
+/** The kinds of handles that reload an app. CONTRIBUTING.md shows how to add one. */
+export const HANDLES = {
+  signal,
+  http,
+  fileWatch,
+  model,
+} as const;
+
+export type HandleName = keyof typeof HANDLES;
+type AnyKind = HandleKind<z.ZodType, object>;
+
+type Specs = { -readonly [Name in HandleName]: z.ZodOptional<(typeof HANDLES)[Name]['schema']> };
 
 const kinds = Object.entries(HANDLES) as unknown as readonly (readonly [name: HandleName, kind: AnyKind])[];
-const specs = Object.fromEntries(kinds.map(([name, kind]) => [name, kind.schema(fields).optional().describe(kind.describe)])) as Specs;
+const specs = Object.fromEntries(kinds.map(([name, kind]) => [name, kind.schema.optional().describe(kind.describe)])) as Specs;
 
 const withWorkers = namesOf('hasWorkers');
 const answering = namesOf('answers');
@@ -96,15 +108,15 @@ type HandleSpec = z.output<typeof Handle>;
 /** What a member's sidecar is told of it, but for `verify`. */
 export function tellHandle(handle: HandleSpec): { readonly kind: HandleName } {
   const { name, kind, spec } = kindIn(handle);
-  return { ...kind.tell(spec, fields), kind: name };
+  return { ...kind.tell(spec), kind: name };
 }
 
 /** Keys of logins and certificates that the sidecar needs to tell the app, and to verify. */
 export function mountedFor(handle: HandleSpec): readonly MountedKey[] {
   if (handle.restart !== undefined) return [];
   const { kind, spec } = kindIn(handle);
-  const http = handle.verify?.http;
-  return [...(kind.mounts?.(spec) ?? []), ...(http === undefined ? [] : keysOf(http))];
+  const request = handle.verify?.http;
+  return [...(kind.mounts?.(spec) ?? []), ...(request === undefined ? [] : keysOf(request))];
 }
 
 /** The volume of the pod that the sidecar writes, besides those of sources; null where there is none. */

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { Member, Progress } from '../operator/plan/situation.ts';
-import { beginning } from '../operator/plan/progress.ts';
-import { progressOf, statusOf } from '../operator/pass/status.ts';
-import { BECAUSE_MAX, LISTED_BECAUSE_MAX } from './because.ts';
-import { fullStatus } from './fixtures/full-status.ts';
-import { QUARANTINED_MAX, ReloadPolicyStatus } from './reload-policy-status.ts';
-import { APPROVED_BY_MAX, Outcome } from './rollout.ts';
-import { BY_MAX, WAVES_MAX } from './verb.ts';
+import type { Member, Progress } from '../plan/situation.ts';
+import { beginning } from '../plan/progress.ts';
+import { progressOf, statusOf } from './status.ts';
+import { BECAUSE_MAX, LISTED_BECAUSE_MAX } from '../../crds/because.ts';
+import { fullStatus } from '../../crds/fixtures/full-status.ts';
+import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { APPROVED_BY_MAX, Outcome } from '../../crds/rollout.ts';
+import { BY_MAX, WAVES_MAX } from '../../crds/verb.ts';
 
 test('the fullest status of two sources is under 16 KiB', () => {
   const status = fullStatus();

@@ -1,7 +1,16 @@
 import { z } from 'zod';
-import type { GateKind } from '../operator/gates/gate.ts';
-import { GATES } from '../operator/gates/table.ts';
-import { type Rule, ruled } from './rule.ts';
+import { type Rule, ruled } from '../rule.ts';
+import type { GateKind } from './gate-kind.ts';
+import { http } from './http.ts';
+import { job } from './job.ts';
+import { metrics } from './metrics.ts';
+
+/** The kinds of gates that are measured. CONTRIBUTING.md shows how to add one. */
+export const GATES = {
+  http,
+  metrics,
+  job,
+} as const;
 
 const Readiness = z.object({
   restarts: z
@@ -58,4 +67,7 @@ export function gatesIn<Result>(
   });
 }
 
-export type GateOf<Entry> = Pick<GateKind<z.ZodType, Entry>, 'plan' | 'measure' | 'mounts'>;
+type GateOf<Entry> = Pick<GateKind<z.ZodType, Entry>, 'mounts'>;
+
+/** One gate of that kind, as a policy has it. */
+export type GateEntry<Name extends GateName> = ReturnType<Kinds[Name]['entries']>[number];

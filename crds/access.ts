@@ -1,0 +1,75 @@
+/**
+ * `scheme`, `ca`, `auth` and `expect` say how a request reaches an app. `handle.http`, `verify.http` and `gates.http` share them.
+ * The sidecar imports this file, so it must not import zod. The schemas are in http.ts.
+ */
+
+/** `configmaps/NAME` or `secrets/NAME`. */
+export type SourcePath = `configmaps/${string}` | `secrets/${string}`;
+
+/** A key of a ConfigMap or Secret that is mounted into the sidecar alone. */
+export type MountedKey = { readonly source: SourcePath; readonly key: string };
+
+/** How a request reaches the app, where that is not plain HTTP without a login, and what is expected of its answer. No login is in it, only the name of the Secret that has it. */
+export type Access = {
+  readonly scheme: 'HTTP' | 'HTTPS';
+  readonly ca: MountedKey | null;
+  readonly auth: { readonly type: 'Basic' | 'Bearer'; readonly secret: string } | null;
+  readonly expect: Expect;
+};
+
+/** What a good answer looks like. Null: any 2xx, the whole body, any value. */
+export type Expect = {
+  readonly status: readonly number[] | null;
+  readonly jsonPath: string | null;
+  /** In RE2's syntax. */
+  readonly matches: string | null;
+};
+
+export const SCHEMES = ['HTTP', 'HTTPS'] as const;
+/** Each kind of login, and the keys that its Secret has. */
+const LOGIN_KEYS = { Basic: ['username', 'password'], Bearer: ['token'] } as const;
+export const LOGINS = ['Basic', 'Bearer'] as const;
+
+type KeyIn = { readonly name: string; readonly key: string };
+/** These fields in a policy. */
+export type AccessSpec = {
+  readonly scheme: (typeof SCHEMES)[number];
+  readonly ca?: { readonly configMap?: KeyIn | undefined; readonly secret?: KeyIn | undefined } | undefined;
+  readonly auth?: { readonly type: (typeof LOGINS)[number]; readonly secret: { readonly name: string } } | undefined;
+  readonly expect?: { readonly [Field in keyof Expect]?: Expect[Field] | undefined } | undefined;
+};
+
+export function tellAccess({ scheme, ca, auth, expect }: AccessSpec): Access {
+  return {
+    scheme,
+    ca: caOf(ca),
+    auth: auth === undefined ? null : { type: auth.type, secret: auth.secret.name },
+    expect: tellExpect(expect),
+  };
+}
+
+export function tellExpect({ status = null, jsonPath = null, matches = null }: AccessSpec['expect'] = {}): Expect {
+  return { status, jsonPath, matches };
+}
+
+/** What the sidecar has to read for it. */
+export function keysOf(spec: AccessSpec): readonly MountedKey[] {
+  const { ca, auth } = tellAccess(spec);
+  return [...(ca === null ? [] : [ca]), ...(auth === null ? [] : loginKeys(auth))];
+}
+
+export function loginKeys({ type, secret }: NonNullable<Access['auth']>): readonly MountedKey[] {
+  return LOGIN_KEYS[type].map((key) => ({ source: `secrets/${secret}`, key }));
+}
+
+function caOf(ca: AccessSpec['ca']): MountedKey | null {
+  if (ca?.configMap !== undefined) return { source: `configmaps/${ca.configMap.name}`, key: ca.configMap.key };
+  return ca?.secret === undefined ? null : { source: `secrets/${ca.secret.name}`, key: ca.secret.key };
+}
+
+/** The keys of a Secret that signs requests, in the order in which `signed` takes their values. */
+export const SIGNING_KEYS = ['accessKeyId', 'secretAccessKey'] as const;
+
+export function signingKeys(secret: string): readonly MountedKey[] {
+  return SIGNING_KEYS.map((key) => ({ source: `secrets/${secret}`, key }));
+}

@@ -1,0 +1,149 @@
+/** Fields that several kinds of servers and brokers have. */
+
+import { z } from 'zod';
+import { SIGNING_KEYS } from '../access.ts';
+import { authIn, caIn } from '../http.ts';
+import { dataKey, objectName } from '../names.ts';
+import { matches, type Rule, ruled } from '../rule.ts';
+
+const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
+const WITH_QUERY = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/+,:=@]*)?(\?[-A-Za-z0-9._~%/+,:=@&]*)?$/;
+
+/** `isWhole`: nothing follows the address, so it may have a query. */
+export function address(example: string, isWhole = false) {
+  const says = `address must be an http or https address without user${isWhole ? ' and fragment' : ', query and fragment'}, such as ${example}`;
+  return ruled(z.string().max(1024), matches(isWhole ? WITH_QUERY : ADDRESS, says)).describe(`Where the server is, such as ${example}.`);
+}
+
+/** Of a server that speaks no HTTP. */
+export function socketAddress(example: string) {
+  const says = `address must be tcp:// or tls:// with a host and a port, such as ${example}`;
+  return ruled(z.string().max(300), matches(/^(tcp|tls):\/\/[-A-Za-z0-9._:[\]]+:[0-9]{1,5}$/, says)).describe(
+    `Where the server is, such as ${example}. With tls:// the connection is encrypted.`,
+  );
+}
+
+const WHOSE = "the ExternalConfig's";
+
+export function ca() {
+  return caIn(WHOSE)
+    .optional()
+    .describe('The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.');
+}
+
+export function auth() {
+  return authIn(WHOSE).optional().describe(`The login to send. ${ONLY_THERE}`);
+}
+
+export function token() {
+  const key = z.object({ name: objectName('name').describe("The Secret's name."), key: dataKey('key').describe('The key in it.') });
+  return z
+    .object({ secret: key.describe(`A Secret of ${WHOSE} namespace.`) })
+    .optional()
+    .describe(`The token to send. ${ONLY_THERE}`);
+}
+
+export function password() {
+  return z
+    .object({
+      secret: z.object({ name: objectName('name').describe("The Secret's name.") }).describe('With the keys username and password.'),
+    })
+    .optional()
+    .describe(`The login. ${ONLY_THERE}`);
+}
+
+export function certificate() {
+  const secret = z.object({ name: objectName('name').describe("The Secret's name.") });
+  return z
+    .object({ secret: secret.describe(`A Secret of ${WHOSE} namespace, with the keys tls.crt and tls.key.`) })
+    .optional()
+    .describe(`The certificate to show, where the server asks for one. ${ONLY_THERE}`);
+}
+
+export const ONLY_THERE =
+  'The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com.';
+
+/** The key that gets a whole file. */
+export function fileKey(example: string) {
+  return dataKey('file').describe(`The key in the ConfigMap or Secret that gets the content, such as ${example}.`);
+}
+
+/** For servers whose keys are paths, such as `shop/app.yaml`. */
+export function treeFields() {
+  return {
+    key: ruled(z.string().max(512), matches(/[^/]$/, 'key must be a whole key, such as shop/app.yaml'))
+      .optional()
+      .describe('One key, such as shop/app.yaml. It becomes app.yaml.'),
+    prefix: ruled(z.string().max(512), matches(/[^/]\/$/, 'prefix must end in /, such as shop/'))
+      .optional()
+      .describe('All keys below it, such as shop/. What follows the prefix is the name, with . for each /.'),
+  };
+}
+
+export type Tree = { readonly key?: string | undefined; readonly prefix?: string | undefined };
+
+export function keyOrPrefix(kind: string): Rule<Tree> {
+  return {
+    cel: 'has(self.key) != has(self.prefix)',
+    message: `${kind} must have exactly one of key, prefix`,
+    holds: ({ key, prefix }) => (key === undefined) !== (prefix === undefined),
+  };
+}
+
+export function region() {
+  return ruled(z.string().max(64), matches(/^[a-z0-9-]+$/, 'region must be the name of a region, such as eu-central-1')).describe(
+    'The region, such as eu-central-1.',
+  );
+}
+
+function secretWithKeys() {
+  return z.object({ name: objectName('name').describe("The Secret's name.") }).describe(`With the keys ${SIGNING_KEYS.join(' and ')}.`);
+}
+
+/** For servers that have no roles. */
+export function accessKey() {
+  return z.object({ secret: secretWithKeys() }).describe(`What requests are signed with. ${ONLY_THERE}`);
+}
+
+export function credentials() {
+  const serviceAccount = z
+    .object({ name: objectName('name').describe("The ServiceAccount's name.") })
+    .describe(
+      "A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.",
+    );
+  return ruled(z.object({ secret: secretWithKeys().optional(), serviceAccount: serviceAccount.optional() }), {
+    cel: 'has(self.secret) != has(self.serviceAccount)',
+    message: 'credentials must be exactly one of secret, serviceAccount',
+    holds: (given) => (given.secret === undefined) !== (given.serviceAccount === undefined),
+  }).describe(
+    'What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com.',
+  );
+}
+
+export type AwsCredentials = z.output<ReturnType<typeof credentials>>;
+
+export const Model = z.object({
+  name: z.string().min(1).max(128).describe("The model's name, such as fraud."),
+  path: z.string().min(1).max(256).describe("Where the object belongs below the version's folder, such as 1/model.onnx."),
+});
+
+/** Of each kind of bucket. `own`: what it has besides. */
+export function objectFields<Own extends z.ZodRawShape, Credentials extends z.ZodType>(own: Own, credentials: Credentials) {
+  return z.object({
+    ...own,
+    bucket: ruled(z.string().max(63), matches(/^[a-z0-9][a-z0-9._-]+$/, 'bucket must be the name of a bucket')).describe(
+      "The bucket's name.",
+    ),
+    key: z.string().min(1).max(1024).describe("The object's key, such as shop/app.yaml."),
+    file: fileKey('app.yaml'),
+    model: Model.optional().describe(
+      'For an object that is too large for a ConfigMap: the file is the model.json that handle.model reads, with address, size and sha256 of the object. The sidecar fetches it.',
+    ),
+    credentials,
+  });
+}
+
+/** The same filter for all. What is inside of a message, such as an event of S3 in one of SNS, has its names as they are. */
+export function contains() {
+  return z.string().min(1).max(256).optional().describe('Only messages with this text count, such as shop/app.yaml. Without it, all do.');
+}

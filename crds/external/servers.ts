@@ -1,0 +1,133 @@
+import { z } from 'zod';
+import { jsonPath } from '../json-path.ts';
+import { matches, ruled } from '../rule.ts';
+import {
+  accessKey,
+  address,
+  auth,
+  ca,
+  certificate,
+  credentials,
+  fileKey,
+  keyOrPrefix,
+  objectFields,
+  password,
+  region,
+  socketAddress,
+  token,
+  treeFields,
+} from './fields.ts';
+
+export const Place = ruled(
+  z.object({
+    header: ruled(z.string().max(128), matches(/^[A-Za-z0-9-]+$/, 'header must be the name of a header, such as X-Version'))
+      .optional()
+      .describe('A header of the answer, such as X-Version.'),
+    jsonPath: jsonPath().optional().describe('A path in the JSON of the answer, such as $.meta.version.'),
+  }),
+  {
+    cel: 'has(self.header) != has(self.jsonPath)',
+    message: 'exactly one of header, jsonPath must be set',
+    holds: ({ header, jsonPath: path }) => (header === undefined) !== (path === undefined),
+  },
+);
+
+const http = {
+  describe: 'One file from a web server. With an ETag, only a changed file is sent again.',
+  schema: z.object({
+    address: address('https://config.example.com/shop/app.yaml', true),
+    file: fileKey('app.yaml'),
+    auth: auth(),
+    ca: ca(),
+    version: Place.optional().describe('Where the answer says its version. Without it, the version is the ETag.'),
+    changedBy: Place.optional().describe('Where the answer says who changed the file.'),
+  }),
+};
+
+const consul = {
+  describe: "Keys of Consul. A change is known at once, by Consul's blocking queries.",
+  schema: ruled(z.object({ address: address('https://consul:8501'), ...treeFields(), token: token(), ca: ca() }), keyOrPrefix('consul')),
+};
+
+const etcd = {
+  describe: 'Keys of etcd. A change is known at once, by a watch.',
+  schema: ruled(
+    z.object({ address: address('https://etcd:2379'), ...treeFields(), certificate: certificate(), ca: ca() }),
+    keyOrPrefix('etcd'),
+  ),
+};
+
+const zookeeper = {
+  describe: 'Nodes of ZooKeeper. A change is known at once, by watches.',
+  schema: ruled(
+    z.object({
+      address: socketAddress('tcp://zookeeper:2181'),
+      ...treeFields(),
+      login: password(),
+      ca: ca(),
+    }),
+    keyOrPrefix('zookeeper'),
+  ),
+};
+
+const part = (field: string) =>
+  ruled(z.string().min(1).max(253), matches(/^[-A-Za-z0-9._,/]+$/, `${field} must have letters, digits, -, _, ., / and , only`));
+
+const springCloudConfig = {
+  describe:
+    "The properties of an application from a Spring Cloud Config Server, as one .properties file. The version is the server's Git commit.",
+  schema: z.object({
+    address: address('http://config-server:8888'),
+    application: part('application').describe('spring.application.name, such as shop.'),
+    profile: part('profile').default('default').describe('Its profiles, such as production or production,eu.'),
+    label: part('label').optional().describe("A branch, tag or commit. Without it, the server's default."),
+    file: fileKey('application.properties').default('application.properties'),
+    auth: auth(),
+    ca: ca(),
+  }),
+};
+
+const s3 = {
+  describe: 'One object of a bucket of S3, or of what speaks like it, such as MinIO. Only a changed object is sent again.',
+  schema: objectFields({ address: address('https://s3.eu-central-1.amazonaws.com'), region: region(), ca: ca() }, credentials()),
+};
+
+const GCS_ADDRESS = 'https://storage.googleapis.com';
+
+const gcs = {
+  describe: 'One object of a bucket of Google Cloud Storage, with an HMAC key. Only a changed object is sent again.',
+  schema: objectFields({ address: address(GCS_ADDRESS).default(GCS_ADDRESS), ca: ca() }, accessKey()),
+};
+
+const nameOrId = (what: string) => z.string().min(1).max(128).describe(`The name or the id of the ${what}.`);
+
+const appConfig = {
+  describe: 'A configuration profile of AWS AppConfig, as it is deployed to an environment. It is asked no more often than AWS wants.',
+  schema: z.object({
+    address: address('https://appconfigdata.eu-central-1.amazonaws.com'),
+    region: region(),
+    application: nameOrId('application'),
+    environment: nameOrId('environment'),
+    profile: nameOrId('configuration profile'),
+    file: fileKey('app.yaml'),
+    credentials: credentials(),
+    ca: ca(),
+  }),
+};
+
+const name = (what: string) => z.string().min(1).max(256).describe(what);
+
+const mlflow = {
+  describe: 'Which version an alias of a registered model of MLflow means, as the model.json that handle.model reads.',
+  schema: z.object({
+    address: address('http://mlflow:5000'),
+    model: name('The registered model, such as fraud.'),
+    alias: name('Its alias, such as champion.'),
+    file: fileKey('model.json').default('model.json'),
+    auth: auth(),
+    ca: ca(),
+  }),
+};
+
+/** `spec.from.<kind>`: the servers that config is copied from. external/presets/ has a file for each. */
+export const SERVERS = { http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow } as const;

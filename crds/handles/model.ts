@@ -1,0 +1,153 @@
+import { z } from 'zod';
+import { type AccessSpec, keysOf, signingKeys, tellAccess } from '../access.ts';
+import { durationField, millis } from '../duration.ts';
+import { access, httpPath, port } from '../http.ts';
+import { dataKey, objectName } from '../names.ts';
+import { matches, ruled } from '../rule.ts';
+import { setOf } from '../unique.ts';
+import { SERVER_NAMES } from './enums.ts';
+import { handleKind } from './handle-kind.ts';
+
+const { ca, auth } = access();
+
+const hostName = ruled(
+  z.string().min(1).max(253),
+  matches(/^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/, 'an entry of hosts must be the name of a host, such as models.example.com'),
+);
+
+const step = (method: 'GET' | 'POST' = 'POST') =>
+  z.object({
+    method: z.enum(['GET', 'POST', 'PUT', 'DELETE']).default(method).describe('Of the request.'),
+    path: httpPath('/models/{{name}}/{{version}}'),
+    body: z.string().max(4096).optional().describe('JSON, such as {"name": "{{name}}", "from": "{{uri}}"}.'),
+  });
+
+const fields = z.object({
+  server: z
+    .enum(SERVER_NAMES)
+    .describe(
+      'What the server speaks. Triton: clients ask for the model by its name, and the version behind it changes. V2, for MLServer and other servers with the repository API, and vLLM, for its LoRA adapters: clients ask for NAME-VERSION. TensorFlow: clients ask for the label stable. RayServe: its deployment changes itself. HTTP: the requests in steps.',
+    ),
+  port: port(),
+  grpcPort: port().default(8500).describe("TensorFlow Serving's gRPC port, by which it is told its config."),
+  steps: z
+    .object({
+      ready: step('GET').describe('Whether a version is loaded: 2xx says so, and any other answer that it is not.'),
+      load: step().describe('Loads a version beside the others. The sidecar then waits until the request ready answers 2xx.'),
+      swap: step().optional().describe('Makes the new version answer clients. Left out: clients ask for a version.'),
+      unload: step().optional().describe('Ends a version that nobody asks for any more.'),
+      infer: step().optional().describe('Where samples go, as its body.'),
+    })
+    .optional()
+    .describe('For the server HTTP: a request for each step. {{name}}, {{version}} and {{uri}} stand for what the key says.'),
+  key: dataKey('key').default('model.json').describe('The key that names the model, such as {"name": "fraud", "version": "2"}.'),
+  samples: z
+    .array(z.string().min(1).max(16_384))
+    .max(8)
+    .optional()
+    .describe('Requests, as clients send them: each new version has to answer them before it serves. They warm it up, too.'),
+  tolerance: z
+    .number()
+    .min(0)
+    .optional()
+    .describe(
+      'The old version is asked the samples, too, and a number in the answers may differ by so much; all else must be equal. Left out: answers are not compared.',
+    ),
+  drain: durationField('drain', { from: '1s', upTo: '1h' })
+    .default('30s')
+    .describe(
+      'For how long the old version stays loaded after the swap: requests end, and going back needs no load. A duration from 1s to 1h.',
+    ),
+  fetch: z
+    .object({
+      volume: z
+        .string()
+        .min(1)
+        .max(63)
+        .describe(
+          'A volume of the pod where the server finds its models, such as an emptyDir. Each version gets a folder NAME-VERSION there.',
+        ),
+      hosts: setOf(z.array(hostName).min(1).max(16)).describe(
+        'Hosts from which files may come, also by a redirect, such as models.example.com.',
+      ),
+      most: ruled(z.string().max(8), matches(/^[1-9][0-9]{0,4}(Mi|Gi)$/, 'most must be a size such as 500Mi or 20Gi'))
+        .default('10Gi')
+        .describe('The most bytes that the files of one version may have together.'),
+      ca: ca.describe('The certificates, in PEM, that sign that of the hosts. Left out: those that browsers trust.'),
+      auth: auth.describe('The login to send to the host of a file. It goes to no other one.'),
+      bucket: z
+        .object({
+          region: z.string().min(1).max(64).default('auto').describe('The region, such as eu-central-1. For Google Cloud Storage: auto.'),
+          secret: z
+            .object({ name: objectName('name').describe("The Secret's name.") })
+            .describe("A Secret of the policy's namespace, with the keys accessKeyId and secretAccessKey."),
+        })
+        .optional()
+        .describe('For files in a private bucket of S3, or of what speaks like it: what the sidecar signs each request with.'),
+    })
+    .optional()
+    .describe('Lets the sidecar fetch the files that the key names, over HTTPS. Left out: the server has them.'),
+  unloadFirst: z
+    .boolean()
+    .default(false)
+    .describe('Unloads the old version before the new one is loaded, where memory is too small for both. Requests fail meanwhile.'),
+});
+
+export const model = handleKind({
+  schema: ruled(
+    fields,
+    {
+      cel: "has(self.steps) == (self.server == 'HTTP')",
+      message: 'handle.model.steps goes with server: HTTP, which needs it',
+      holds: ({ server, steps }) => (steps !== undefined) === (server === 'HTTP'),
+    },
+    {
+      cel: "!has(self.samples) || (self.server != 'RayServe' && (!has(self.steps) || has(self.steps.infer)))",
+      message: 'handle.model.samples goes not with RayServe, and with HTTP only where steps.infer says where they go',
+      holds: ({ server, samples, steps }) =>
+        samples === undefined || (server !== 'RayServe' && (steps === undefined || steps.infer !== undefined)),
+    },
+  ),
+  describe: 'A model server: it loads the new version beside the old one, proves it, and swaps. The old version serves until then.',
+  docs: {
+    when: 'the app is a model server: Triton, MLServer, vLLM, TensorFlow Serving, Ray Serve, or one of your own',
+    needs: "the server's API must listen on the pod's loopback. See [models](models.md)",
+  },
+  /** Its login and certificate are for the hosts of files. */
+  mounts: ({ fetch }) =>
+    fetch === undefined
+      ? []
+      : [...keysOf({ ...fetch, scheme: 'HTTPS' }), ...(fetch.bucket === undefined ? [] : signingKeys(fetch.bucket.secret.name))],
+  writes: ({ fetch }) => fetch?.volume ?? null,
+  tell: ({ server, port, grpcPort, steps, fetch, key, samples = [], tolerance = null, drain, unloadFirst }) => ({
+    server,
+    port,
+    grpcPort,
+    steps: steps === undefined ? null : tellSteps(steps),
+    fetch: fetch === undefined ? null : { ...fetch, most: bytesOf(fetch.most), ...loginOf(fetch) },
+    key,
+    samples,
+    tolerance,
+    drainMs: millis(drain),
+    unloadFirst,
+  }),
+});
+
+type StepSpec = { readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'; readonly path: string; readonly body?: string | undefined };
+
+function tellSteps(steps: { readonly [Name in 'ready' | 'load' | 'swap' | 'unload' | 'infer']?: StepSpec | undefined }) {
+  const tellStep = (step: StepSpec | undefined) => (step === undefined ? null : { ...step, body: step.body ?? null });
+  const { ready, load, swap, unload, infer } = steps;
+  return { ready: tellStep(ready), load: tellStep(load), swap: tellStep(swap), unload: tellStep(unload), infer: tellStep(infer) };
+}
+
+type BucketSpec = { readonly region: string; readonly secret: { readonly name: string } };
+
+function loginOf(fetch: Omit<AccessSpec, 'scheme'> & { readonly bucket?: BucketSpec | undefined }) {
+  const { ca, auth } = tellAccess({ ...fetch, scheme: 'HTTPS' });
+  return { ca, auth, bucket: fetch.bucket === undefined ? null : { region: fetch.bucket.region, secret: fetch.bucket.secret.name } };
+}
+
+function bytesOf(size: string): number {
+  return Number.parseInt(size, 10) * (size.endsWith('Gi') ? 2 ** 30 : 2 ** 20);
+}

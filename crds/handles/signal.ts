@@ -1,0 +1,28 @@
+import { z } from 'zod';
+import { containerName } from '../names.ts';
+import { SIGNALS } from './enums.ts';
+import { handleKind } from './handle-kind.ts';
+
+export const signal = handleKind({
+  schema: z.object({
+    signal: z.enum(SIGNALS).default('SIGHUP').describe('The signal that the app reloads on.'),
+    container: containerName('container')
+      .optional()
+      .describe('The container that the process runs in, such as nginx. Without it, the process is found by its name alone.'),
+    process: z
+      .string()
+      .min(1)
+      .max(15)
+      .describe(
+        'The name of the process, such as nginx: the oldest one of that name whose parent has another name. At most 15 bytes, as the kernel keeps it in /proc/PID/comm.',
+      ),
+  }),
+  describe: 'The app reloads on a signal. The pod needs shareProcessNamespace: true.',
+  docs: {
+    when: 'the app reloads on SIGHUP, USR1, USR2 or WINCH: nginx, haproxy, many daemons',
+    needs: '`shareProcessNamespace: true`, and a sidecar that runs as the same user as the app. The webhook sets both',
+  },
+  target: ({ signal: by, process, container }) => ({ by, process, container }),
+  hasWorkers: true,
+  tell: ({ signal: by, process, container }) => ({ signal: by, process, container: container ?? null }),
+});
