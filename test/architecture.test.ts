@@ -60,7 +60,7 @@ const mayImport: Record<string, readonly string[]> = {
     'operator/process.ts',
     'crds',
     'sidecar/protocol.ts',
-    'sidecar/handles/access.ts',
+    'sidecar/handles/login.ts',
     'sidecar/handles/expect.ts',
     'node:',
     'p-limit',
@@ -87,7 +87,7 @@ const mayImport: Record<string, readonly string[]> = {
     'operator/link/stop-reading.ts',
     'operator/slots.ts',
     'operator/watches/reflectors.ts',
-    'sidecar/handles/access.ts',
+    'sidecar/handles/login.ts',
     'sidecar/handles/json-path.ts',
     'sidecar/handles/model/aws-signature.ts',
     'crds',
@@ -114,7 +114,7 @@ for (const [folder, allowed] of Object.entries(mayImport)) {
   });
 }
 
-const SHARED = ['sidecar/protocol.ts', 'sidecar/handles/access.ts', 'sidecar/handles/expect.ts'];
+const SHARED = ['sidecar/protocol.ts', 'sidecar/handles/login.ts', 'sidecar/handles/expect.ts'];
 
 test('the operator imports nothing of the sidecar but its protocol, and how an app is asked', () => {
   for (const file of globSync('operator/**/*.ts').filter((name) => !name.endsWith('.test.ts'))) {

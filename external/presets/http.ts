@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Place, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
-import { authorization } from '../../sidecar/handles/access.ts';
+import { authorization } from '../../sidecar/handles/login.ts';
 import { atPath } from '../../sidecar/handles/json-path.ts';
 import type { auth } from '../../crds/external/fields.ts';
 import { type Answered, preset, refused } from './preset.ts';

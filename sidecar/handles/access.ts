@@ -1,4 +1,4 @@
-/** How a request reaches the app: `scheme`, `ca`, `auth` and `expect`, which `handle.http`, `verify.http` and `gates.http` have alike. */
+/** Reads `scheme`, `ca`, `auth` and `expect` from a frame, and the logins and certificates that they name from the disk. */
 
 import fs from 'node:fs';
 import path from 'node:path';
@@ -29,16 +29,6 @@ function readExpect({ status, jsonPath, matches }: Fields): Expect {
     jsonPath: jsonPath === null ? null : string(jsonPath, 'jsonPath', 1024),
     matches: matches === null ? null : string(matches, 'matches', 1024),
   };
-}
-
-/** The header that logs in, of the values of `loginKeys`. Its text is told to the app, and to nobody else. */
-export function authorization(type: NonNullable<Access['auth']>['type'], values: readonly string[]): string {
-  return type === 'Basic' ? `Basic ${Buffer.from(values.join(':')).toString('base64')}` : `Bearer ${values.join('')}`;
-}
-
-/** Who signed the certificate is checked, and not its name: nobody has one for the address of a pod. Without a CA neither is, as by a kubelet's probe. */
-export function tlsFor(ca: string | undefined) {
-  return ca === undefined ? { rejectUnauthorized: false } : { ca, checkServerIdentity: () => undefined };
 }
 
 /** A login or a certificate as it is now, so that a new one counts from the next request. A sentence where there is none. */

@@ -5,7 +5,8 @@ import type { Access } from '../protocol.ts';
 import type { Quote } from '../quote.ts';
 import { oneLine, reasonOf, seconds } from '../sentence.ts';
 import { loginKeys } from '../../crds/access.ts';
-import { authorization, PLAIN, readKeys, tlsFor } from './access.ts';
+import { authorization, tlsFor } from './login.ts';
+import { PLAIN, readKeys } from './access.ts';
 import { type Judge, lookFor, wrongWith } from './expect.ts';
 
 /** An answer is read up to here; one that is larger is none that we ask for. */

@@ -6,7 +6,7 @@ import { cut } from '../../text/cut.ts';
 import { millis } from '../../../crds/duration.ts';
 import { isLaborious } from '../../../crds/re2.ts';
 import { type Expect, keysOf, loginKeys, tellAccess, tellExpect } from '../../../crds/access.ts';
-import { authorization, tlsFor } from '../../../sidecar/handles/access.ts';
+import { authorization, tlsFor } from '../../../sidecar/handles/login.ts';
 import { type Judge, type Looked, lookFor, wrongWith } from '../../../sidecar/handles/expect.ts';
 import { hasSecret } from '../../kube/references.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';

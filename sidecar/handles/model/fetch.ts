@@ -8,7 +8,8 @@ import { eachName, type Folder, isCode, isFolder, openBelow, openFolder, pathIn,
 import type { Access } from '../../protocol.ts';
 import { reasonOf, seconds } from '../../sentence.ts';
 import { loginKeys, signingKeys } from '../../../crds/access.ts';
-import { authorization, readKeys } from '../access.ts';
+import { authorization } from '../login.ts';
+import { readKeys } from '../access.ts';
 import { signed } from './aws-signature.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 
