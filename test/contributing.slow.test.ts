@@ -18,6 +18,7 @@ const COPIED = [
   'integrations',
   'docs',
   'charts',
+  'test/fleet',
   'test/support',
   'package.json',
   'tsconfig.json',
