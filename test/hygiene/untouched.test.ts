@@ -60,14 +60,23 @@ function touched(all: readonly Managed[]): readonly string[] {
     );
 }
 
-/** The status of a policy; and the freeze, where a person asked the plugin for it. */
+/** The status of a policy; the release of a pod from its ReplicaSet; and the freeze, where a person asked the plugin for it. */
 function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Manager): boolean {
   if (kind === 'ReloadPolicy') return subresource === 'status';
+  if (kind === 'Pod') return manager === 'fleet-reload' && leavesOf(fieldsV1).every((leaf) => RELEASE.some((field) => field.test(leaf)));
   return kind === 'Namespace' && manager === 'kubectl-reload' && leavesOf(fieldsV1).every((leaf) => FREEZE.includes(leaf));
 }
 
 /** And the annotations as such, where it was the first one. */
 const FREEZE = ['f:metadata f:annotations f:fleetreload.dev/freeze', 'f:metadata f:annotations .'];
+
+/** What docs/security.md lets the operator change in a pod that it replaces. */
+const RELEASE = [
+  /^f:metadata f:labels f:pod-template-hash$/,
+  /^f:metadata f:annotations f:cluster-autoscaler\.kubernetes\.io\/safe-to-evict$/,
+  /^f:metadata f:ownerReferences /,
+  /^f:spec f:activeDeadlineSeconds$/,
+];
 
 function leavesOf(fields: object): readonly string[] {
   return Object.entries(fields).flatMap(([name, below]: [string, object]) => {
