@@ -1,4 +1,4 @@
-# Each target is one script in make/. What a machine needs is set up on the way.
+# Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
 .PHONY: release picture outages coverage help demo demo-model test test-all compat models partners programs dashboard check unit simulate fuzz mutants attack soak generate fmt images cli cluster cluster-down bench
 
@@ -10,88 +10,88 @@ help: ## this list
 	@echo 'Debian as root, Node 20 with npm, and micromamba, conda or Go 1.25; all else is fetched. KUBE_BIN=dir uses Kubernetes binaries that are there.'
 
 demo: ## ten nginx pods, good and bad edits, on a real Kubernetes made for it (KEEP=1 keeps it); REGISTRY=… plays it on yours
-	@make/demo.sh
+	@hack/make/demo.sh
 
 demo-model: ## a model on Triton servers in pods: a good version, and three bad ones that never serve (KEEP=1 keeps it)
-	@make/demo-model.sh
+	@hack/make/demo-model.sh
 
 outages: ## eight large outages that config caused, each played on twenty pods in memory: which ones would have been stopped
-	@make/npm.sh node test/outages/main.ts
+	@hack/make/npm.sh node test/outages/main.ts
 
 test: ## unit tests, then a story for each promise on a real Kubernetes (KEEP=1 keeps it)
-	@make/test.sh
+	@hack/make/test.sh
 
 test-all: ## the same, and the slow and disruptive tests; needs Go. Not in it: attack, partners, programs, models, dashboard, soak
-	@make/test.sh --all
+	@hack/make/test.sh --all
 
 compat: ## the API tests and the demo on another Kubernetes, built once: VERSION=1.33.4
-	@make/compat.sh
+	@hack/make/compat.sh
 
 models: ## the steps of handle.model on a real Triton and MLServer, while clients ask without a pause
-	@make/models.sh
+	@hack/make/models.sh
 
 partners: ## ExternalConfigs with real servers, such as Consul and ZooKeeper, and with one that plays AWS
-	@make/partners.sh
+	@hack/make/partners.sh
 
 programs: ## nginx, PostgreSQL, Envoy and others, as their official images run them, on a real Kubernetes; ONLY=envoy picks one
-	@make/programs.sh
+	@hack/make/programs.sh
 
 dashboard: ## the page of `kubectl reload dashboard` in Chromium, on made-up fleets and on a real Kubernetes
-	@make/dashboard.sh
+	@hack/make/dashboard.sh
 
 check: ## what CI runs: generated files, types, lint, format, audit, and `make test`
-	@make/check.sh
+	@hack/make/check.sh
 
 unit: ## the quick tests: no cluster, and no root but for a few of them
-	@make/unit.sh
+	@hack/make/unit.sh
 
 simulate: ## the seeded simulation alone, a million happenings; SEED=… replays one
-	@STEPS=$${STEPS:-1000000} make/npm.sh node --test --test-concurrency=2 'test/simulation/*.test.ts'
+	@STEPS=$${STEPS:-1000000} hack/make/npm.sh node --test --test-concurrency=2 'test/simulation/*.test.ts'
 
 fuzz: ## a million frames that are nearly right, of sidecars and of operators; FRAMES=… SEED=… replays one
-	@FRAMES=$${FRAMES:-1000000} SEED=$${SEED:-$$(date +%s)} make/npm.sh node --test --test-concurrency=2 'test/fuzz/*.test.ts'
+	@FRAMES=$${FRAMES:-1000000} SEED=$${SEED:-$$(date +%s)} hack/make/npm.sh node --test --test-concurrency=2 'test/fuzz/*.test.ts'
 
 mutants: ## does a test notice each small change of operator/plan? ONLY=order for one file of it
-	@ONLY='$(ONLY)' make/npm.sh npx --yes @stryker-mutator/core@10.1.1 run test/mutants/stryker.config.mjs
+	@ONLY='$(ONLY)' hack/make/npm.sh npx --yes @stryker-mutator/core@10.1.1 run test/mutants/stryker.config.mjs
 
 coverage: ## how many pods of real charts a policy can manage; PODS=file has other shapes
-	@make/npm.sh node test/coverage/main.ts $(PODS)
+	@hack/make/npm.sh node test/coverage/main.ts $(PODS)
 
 bench: ## sizes, counts, times and memory that docs/limits.md promises; ONLY=plan picks one
-	@make/bench.sh
+	@hack/make/bench.sh
 
 attack: ## what tenants, apps and strangers try against the operator, on a real Kubernetes; ONLY=windows picks one
-	@make/attack.sh
+	@hack/make/attack.sh
 
 soak: ## fifty apps that read one ConfigMap, and ten random minutes, on a real Kubernetes; ONLY=ten-minutes picks one, SEED=… repeats it
-	@make/soak.sh
+	@hack/make/soak.sh
 
 generate: ## the CRDs and docs/reference from the types in crds/ and the metrics, the chart's README from its values, two pictures
-	@make/npm.sh node crds/generate.ts
-	@make/npm.sh node charts/readme.ts
-	@make/npm.sh node operator/metrics/reference.ts
-	@make/npm.sh node operator/pass/conditions-reference.ts
-	@make/npm.sh node demo/picture.ts
-	@make/npm.sh node demo/trace-picture.ts
+	@hack/make/npm.sh node hack/generate/crds.ts
+	@hack/make/npm.sh node hack/generate/chart-readme.ts
+	@hack/make/npm.sh node hack/generate/metrics-reference.ts
+	@hack/make/npm.sh node hack/generate/conditions-reference.ts
+	@hack/make/npm.sh node hack/demo/picture.ts
+	@hack/make/npm.sh node hack/demo/trace-picture.ts
 
 picture: ## two screenshots of `kubectl reload dashboard` in docs/pictures; installs Chromium and pngquant
-	@make/chromium.sh pngquant=pngquant
-	@make/npm.sh node demo/dashboard-picture.ts
+	@hack/make/chromium.sh pngquant=pngquant
+	@hack/make/npm.sh node hack/demo/dashboard-picture.ts
 
 fmt: ## format the code
-	@make/npm.sh biome format --write
+	@hack/make/npm.sh biome format --write
 
 images: ## the operator's and the sidecar's images as archives, in dist/images/whole
-	@make/images.sh
+	@hack/make/images.sh
 
 release: ## images for amd64 and arm64, chart and plugin with digests, SBOMs and provenance, in dist/release; on Debian
-	@make/release.sh
+	@hack/make/release.sh
 
 cli: ## the kubectl plugin as one file, dist/kubectl-reload
-	@make/npm.sh node cli/build.ts
+	@hack/make/npm.sh node hack/release/build-plugin.ts
 
 cluster: ## a one-node Kubernetes with our images to develop on; again: the new images
-	@make/cluster-up.sh
+	@hack/make/cluster-up.sh
 
 cluster-down: ## ends it
-	@make/cluster-down.sh
+	@hack/make/cluster-down.sh

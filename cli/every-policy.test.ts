@@ -10,9 +10,9 @@ import { API_VERSION } from '../crds/kind.ts';
 import { ReloadPolicySpec } from '../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../crds/reload-policy-status.ts';
 import { type Structural, structural } from '../crds/structural.ts';
-import type { Kube } from '../operator/kube/client.ts';
-import { commands } from './commands/index.ts';
-import type { Outcome } from './outcome.ts';
+import type { Kube } from '../lib/kube/client.ts';
+import { commands } from './command-table.ts';
+import type { Outcome } from './terminal/outcome.ts';
 import { program } from './program.ts';
 import { aReload, CANDIDATE, counts, healthy, rolling, STABLE } from './testing/objects.ts';
 

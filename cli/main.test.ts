@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { test } from 'node:test';
 
-const GOLDEN = 'cli/golden/web.in.yaml';
+const GOLDEN = 'cli/manifests/golden/web.in.yaml';
 /** The test's own time limit cannot end a `spawnSync`. */
 const SPAWN = { encoding: 'utf8', timeout: 120_000, killSignal: 'SIGKILL' } as const;
 

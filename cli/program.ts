@@ -1,8 +1,8 @@
 import { Command } from 'commander';
-import { openCluster } from './cluster.ts';
-import type { Surroundings } from './command.ts';
-import { commands } from './commands/index.ts';
-import type { Outcome } from './outcome.ts';
+import { openCluster } from './cluster/cluster.ts';
+import type { Surroundings } from './commands/command.ts';
+import { commands } from './command-table.ts';
+import type { Outcome } from './terminal/outcome.ts';
 
 export function program(surroundings: Surroundings = { open: openCluster, end }): Command {
   const whole = new Command('kubectl reload')

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BECAUSE_MAX, because } from './because.ts';
+import { BECAUSE_MAX, because } from './message.ts';
 import { ruled, matches } from './rule.ts';
 import { time } from './time.ts';
 import { mapOf } from './unique.ts';

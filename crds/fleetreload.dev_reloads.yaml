@@ -1,4 +1,4 @@
-# Made by crds/generate.ts from the zod types beside it: change those.
+# Made by hack/generate/crds.ts from the zod types in crds/: change those.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

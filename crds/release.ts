@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { because, LISTED_BECAUSE_MAX } from './because.ts';
+import { because, LISTED_BECAUSE_MAX } from './message.ts';
 import { revisionName } from './revision.ts';
 import { templateFields } from './template.ts';
 import { time } from './time.ts';

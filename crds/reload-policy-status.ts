@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BECAUSE_MAX, because, LISTED_BECAUSE_MAX } from './because.ts';
+import { BECAUSE_MAX, because, LISTED_BECAUSE_MAX } from './message.ts';
 import { Conditions } from './condition.ts';
 import { GATES_MAX } from './gates/gates.ts';
 import { RevisionSources, revisionName, SourceKind } from './revision.ts';
@@ -8,7 +8,7 @@ import { Release, RELEASES_MAX } from './release.ts';
 import { SOURCES_MAX } from './source.ts';
 import { templateFields, TEMPLATES_MAX } from './template.ts';
 import { time } from './time.ts';
-import { BY_MAX, HeardVerbs } from './verb.ts';
+import { BY_MAX, HeardVerbs } from './action.ts';
 
 /** Longer lists are refused by the API server: the writer keeps the newest of `quarantined`, and any of `offenders`. */
 export const QUARANTINED_MAX = 20;

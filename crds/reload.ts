@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BECAUSE_MAX, because, LISTED_BECAUSE_MAX } from './because.ts';
+import { BECAUSE_MAX, because, LISTED_BECAUSE_MAX } from './message.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { objectName } from './names.ts';
 import { RELOAD_RULES, SPEC_RULES } from './reload-rules.ts';
@@ -8,7 +8,7 @@ import { Outcome, rolloutNumber, WaveRecords } from './rollout.ts';
 import { ruled } from './rule.ts';
 import { templateFields, TEMPLATES_MAX } from './template.ts';
 import { time } from './time.ts';
-import { by, HeardVerbs, verbs } from './verb.ts';
+import { by, HeardVerbs, verbs } from './action.ts';
 
 export type ReloadSpec = z.output<typeof ReloadSpec>;
 export const ReloadSpec = ruled(

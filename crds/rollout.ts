@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { time } from './time.ts';
-import { WAVES_MAX } from './verb.ts';
+import { WAVES_MAX } from './action.ts';
 
 /** How a rollout ended. Paused is a state, not an end. */
 export type Outcome = z.output<typeof Outcome>;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Answer, Question } from '../operator/gates/ask.ts';
-import { KubeError } from '../operator/kube/errors.ts';
+import type { Answer, Question } from '../lib/http/ask.ts';
+import { KubeError } from '../lib/kube/errors.ts';
 import { createAssumeRole } from './aws-roles.ts';
 import { openLocate } from './locate.ts';
 import { aConfig, aLooker, aShop, aSource } from './testing/a-shop.ts';

@@ -1,16 +1,16 @@
 import { millis } from '../crds/duration.ts';
 import type { ExternalConfig } from '../crds/external-config.ts';
-import type { Change } from '../operator/kube/cache.ts';
-import type { Kube } from '../operator/kube/client.ts';
-import { backoffMs } from '../operator/kube/errors.ts';
-import { openQueue } from '../operator/kube/queue.ts';
-import { slotsByKey } from '../operator/slots.ts';
-import type { Log } from '../operator/process.ts';
-import { type Copied, type Edge, look, type Seen } from './look.ts';
-import { openKnocking } from './knocking.ts';
+import type { Change } from '../lib/kube/cache.ts';
+import type { Kube } from '../lib/kube/client.ts';
+import { backoffMs } from '../lib/kube/errors.ts';
+import { openQueue } from '../lib/kube/queue.ts';
+import { slotsByKey } from '../lib/limits/concurrency.ts';
+import type { Log } from '../lib/process/process.ts';
+import { type Copied, type Edge, look, type Seen } from './poll.ts';
+import { openKnocking } from './webhook-receiver.ts';
 import { originOf, type Refused, refused } from './presets/preset.ts';
 import { isWatched, serverOf } from './presets/table.ts';
-import { openRoom } from './room.ts';
+import { openRoom } from './budget.ts';
 import { statusAfter } from './status.ts';
 import { configAt, targetOf } from './target.ts';
 

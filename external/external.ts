@@ -1,11 +1,11 @@
 import { ExternalConfig } from '../crds/external-config.ts';
-import { openAsk } from '../operator/gates/ask.ts';
-import type { Kube } from '../operator/kube/client.ts';
-import { pathIn } from '../operator/kube/paths.ts';
-import type { Copy } from '../operator/kube/reflector.ts';
-import type { KubeObject } from '../operator/kube/watch-events.ts';
-import { type Log, machineClock } from '../operator/process.ts';
-import { openReflectors } from '../operator/watches/reflectors.ts';
+import { openAsk } from '../lib/http/ask.ts';
+import type { Kube } from '../lib/kube/client.ts';
+import { pathIn } from '../lib/kube/paths.ts';
+import type { Copy } from '../lib/kube/reflector.ts';
+import type { KubeObject } from '../lib/kube/watch-events.ts';
+import { type Log, machineClock } from '../lib/process/process.ts';
+import { openReflectors } from '../lib/kube/reflectors.ts';
 import { createAssumeRole } from './aws-roles.ts';
 import { AT_ONCE, type Copying, openCopying } from './copying.ts';
 import { openListening } from './listening.ts';

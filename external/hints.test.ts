@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
-import { machineClock } from '../operator/process.ts';
+import { machineClock } from '../lib/process/process.ts';
 import { inBatches, serveHints } from './hints.ts';
 import { aConfig, aShop } from './testing/a-shop.ts';
 

@@ -2,10 +2,10 @@ import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { unescape } from 'node:querystring';
 import type { ExternalConfig } from '../crds/external-config.ts';
-import { readSecret } from '../operator/gates/secret-keys.ts';
-import type { Kube } from '../operator/kube/client.ts';
-import { openExpiring } from '../operator/link/rate-limits.ts';
-import type { Clock } from '../operator/process.ts';
+import { readSecret } from '../lib/kube/secret-keys.ts';
+import type { Kube } from '../lib/kube/client.ts';
+import { openExpiring } from '../lib/limits/rate-limits.ts';
+import type { Clock } from '../lib/process/process.ts';
 import { type Reply, serve, type Served } from './serve.ts';
 
 type Options = {

@@ -1,13 +1,13 @@
 import type { ExternalConfig } from '../crds/external-config.ts';
-import type { Change } from '../operator/kube/cache.ts';
-import { backoffMs } from '../operator/kube/errors.ts';
-import type { Clock, Log } from '../operator/process.ts';
-import { reasonOf } from '../operator/text/one-line.ts';
+import type { Change } from '../lib/kube/cache.ts';
+import { backoffMs } from '../lib/kube/errors.ts';
+import type { Clock, Log } from '../lib/process/process.ts';
+import { reasonOf } from '../lib/text/one-line.ts';
 import { createBrokerWorker } from './events/broker-worker.ts';
 import type { EventKind } from './events/event.ts';
 import { eventsOf } from './events/table.ts';
 import { type Asking, reach, readServer } from './read-server.ts';
-import { openRoom } from './room.ts';
+import { openRoom } from './budget.ts';
 import { placeOf } from './talk.ts';
 
 export type Listening = { readonly onChange: (change: Change<ExternalConfig>) => void; readonly stop: () => void };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Kube } from '../operator/kube/client.ts';
+import type { Kube } from '../lib/kube/client.ts';
 import { openLocate } from './locate.ts';
 
 const SERVICES: Readonly<Record<string, object>> = {

@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net';
-import { isElsewhere, type MayAsk, type Question } from '../operator/gates/ask.ts';
-import type { Kube } from '../operator/kube/client.ts';
-import { pathOf } from '../operator/kube/paths.ts';
+import { isElsewhere, type MayAsk, type Question } from '../lib/http/ask.ts';
+import type { Kube } from '../lib/kube/client.ts';
+import { pathOf } from '../lib/kube/paths.ts';
 
 /** Where a request goes: what `ask` needs beside path and headers. */
 export type Located = Pick<Question, 'origin' | 'mayAsk'> & { readonly headers: { readonly host: string }; readonly servername: string };

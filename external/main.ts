@@ -1,8 +1,8 @@
-import { connect } from '../operator/kube/client.ts';
-import { LIST_WEIGHT } from '../operator/kube/list-in-pages.ts';
-import { isUsage } from '../operator/flags.ts';
-import { METRICS_LIMITS, metricsPages, PROBE_LIMITS, probePages, serveHttp } from '../operator/pages.ts';
-import { keepHeapSmall, machineClock, openLog, VERSION } from '../operator/process.ts';
+import { connect } from '../lib/kube/client.ts';
+import { LIST_WEIGHT } from '../lib/kube/list-in-pages.ts';
+import { isUsage } from '../lib/process/flags.ts';
+import { METRICS_LIMITS, metricsPages, PROBE_LIMITS, probePages, serveHttp } from '../lib/http/endpoints.ts';
+import { keepHeapSmall, machineClock, openLog, VERSION } from '../lib/process/process.ts';
 import { openExternalMetrics } from './metrics.ts';
 import { type ExternalOptions, parseExternalOptions } from './options.ts';
 import { openExternal } from './external.ts';

@@ -1,7 +1,7 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { ExternalConfig } from '../crds/external-config.ts';
-import type { Copy } from '../operator/kube/reflector.ts';
-import { watchMetrics } from '../operator/kube/watch-metrics.ts';
+import type { Copy } from '../lib/kube/reflector.ts';
+import { watchMetrics } from '../lib/kube/watch-metrics.ts';
 
 /** All that /metrics of this program has. */
 export function openExternalMetrics(store: Copy<ExternalConfig>) {

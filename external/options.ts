@@ -9,7 +9,7 @@ import {
   port,
   readMetricsToken,
   type Usage,
-} from '../operator/flags.ts';
+} from '../lib/process/flags.ts';
 import { type Brokers, parseBrokers } from './relay.ts';
 
 const FLAGS = {

@@ -1,16 +1,16 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Answer, type Ask, failureOf, type Question, TOO_SLOW, type Unanswered } from '../operator/gates/ask.ts';
-import { readKeys, readSecretFor } from '../operator/gates/secret-keys.ts';
-import { caFault } from '../operator/gates/trust.ts';
-import type { Kube } from '../operator/kube/client.ts';
+import { type Answer, type Ask, failureOf, type Question, TOO_SLOW, type Unanswered } from '../lib/http/ask.ts';
+import { readKeys, readSecretFor } from '../lib/kube/secret-keys.ts';
+import { caFault } from '../lib/http/trust.ts';
+import type { Kube } from '../lib/kube/client.ts';
 import { keysOf } from '../crds/access.ts';
 import type { AssumeRole } from './aws-roles.ts';
 import type { Locate } from './locate.ts';
 import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server } from './presets/preset.ts';
 import { TooManyValues } from './presets/tree.ts';
-import { NO_ROOM, type Place } from './room.ts';
+import { NO_ROOM, type Place } from './budget.ts';
 import { talk } from './talk.ts';
 
 export type Asking = {

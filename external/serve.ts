@@ -1,8 +1,8 @@
 import { createServer, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Limits, openFront } from '../operator/link/entrance.ts';
-import { stopReadingAfter } from '../operator/link/stop-reading.ts';
-import type { Clock } from '../operator/process.ts';
+import { type Limits, openFront } from '../lib/http/listener.ts';
+import { stopReadingAfter } from '../lib/limits/stop-reading.ts';
+import type { Clock } from '../lib/process/process.ts';
 
 export type Served = { readonly port: number; readonly close: () => void };
 export type Reply = readonly [status: number, says: string];

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
-import { BECAUSE_MAX } from '../crds/because.ts';
-import { cut } from '../operator/text/cut.ts';
+import { BECAUSE_MAX } from '../crds/message.ts';
+import { cut } from '../lib/text/cut.ts';
 import type { ExternalConfig } from '../crds/external-config.ts';
 import { timeOf } from '../crds/time.ts';
-import type { Copied } from './look.ts';
+import type { Copied } from './poll.ts';
 import type { Refused } from './presets/preset.ts';
 import { targetOf } from './target.ts';
 

@@ -1,6 +1,6 @@
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { assertMayAsk, isElsewhere, lookupOf, type Question, TOO_SLOW } from '../operator/gates/ask.ts';
+import { assertMayAsk, isElsewhere, lookupOf, type Question, TOO_SLOW } from '../lib/http/ask.ts';
 import type { Located } from './locate.ts';
 
 /** For what speaks no HTTP, by the same rules for addresses. */

@@ -1,8 +1,8 @@
 import { CHANGED_BY, COPIER, VERSION } from '../crds/copied.ts';
 import { API_VERSION } from '../crds/kind.ts';
 import type { ExternalConfig } from '../crds/external-config.ts';
-import type { Kube } from '../operator/kube/client.ts';
-import { pathOf } from '../operator/kube/paths.ts';
+import type { Kube } from '../lib/kube/client.ts';
+import { pathOf } from '../lib/kube/paths.ts';
 import type { Content } from './presets/preset.ts';
 
 export const EXTERNAL_CONFIGS = { apiVersion: API_VERSION, plural: 'externalconfigs' };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isUsage } from './flags.ts';
+import { isUsage } from '../lib/process/flags.ts';
 import { parseOptions } from './options.ts';
 import { parseWebhookOptions } from './webhook-options.ts';
 

@@ -11,10 +11,10 @@ import {
   readMetricsToken,
   textOrNull,
   type Usage,
-} from './flags.ts';
+} from '../lib/process/flags.ts';
 import { GROUPS } from './link/accept.ts';
-import { type Messages, parseMessages } from './messages/receivers.ts';
-import type { Rights } from './watches/rights.ts';
+import { type Messages, parseMessages } from './report/messages/receivers.ts';
+import type { Rights } from './observe/rights.ts';
 
 const FLAGS = {
   linkPort: flag('--link-port', '8443', port, 'where sidecars connect (TLS)'),

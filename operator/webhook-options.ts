@@ -9,7 +9,7 @@ import {
   readMetricsToken,
   textOrNull,
   type Usage,
-} from './flags.ts';
+} from '../lib/process/flags.ts';
 
 const FLAGS = {
   port: flag('--port', '9443', port, 'where the API server asks about new pods (TLS)'),

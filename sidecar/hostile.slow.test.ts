@@ -6,7 +6,7 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { test, type TestContext } from 'node:test';
-import type { Ack, Assign } from './protocol.ts';
+import type { Ack, Assign } from '../lib/protocol/protocol.ts';
 import { anAssignment, type Bytes } from './test/operator-double.ts';
 import { aPod, type Pod } from './test/pod.ts';
 

@@ -9,8 +9,8 @@ import path from 'node:path';
 import { after, before, describe, test, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import { until } from '../test/support/until.ts';
-import { bundle } from '../images/bundle.ts';
-import type { Ack, Assign, Handle } from './protocol.ts';
+import { bundle } from '../hack/images/bundle.ts';
+import type { Ack, Assign, Handle } from '../lib/protocol/protocol.ts';
 import { anAssignment, type Bytes, HUP } from './test/operator-double.ts';
 import { aPod, type Pod } from './test/pod.ts';
 

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import { until } from '../test/support/until.ts';
-import type { Ack, Assign } from './protocol.ts';
+import type { Ack, Assign } from '../lib/protocol/protocol.ts';
 import type { App } from './test/app.ts';
 import { anAssignment, type Bytes, HUP } from './test/operator-double.ts';
 import { aPod, type Pod, type Sidecar } from './test/pod.ts';

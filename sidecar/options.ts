@@ -1,6 +1,6 @@
 import path from 'node:path';
-import type { Volume } from './layout.ts';
-import { volumesFrom } from './read-volumes.ts';
+import type { Volume } from './files/layout.ts';
+import { volumesFrom } from './files/read-volumes.ts';
 
 /** By environment, since a pod's manifest says it. */
 export type Options = {

@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { askStartup } from './startup-probe.ts';
+import { askStartup } from './runtime/startup-probe.ts';
 
 /** What the image runs: the sidecar, or with `startup` the probe that asks it, which loads nothing more than it needs. */
 if (process.argv[2] === 'startup') {

@@ -3,134 +3,68 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
 import { test } from 'node:test';
 
-// Who may import whom: a folder and all below it. What is not listed may import anything.
-// The sidecar may take types from anywhere: they are not in its image.
-const mayImport: Record<string, readonly string[]> = {
-  'operator/plan': ['operator/plan', 'operator/text/cut.ts', 'node:crypto', 'node:util'],
-  'operator/kube': [
-    'operator/kube',
-    'operator/process.ts',
-    'operator/text',
-    'crds',
-    'node:',
-    '@kubernetes/client-node',
-    'undici',
-    'prom-client',
-  ],
-  'operator/link': [
-    'operator/link',
-    'operator/slots.ts',
-    'operator/process.ts',
-    'operator/text',
-    'operator/kube/errors.ts',
-    'sidecar/protocol.ts',
-    'node:',
-    'ws',
-    'zod',
-    '@peculiar/x509',
-    'reflect-metadata',
-  ],
-  'operator/text': ['operator/text', 'crds', 'zod'],
-  'operator/sources': ['operator/sources', 'operator/kube', 'operator/plan', 'operator/text', 'crds', 'sidecar/protocol.ts', 'node:'],
-  // The webhook needs no leader: what it imports is there in every program of ours.
-  'operator/inject': [
-    'operator/inject',
-    'operator/text',
-    'operator/process.ts',
-    'operator/kube',
-    'operator/sources',
-    'operator/restart/places.ts',
-    'operator/link/certificates.ts',
-    'operator/process.ts',
-    'operator/link/entrance.ts',
-    'operator/link/rate-limits.ts',
-    'crds',
-    'sidecar/protocol.ts',
-    'node:',
-    'fast-json-patch',
-    'undici',
-    'zod',
-  ],
-  'operator/gates': [
-    'operator/gates',
-    'operator/slots.ts',
-    'operator/text',
-    'operator/kube',
-    'operator/plan',
-    'operator/process.ts',
-    'crds',
-    'sidecar/protocol.ts',
-    'sidecar/handles/login.ts',
-    'sidecar/handles/expect.ts',
-    'node:',
-    'p-limit',
-    'undici',
-    're2js',
-    'zod',
-  ],
-  // And re2js, where a policy has an expression: it is imported as it is needed.
-  sidecar: ['sidecar', 'crds/access.ts', 'crds/handles/enums.ts', 'operator/text/cut.ts', 'node:', 'ws'],
-  // A program of its own. It shares with the operator how the API server and strangers are asked, and nothing of rollouts.
-  external: [
-    'external',
-    'operator/messages/receiver-secret.ts',
-    'operator/kube',
-    'operator/text',
-    'operator/process.ts',
-    'operator/flags.ts',
-    'operator/pages.ts',
-    'operator/gates/ask.ts',
-    'operator/gates/secret-keys.ts',
-    'operator/gates/trust.ts',
-    'operator/link/entrance.ts',
-    'operator/link/rate-limits.ts',
-    'operator/link/stop-reading.ts',
-    'operator/slots.ts',
-    'operator/watches/reflectors.ts',
-    'sidecar/handles/login.ts',
-    'sidecar/handles/json-path.ts',
-    'sidecar/handles/model/aws-signature.ts',
-    'crds',
-    'node:',
-    '@platformatic/kafka',
-    'amqplib',
-    'prom-client',
-    'zod',
-  ],
-  crds: ['crds', 'node:', 'zod', 'yaml', 're2js'],
-};
+/** A folder imports only folders that come before it. A file belongs to the longest entry that its path begins with. */
+const LAYERS = [
+  'crds',
+  'lib/text',
+  'operator/plan',
+  ...below('lib', 'process protocol limits kube pki http sources inject gates preflight policy'),
+  ...below('operator', 'link gates webhook observe report act runtime'),
+  'operator',
+  ...below('sidecar', 'log state files handles decide link runtime'),
+  'sidecar',
+  'external',
+  ...below('cli', 'terminal cluster manifests preview show watch actions migrate doctor commands dashboard'),
+  'cli',
+  'hack',
+];
 
-for (const [folder, allowed] of Object.entries(mayImport)) {
-  test(`${folder} imports only ${allowed.join(', ')}`, () => {
-    const files = globSync(`${folder}/**/*.ts`).filter((name) => !name.endsWith('.test.ts') && !/\/(test|testing)\//.test(name));
-    assert.notEqual(files.length, 0);
-    for (const file of files) {
-      for (const { target } of importsOf(file).filter(({ isType }) => folder !== 'sidecar' || !isType))
-        assert.ok(
-          allowed.some((it) => target === it || target.startsWith(it)),
-          `${file} imports ${target}`,
-        );
-    }
-  });
-}
+/** The leader hands these two to every step of a reconcile, so the steps import their types. */
+const WIRING = ['operator/runtime/context.ts', 'operator/runtime/leader-cache.ts'];
 
-const SHARED = ['sidecar/protocol.ts', 'sidecar/handles/login.ts', 'sidecar/handles/expect.ts'];
+const ALL_FILES = globSync('{crds,lib,operator,sidecar,external,cli,hack}/**/*.ts');
+const FILES = ALL_FILES.filter((file) => !/\.test\.ts$|\/test(ing)?\//.test(file));
+const IMPORTS = FILES.flatMap(importsOf);
 
-test('the operator imports nothing of the sidecar but its protocol, and how an app is asked', () => {
-  for (const file of globSync('operator/**/*.ts').filter((name) => !name.endsWith('.test.ts'))) {
-    for (const { target } of importsOf(file))
-      assert.ok(!target.startsWith('sidecar/') || SHARED.includes(target), `${file} imports ${target}`);
-  }
+test('imports run one way between folders', () => {
+  assertNone(
+    ({ file, target, isType }) => FILES.includes(target) && layerOf(target) > layerOf(file) && !(isType && WIRING.includes(target)),
+  );
+  assertNone(({ file }) => layerOf(file) === -1);
 });
 
-test('the operator imports nothing of the program for ExternalConfigs', () => {
-  for (const file of globSync('{operator,sidecar,cli}/**/*.ts'))
-    for (const { target } of importsOf(file)) assert.ok(!/^external\/|^crds\/external-config/.test(target), `${file} imports ${target}`);
+test('programs share only crds/, lib/ and the planner', () => {
+  const isShared = (path: string) => /^(crds|lib|operator\/plan)\//.test(path);
+  const programOf = (path: string) => path.split('/')[0];
+  assertNone(
+    ({ file, target }) => ALL_FILES.includes(target) && !isShared(target) && ![programOf(target), 'hack'].includes(programOf(file)),
+  );
+});
+
+test('the planner imports nothing that has a clock, a network or a disk', () => {
+  assertNone(
+    ({ file, target }) => file.startsWith('operator/plan/') && !/^(operator\/plan\/|lib\/text\/cut\.ts$|node:(crypto|util)$)/.test(target),
+  );
+});
+
+test('only external/ knows ExternalConfigs, and it knows nothing of rollouts', () => {
+  assertNone(({ file, target }) => target.startsWith('crds/external') && !/^(crds|external|hack)\//.test(file));
+  assertNone(
+    ({ file, target }) => file.startsWith('external/') && /^(operator|lib\/(sources|inject|gates|preflight|policy))\//.test(target),
+  );
+});
+
+test('the sidecar loads no package but ws at its start, also not through shared files', () => {
+  const loaded = new Set(FILES.filter((file) => file.startsWith('sidecar/')));
+  for (const each of loaded) for (const { file, target, isType } of IMPORTS) if (file === each && !isType) loaded.add(target);
+  assert.deepEqual(
+    [...loaded].filter((name) => !FILES.includes(name) && !name.startsWith('node:')),
+    ['ws'],
+  );
 });
 
 test('no files import each other in a circle, not by their types either', () => {
-  const files = globSync('{crds,operator,sidecar,external,cli,images,demo,bench}/**/*.ts');
-  const imports = new Map(files.map((file) => [file, importsOf(file).map(({ target }) => target)]));
+  const imports = new Map(ALL_FILES.map((file) => [file, importsOf(file).map(({ target }) => target)]));
   const done = new Set<string>();
   const circleFrom = (file: string, way: readonly string[]): readonly string[] | null => {
     if (way.includes(file)) return [...way.slice(way.indexOf(file)), file];
@@ -142,16 +76,18 @@ test('no files import each other in a circle, not by their types either', () => 
     done.add(file);
     return null;
   };
-  const circles = new Set(files.flatMap((file) => circleFrom(file, [])?.join(' → ') ?? []));
+  const circles = new Set(ALL_FILES.flatMap((file) => circleFrom(file, [])?.join(' → ') ?? []));
   assert.deepEqual([...circles], []);
 });
 
 /** Each program has a main file and options; a gate and a handle of one kind have the name that the policy gives them. */
 const SHARED_NAMES = ['main.ts', 'options.ts', 'index.ts', 'http.ts'];
 
-test('a file of the operator or the sidecar is found by its name alone', () => {
-  const files = globSync('{operator,sidecar}/**/*.ts').filter((name) => !/\.test\.ts$|\/test(ing)?\//.test(name));
-  const shared = Map.groupBy(files, (file) => basename(file));
+test('a file of the operator, the sidecar or lib/ is found by its name alone', () => {
+  const shared = Map.groupBy(
+    FILES.filter((file) => /^(operator|sidecar|lib)\//.test(file)),
+    (file) => basename(file),
+  );
   for (const name of SHARED_NAMES) shared.delete(name);
   assert.deepEqual(
     [...shared.values()].filter((alike) => alike.length > 1),
@@ -159,9 +95,28 @@ test('a file of the operator or the sidecar is found by its name alone', () => {
   );
 });
 
-function importsOf(file: string): readonly { readonly target: string; readonly isType: boolean }[] {
+type Import = { readonly file: string; readonly target: string; readonly isType: boolean };
+
+function assertNone(isWrong: (it: Import) => boolean): void {
+  assert.deepEqual(
+    IMPORTS.filter(isWrong).map(({ file, target }) => `${file} imports ${target}`),
+    [],
+  );
+}
+
+function below(parent: string, folders: string): readonly string[] {
+  return folders.split(' ').map((folder) => `${parent}/${folder}`);
+}
+
+/** The index in LAYERS, or -1. A folder is listed before its parent, so the first match is the longest. */
+function layerOf(file: string): number {
+  return LAYERS.findIndex((layer) => file.startsWith(`${layer}/`));
+}
+
+function importsOf(file: string): readonly Import[] {
   const statements = readFileSync(file, 'utf8').matchAll(/^(?:import|export) (type )?(?:[^;']*? from )?'([^']+)'/gm);
   return [...statements].map(([, type, target = '']) => ({
+    file,
     target: target.startsWith('.') ? normalize(join(dirname(file), target)) : target,
     isType: type !== undefined,
   }));

@@ -14,8 +14,9 @@ const COPIED = [
   'sidecar',
   'external',
   'cli',
-  'images',
-  'integrations',
+  'lib',
+  'hack/generate',
+  'hack/images',
   'docs',
   'charts',
   'test/fleet',
@@ -53,7 +54,7 @@ test('a new gate and a new handle are five files each, and the types, the API an
   const run = (...args: readonly string[]) => execFileSync(process.execPath, args, { cwd: copy, env, encoding: 'utf8', stdio: 'pipe' });
   try {
     run('node_modules/typescript/bin/tsc', '--noEmit');
-    run('crds/generate.ts');
+    run('hack/generate/crds.ts');
     const stories = examples.flat().flatMap(({ path }) => (path.endsWith('.test.ts') ? [path] : []));
     assert.match(
       run('--test', ...stories, 'crds/reload-policy.test.ts'),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { fields } from '../crds/reference.ts';
+import { fields } from '../hack/generate/api-reference.ts';
 import { ReloadPolicySpec } from '../crds/reload-policy.ts';
 import { structural } from '../crds/structural.ts';
 

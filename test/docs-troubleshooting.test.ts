@@ -11,7 +11,9 @@ const PAGES = ['docs/troubleshooting.md', ...globSync('docs/troubleshooting/*.md
 const text = PAGES.map((page) => readFileSync(page, 'utf8')).join('\n');
 const wordsAndCode = text.replaceAll(/^```\w*\n[\s\S]*?^```$/gm, '');
 /** A test is no user, and what a bench or a failpoint says nobody hears. */
-const code = globSync('{operator,sidecar,cli,crds}/**/*.ts', { exclude: (name) => /\.test\.ts$|(^|\/)(testing|test|golden)$/.test(name) });
+const code = globSync('{operator,sidecar,cli,lib,crds}/**/*.ts', {
+  exclude: (name) => /\.test\.ts$|(^|\/)(testing|test|golden)$/.test(name),
+});
 const sentences = code.flatMap((file) => sentencesIn(readFileSync(file, 'utf8')).map((sentence) => ({ file, sentence })));
 
 const reasons = listReasons();
@@ -37,7 +39,7 @@ test('every message of the troubleshooting pages is said somewhere in the code',
 
 /** What an engineer on call reads: the reasons of a plan, of gates, sources, injection and members. */
 const READ =
-  /^operator\/(plan|observe|gates|sources|inject)\/|^operator\/(pass\/conditions|leader\/epoch)\.ts$|^sidecar\/(?!(options|failpoint|operator-frames|frame-fields|key-rules|read-volumes)\.ts)/;
+  /^operator\/(plan|gates|webhook(?!\/slots\/(serve-)?slots))\/|^operator\/observe\/(?!discover|start-keys|restarting-pods|rights|actions-and-requests)|^operator\/runtime\/(app-log|leader\/epoch)\.ts$|^lib\/(gates|sources|inject|protocol)\/|^lib\/(policy\/(conditions|planned-policy|windows)|http\/(ask|trust|expect|json-path)|kube\/secret-keys|text\/sentence)\.ts$|^sidecar\/(?!(\w+\/)?(options|failpoint|operator-frames|frame-fields|key-rules|read-volumes)\.ts)/;
 /** Pieces of what stands there as a whole, words between programs, and what the log has where all is well. */
 const PIECES = [
   '… notin (…)',
@@ -60,18 +62,9 @@ const PIECES = [
   'without a name',
 ];
 
-/** What a kind says of its fields. */
-const described = ['docs/reference/reloadpolicy.md', 'docs/reloadpolicy.md']
-  .map((page) => readFileSync(page, 'utf8').replaceAll('\\|', '|'))
-  .join('');
-
 test('every reason that the code gives is in the troubleshooting pages', () => {
   const missing = sentences
-    .filter(
-      ({ file, sentence }) =>
-        READ.test(file) &&
-        !(/^(sidecar\/handles|operator\/gates)\//.test(file) && (described.includes(sentence) || sentence.includes('(self'))),
-    )
+    .filter(({ file }) => READ.test(file))
     .filter(({ sentence }) => !isJoint(sentence) && !PIECES.includes(sentence) && !messages.some((message) => isSaidBy(message, sentence)))
     .map(({ file, sentence }) => `${file}: ${sentence}`);
   assert.deepEqual(missing, []);
@@ -99,7 +92,7 @@ test('every refusal of a stream has its row, and every end of one is named', () 
 });
 
 test('every Event is in the list, as it is written', () => {
-  const events = readFileSync('operator/pass/transitions.ts', 'utf8') + readFileSync('operator/pass/transitions.ts', 'utf8');
+  const events = readFileSync('operator/report/events.ts', 'utf8') + readFileSync('operator/report/events.ts', 'utf8');
   const written = [...events.matchAll(/\b(?:(normal|warning)\(\s*(?:isHeld \? [^:]*: )?|reason: )'([A-Z]\w+)'/g)].map(
     ({ 2: reason = '' }) => reason,
   );

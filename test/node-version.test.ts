@@ -8,6 +8,6 @@ test('the tests run on the Node that the images have', () => {
   assert.equal(
     process.versions.node,
     devDependencies.node,
-    'run the tests with `make unit`, or one file with `make/npm.sh node --test FILE`',
+    'run the tests with `make unit`, or one file with `hack/make/npm.sh node --test FILE`',
   );
 });

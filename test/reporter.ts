@@ -1,5 +1,5 @@
 /**
- * The reporter of `node --test` in make/tiers.sh. `make test` runs `node --test` several times, so each run appends its failures and its counts to
+ * The reporter of `node --test` in hack/make/tiers.sh. `make test` runs `node --test` several times, so each run appends its failures and its counts to
  * the file that TEST_RESULTS names. `node test/reporter.ts` prints them after the last run: a CI often shows only the last 100 lines.
  */
 

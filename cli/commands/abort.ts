@@ -1,7 +1,7 @@
-import { onCluster } from '../command.ts';
-import { policyOf } from '../objects.ts';
-import { reasonIn, reasonOption, type WithReason } from '../reason.ts';
-import { say } from '../say.ts';
+import { onCluster } from './command.ts';
+import { policyOf } from '../cluster/objects.ts';
+import { reasonIn, reasonOption, type WithReason } from '../terminal/reason.ts';
+import { say } from '../actions/say.ts';
 
 export const abort = onCluster<WithReason>(
   {

@@ -1,10 +1,10 @@
-import { onCluster } from '../command.ts';
-import { policyOf } from '../objects.ts';
-import { done } from '../outcome.ts';
-import { stillHeld } from '../still-held.ts';
-import { reasonIn, reasonOption, type WithReason } from '../reason.ts';
-import { say } from '../say.ts';
-import { waveOption } from '../wave-option.ts';
+import { onCluster } from './command.ts';
+import { policyOf } from '../cluster/objects.ts';
+import { done } from '../terminal/outcome.ts';
+import { stillHeld } from '../actions/still-held.ts';
+import { reasonIn, reasonOption, type WithReason } from '../terminal/reason.ts';
+import { say } from '../actions/say.ts';
+import { waveOption } from '../terminal/wave-option.ts';
 
 export const approve = onCluster<WithReason & { readonly wave?: number }>(
   {

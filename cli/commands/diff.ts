@@ -1,6 +1,6 @@
-import { onCluster } from '../command.ts';
-import { contentsOf, revisionsIn } from '../contents.ts';
-import { done, refused } from '../outcome.ts';
+import { onCluster } from './command.ts';
+import { contentsOf, revisionsIn } from '../cluster/contents.ts';
+import { done, refused } from '../terminal/outcome.ts';
 import { changes } from '../show/changes.ts';
 
 export const diff = onCluster(

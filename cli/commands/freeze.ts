@@ -1,7 +1,7 @@
-import { onCluster } from '../command.ts';
-import { annotateFreeze } from '../freeze.ts';
-import { done } from '../outcome.ts';
-import { reasonOption, type WithReason } from '../reason.ts';
+import { onCluster } from './command.ts';
+import { annotateFreeze } from '../cluster/freeze.ts';
+import { done } from '../terminal/outcome.ts';
+import { reasonOption, type WithReason } from '../terminal/reason.ts';
 
 export const freeze = onCluster<WithReason>(
   {

@@ -1,12 +1,12 @@
 import { Option } from 'commander';
-import { onCluster } from '../command.ts';
-import { look } from '../look.ts';
-import { policyOf } from '../objects.ts';
-import { done } from '../outcome.ts';
+import { onCluster } from './command.ts';
+import { look } from '../watch/poll-policy.ts';
+import { policyOf } from '../cluster/objects.ts';
+import { done } from '../terminal/outcome.ts';
 import { type Format, outputOption, structured } from '../show/output.ts';
 import { standing } from '../show/standing.ts';
 import { tree } from '../show/tree.ts';
-import { watch } from '../watch.ts';
+import { watch } from '../watch/watch.ts';
 
 type Options = { readonly watch?: true; readonly output?: Format };
 

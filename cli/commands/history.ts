@@ -1,7 +1,7 @@
 import { Option } from 'commander';
-import { onCluster } from '../command.ts';
-import { policyOf, reloadsIn } from '../objects.ts';
-import { done } from '../outcome.ts';
+import { onCluster } from './command.ts';
+import { policyOf, reloadsIn } from '../cluster/objects.ts';
+import { done } from '../terminal/outcome.ts';
 import { auditOf, auditTable } from '../show/audit.ts';
 import { type Format, listed, outputOption, structured } from '../show/output.ts';
 import { observedEdits } from '../show/observed-edits.ts';

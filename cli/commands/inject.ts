@@ -1,7 +1,7 @@
 import { Option } from 'commander';
-import { offline } from '../command.ts';
-import { appended, fileOption, readFiles } from '../files.ts';
-import { injectInto } from '../inject.ts';
+import { offline } from './command.ts';
+import { appended, fileOption, readFiles } from '../manifests/files.ts';
+import { injectInto } from '../manifests/inject.ts';
 
 type Options = {
   readonly filename: readonly string[];

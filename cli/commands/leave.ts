@@ -1,14 +1,14 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Cluster } from '../cluster.ts';
-import { onCluster } from '../command.ts';
-import { durationIn } from '../duration-in.ts';
-import { findPolicy, policiesIn, policyOf, policyPath } from '../objects.ts';
-import { done, Misuse, refused } from '../outcome.ts';
-import { poll } from '../poll.ts';
-import { progressOf } from '../progress.ts';
-import { versionsOf } from '../versions.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { onCluster } from './command.ts';
+import { durationIn } from '../terminal/duration-in.ts';
+import { findPolicy, policiesIn, policyOf, policyPath } from '../cluster/objects.ts';
+import { done, Misuse, refused } from '../terminal/outcome.ts';
+import { poll } from '../terminal/poll.ts';
+import { progressOf } from '../actions/progress.ts';
+import { versionsOf } from '../actions/versions.ts';
 
 type Options = { readonly all?: boolean; readonly timeout: string };
 

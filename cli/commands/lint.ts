@@ -1,6 +1,6 @@
-import { offline } from '../command.ts';
-import { fileOption, readFiles } from '../files.ts';
-import { lint as linted } from '../lint.ts';
+import { offline } from './command.ts';
+import { fileOption, readFiles } from '../manifests/files.ts';
+import { lint as linted } from '../manifests/lint.ts';
 
 export const lint = offline<{ readonly filename: readonly string[] }>(
   {

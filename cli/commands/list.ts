@@ -1,8 +1,8 @@
 import { Option } from 'commander';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { onCluster } from '../command.ts';
-import { policiesIn } from '../objects.ts';
-import { done } from '../outcome.ts';
+import { onCluster } from './command.ts';
+import { policiesIn } from '../cluster/objects.ts';
+import { done } from '../terminal/outcome.ts';
 import { type Format, listed, outputOption, structured } from '../show/output.ts';
 import { policies } from '../show/policies.ts';
 

@@ -1,6 +1,6 @@
-import { inFilesOrCluster } from '../command.ts';
-import { objectsIn } from '../documents.ts';
-import { fileOption, readFiles } from '../files.ts';
+import { inFilesOrCluster } from './command.ts';
+import { objectsIn } from '../manifests/documents.ts';
+import { fileOption, readFiles } from '../manifests/files.ts';
 import { migrate as migrated } from '../migrate/migrate.ts';
 import type { Seen } from '../migrate/object.ts';
 import { readNamespace } from '../migrate/read-namespace.ts';

@@ -1,10 +1,10 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
-import { onCluster } from '../command.ts';
-import { durationIn } from '../duration-in.ts';
-import { policyOf, policyPath } from '../objects.ts';
-import { done, refused } from '../outcome.ts';
-import { poll } from '../poll.ts';
+import { onCluster } from './command.ts';
+import { durationIn } from '../terminal/duration-in.ts';
+import { policyOf, policyPath } from '../cluster/objects.ts';
+import { done, refused } from '../terminal/outcome.ts';
+import { poll } from '../terminal/poll.ts';
 
 type Options = { readonly timeout: string };
 

@@ -1,7 +1,7 @@
-import { onCluster } from '../command.ts';
-import { policyOf, reloadOf } from '../objects.ts';
-import { done, refused } from '../outcome.ts';
-import { nothingUnderWay, patch, underWay } from '../say.ts';
+import { onCluster } from './command.ts';
+import { policyOf, reloadOf } from '../cluster/objects.ts';
+import { done, refused } from '../terminal/outcome.ts';
+import { nothingUnderWay, patch, underWay } from '../actions/say.ts';
 
 export const resume = onCluster(
   {

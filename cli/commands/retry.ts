@@ -1,11 +1,11 @@
 import { Option } from 'commander';
-import { answered } from '../answered.ts';
-import { onCluster } from '../command.ts';
-import { policiesIn } from '../objects.ts';
-import { refused } from '../outcome.ts';
-import { retryable } from '../retryable.ts';
-import { patch } from '../say.ts';
-import { byUser } from '../user.ts';
+import { answered } from '../actions/answered.ts';
+import { onCluster } from './command.ts';
+import { policiesIn } from '../cluster/objects.ts';
+import { refused } from '../terminal/outcome.ts';
+import { retryable } from '../actions/retryable.ts';
+import { patch } from '../actions/say.ts';
+import { byUser } from '../cluster/user.ts';
 
 type Options = { readonly reason: string; readonly policy?: string };
 

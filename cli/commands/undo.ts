@@ -2,17 +2,17 @@ import { Option } from 'commander';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { planned } from '../../operator/observe/planned-policy.ts';
-import { answered } from '../answered.ts';
-import { type Cluster, MANAGER } from '../cluster.ts';
-import { onCluster } from '../command.ts';
-import { policyOf, reloadPath, reloadsIn } from '../objects.ts';
-import { done, type Outcome, refused } from '../outcome.ts';
-import { reasonIn, reasonOption, type WithReason } from '../reason.ts';
-import { before } from '../before.ts';
-import { say } from '../say.ts';
+import { planned } from '../../lib/policy/planned-policy.ts';
+import { answered } from '../actions/answered.ts';
+import { type Cluster, MANAGER } from '../cluster/cluster.ts';
+import { onCluster } from './command.ts';
+import { policyOf, reloadPath, reloadsIn } from '../cluster/objects.ts';
+import { done, type Outcome, refused } from '../terminal/outcome.ts';
+import { reasonIn, reasonOption, type WithReason } from '../terminal/reason.ts';
+import { before } from '../actions/before.ts';
+import { say } from '../actions/say.ts';
 import { estimate } from '../show/estimate.ts';
-import { byUser } from '../user.ts';
+import { byUser } from '../cluster/user.ts';
 
 export const undo = onCluster<WithReason & { readonly to?: string; readonly now?: true }>(
   {

@@ -1,6 +1,6 @@
-import { onCluster } from '../command.ts';
-import { annotateFreeze } from '../freeze.ts';
-import { done } from '../outcome.ts';
+import { onCluster } from './command.ts';
+import { annotateFreeze } from '../cluster/freeze.ts';
+import { done } from '../terminal/outcome.ts';
 
 export const unfreeze = onCluster(
   {

@@ -1,12 +1,12 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
-import { onCluster } from '../command.ts';
-import { durationIn } from '../duration-in.ts';
-import { policyOf } from '../objects.ts';
-import { done, refused } from '../outcome.ts';
-import { poll } from '../poll.ts';
-import { type Progress, progressOf } from '../progress.ts';
-import { versionsOf } from '../versions.ts';
+import { onCluster } from './command.ts';
+import { durationIn } from '../terminal/duration-in.ts';
+import { policyOf } from '../cluster/objects.ts';
+import { done, refused } from '../terminal/outcome.ts';
+import { poll } from '../terminal/poll.ts';
+import { type Progress, progressOf } from '../actions/progress.ts';
+import { versionsOf } from '../actions/versions.ts';
 
 type Options = { readonly for: 'succeeded'; readonly timeout: string };
 

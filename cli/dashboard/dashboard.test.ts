@@ -6,8 +6,8 @@ import { test, type TestContext } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { until } from '../../test/support/until.ts';
 import { aPolicy, aReload, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
-import type { Outcome } from '../outcome.ts';
-import type { Deed } from './deeds.ts';
+import type { Outcome } from '../terminal/outcome.ts';
+import type { Deed } from './offered-actions.ts';
 import { type Line, openDashboard } from './dashboard.ts';
 import { aLog, aPod, type Api, apiWith } from './testing/api.ts';
 

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cluster } from '../cluster.ts';
-import { contentsOf, revisionsOf } from '../contents.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { contentsOf, revisionsOf } from '../cluster/contents.ts';
 import { changes } from '../show/changes.ts';
 import type { Colour } from '../show/paint.ts';
 import { openActions } from './actions.ts';

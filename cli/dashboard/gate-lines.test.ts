@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
-import type { Kube } from '../../operator/kube/client.ts';
+import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import { wordsIn } from '../words.ts';
+import { wordsIn } from '../cluster/sidecar-log.ts';
 import { openGateLines } from './gate-lines.ts';
 import { aLog } from './testing/api.ts';
 

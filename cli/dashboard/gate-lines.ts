@@ -1,9 +1,9 @@
 import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { filledIn } from '../../operator/gates/metrics/metrics.ts';
-import type { Kube } from '../../operator/kube/client.ts';
-import type { Member } from '../members.ts';
-import { serviceIn, throughServices } from '../through.ts';
+import { filledIn } from '../../lib/gates/metrics/metrics.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import type { Member } from '../cluster/pods.ts';
+import { serviceIn, throughServices } from '../cluster/through.ts';
 
 /** What the query of a metrics gate answered since shortly before the rollout: of several values the one that is nearest to a bound, or beyond it. */
 export type GateLine = {

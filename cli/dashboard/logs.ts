@@ -1,8 +1,8 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isReplacing, sidecarOf } from '../../operator/inject/claim.ts';
-import type { Kube } from '../../operator/kube/client.ts';
-import type { Pod } from '../../operator/kube/pods.ts';
-import { isReady, managedBy, type Member, pinIn, wordsOf } from '../members.ts';
+import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { isReady, managedBy, type Member, pinIn, wordsOf } from '../cluster/pods.ts';
 import { countedStable } from './view.ts';
 
 /** What members say of themselves, as far as their logs were read. */

@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { sentenceOf } from '../sentence.ts';
+import { sentenceOf } from '../terminal/sentence.ts';
 
 export type Site = {
   /** By path, such as `/page.css`. They say nothing of the cluster. */

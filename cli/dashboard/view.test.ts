@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Member } from '../members.ts';
+import type { Member } from '../cluster/pods.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import { wordsIn } from '../words.ts';
+import { wordsIn } from '../cluster/sidecar-log.ts';
 import { aLog } from './testing/api.ts';
 import { policyView } from './view.ts';
 

@@ -2,15 +2,15 @@
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { planned } from '../../operator/observe/planned-policy.ts';
-import { startOf } from '../../operator/pass/status.ts';
+import { planned } from '../../lib/policy/planned-policy.ts';
+import { startOf } from '../../lib/policy/status.ts';
 import { sayStart } from '../../operator/plan/words.ts';
-import { oneLine } from '../../operator/text/one-line.ts';
-import type { Member } from '../members.ts';
-import { sayUnproved } from '../proof.ts';
-import { standingOf } from '../show/member-branches.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import type { Member } from '../cluster/pods.ts';
+import { sayUnproved } from '../cluster/proof.ts';
+import { standingOf } from '../show/pod-branches.ts';
 import { why } from '../show/why.ts';
-import { mapGates } from '../../operator/gates/table.ts';
+import { mapGates } from '../../lib/gates/table.ts';
 import type { GateLine } from './gate-lines.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;

@@ -1,11 +1,11 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { pathOf } from '../../operator/kube/paths.ts';
-import { CA_CONFIG_MAP } from '../../operator/link/authority.ts';
-import { VERSION } from '../../operator/process.ts';
-import type { Cluster } from '../cluster.ts';
-import { policiesIn } from '../objects.ts';
-import { type Operator, operatorsIn } from '../operators.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { CA_CONFIG_MAP } from '../../lib/pki/authority.ts';
+import { VERSION } from '../../lib/process/process.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { policiesIn } from '../cluster/objects.ts';
+import { type Operator, operatorsIn } from '../cluster/operators.ts';
 import { type Finding, finding } from './finding.ts';
 import { definitions, sidecars, versionsApart } from './skew.ts';
 

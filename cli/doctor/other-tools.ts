@@ -1,11 +1,11 @@
-import { isKube } from '../../operator/kube/errors.ts';
+import { isKube } from '../../lib/kube/errors.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { matches } from '../../operator/kube/selector.ts';
+import { matches } from '../../lib/kube/selector.ts';
 import { dutiesOf } from '../migrate/migrate.ts';
 import { nameOf, type Seen } from '../migrate/object.ts';
 import { readNamespace } from '../migrate/read-namespace.ts';
-import type { Cluster } from '../cluster.ts';
-import { policiesIn } from '../objects.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { policiesIn } from '../cluster/objects.ts';
 import type { Finding } from './finding.ts';
 
 /** Nothing is said to who may not list workloads: rights are told elsewhere. */

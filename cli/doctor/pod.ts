@@ -1,16 +1,16 @@
 import { targetOf } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { appsOf, RUN_AS_USER } from '../../operator/inject/identity.ts';
-import { injectEach, type Pod } from '../../operator/inject/inject.ts';
-import { allContainers } from '../../operator/inject/pod-spec.ts';
-import { type RawPod, stripPod } from '../../operator/kube/pods.ts';
-import { claimsOf, provingPolicy, sidecarOf } from '../../operator/inject/claim.ts';
-import { conflictWith } from '../../operator/inject/policy-conflict.ts';
-import type { Words } from '../words.ts';
-import { oneLine } from '../../operator/text/one-line.ts';
+import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
+import { injectEach, type Pod } from '../../lib/inject/inject.ts';
+import { allContainers } from '../../lib/inject/pod-spec.ts';
+import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
+import { claimsOf, provingPolicy, sidecarOf } from '../../lib/inject/claim.ts';
+import { conflictWith } from '../../lib/inject/policy-conflict.ts';
+import type { Words } from '../cluster/sidecar-log.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 import type { Finding } from './finding.ts';
 import { restartFindings } from './restarting-pod.ts';
-import { INJECT_LABEL } from '../../operator/kube/pod-marks.ts';
+import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 
 const SIDECAR = 'it has the sidecar';
 

@@ -1,6 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Cluster } from '../cluster.ts';
-import { policiesIn } from '../objects.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { policiesIn } from '../cluster/objects.ts';
 import type { Finding } from './finding.ts';
 
 /** What is known of the policies themselves. Who may not list them is told so elsewhere. */

@@ -1,7 +1,7 @@
-import { REVISION_ANNOTATION } from '../../operator/inject/pin.ts';
-import { type RawPod, stripPod } from '../../operator/kube/pods.ts';
+import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
+import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import type { Finding } from './finding.ts';
-import { INJECT_LABEL, PLACE_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../operator/kube/pod-marks.ts';
+import { INJECT_LABEL, PLACE_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 
 const PINNED = 'its config is pinned';
 const LABELLED = `it takes part by the label ${INJECT_LABEL}`;

@@ -1,5 +1,5 @@
-import type { Cluster } from '../cluster.ts';
-import { MANAGER } from '../cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { MANAGER } from '../cluster/cluster.ts';
 import type { Finding } from './finding.ts';
 
 const REVIEWS = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';

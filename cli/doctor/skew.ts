@@ -1,8 +1,8 @@
-import { pathOf } from '../../operator/kube/paths.ts';
-import type { RawPod } from '../../operator/kube/pods.ts';
-import { isSidecar } from '../../operator/kube/pod-marks.ts';
-import type { Cluster } from '../cluster.ts';
-import type { Operator } from '../operators.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import type { RawPod } from '../../lib/kube/pods.ts';
+import { isSidecar } from '../../lib/kube/pod-marks.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Operator } from '../cluster/operators.ts';
 import { type Finding, finding } from './finding.ts';
 
 const DEFINITIONS = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };

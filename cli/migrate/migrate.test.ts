@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { objectsIn } from '../documents.ts';
-import { lint } from '../lint.ts';
+import { objectsIn } from '../manifests/documents.ts';
+import { lint } from '../manifests/lint.ts';
 import { migrate } from './migrate.ts';
 import type { Seen } from './object.ts';
 

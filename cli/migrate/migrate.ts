@@ -1,8 +1,8 @@
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
-import { referencesIn } from '../../operator/kube/references.ts';
-import type { Outcome } from '../outcome.ts';
+import { referencesIn } from '../../lib/kube/references.ts';
+import type { Outcome } from '../terminal/outcome.ts';
 import { type Duty, nameOf, type Seen } from './object.ts';
 import { readReloader } from './reloader.ts';
 import { readSpring } from './spring.ts';

@@ -1,4 +1,4 @@
-import type { Referring } from '../../operator/kube/references.ts';
+import type { Referring } from '../../lib/kube/references.ts';
 
 /** As much of an object as another tool's annotations need: of a workload, a ConfigMap, a Secret or a Service. */
 export type Seen = {

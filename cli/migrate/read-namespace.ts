@@ -1,6 +1,6 @@
-import { isKube } from '../../operator/kube/errors.ts';
-import { pathOf } from '../../operator/kube/paths.ts';
-import type { Cluster } from '../cluster.ts';
+import { isKube } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { Seen } from './object.ts';
 
 const KINDS = [

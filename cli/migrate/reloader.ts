@@ -1,5 +1,5 @@
 import { DURATION } from '../../crds/duration.ts';
-import { referencesIn } from '../../operator/kube/references.ts';
+import { referencesIn } from '../../lib/kube/references.ts';
 import { type Duty, isTrue, listIn, type Seen } from './object.ts';
 
 const DOMAIN = 'reloader.stakater.com';

@@ -1,4 +1,4 @@
-import { referencesIn } from '../../operator/kube/references.ts';
+import { referencesIn } from '../../lib/kube/references.ts';
 import { type Duty, isTrue, listIn, type Seen, type Template } from './object.ts';
 
 /** Its word for each kind of source in annotations, and the label that marks one whose name is the app's. */

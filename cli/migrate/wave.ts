@@ -1,4 +1,4 @@
-import { referencesIn } from '../../operator/kube/references.ts';
+import { referencesIn } from '../../lib/kube/references.ts';
 import { type Duty, isTrue, listIn, type Seen } from './object.ts';
 
 const DOMAIN = 'wave.pusher.com';

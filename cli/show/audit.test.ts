@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
-import { sealOf } from '../../operator/reloads/seal.ts';
-import { editorOf } from '../../operator/sources/writers.ts';
+import { sealOf } from '../../lib/policy/seal.ts';
+import { editorOf } from '../../lib/sources/writers.ts';
 import { aReload } from '../testing/objects.ts';
 import { auditOf, auditTable } from './audit.ts';
 

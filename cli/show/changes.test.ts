@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SourceContent } from '../../operator/sources/content.ts';
+import type { SourceContent } from '../../lib/sources/content.ts';
 import { changes } from './changes.ts';
 import { plain } from './paint.ts';
 

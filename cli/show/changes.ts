@@ -1,7 +1,7 @@
 // Not by its name, which an older Node does not have: it would end before it can be told so.
 import * as util from 'node:util';
-import type { SourceFile } from '../../operator/sources/content.ts';
-import { oneLine } from '../../operator/text/one-line.ts';
+import type { SourceFile } from '../../lib/sources/content.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 import type { Paint } from './paint.ts';
 
 /** So many lines around what changed. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload } from '../../crds/reload.ts';
-import { planned } from '../../operator/observe/planned-policy.ts';
+import { planned } from '../../lib/policy/planned-policy.ts';
 import { aPolicy, aReload, healthy, NOW } from '../testing/objects.ts';
 import { estimate } from './estimate.ts';
 

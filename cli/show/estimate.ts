@@ -1,5 +1,5 @@
 import type { Reload } from '../../crds/reload.ts';
-import { reach } from '../../operator/plan/members/limits.ts';
+import { reach } from '../../operator/plan/pods/limits.ts';
 import type { Wave } from '../../operator/plan/situation.ts';
 import { span } from './age.ts';
 

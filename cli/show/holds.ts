@@ -1,6 +1,6 @@
 import { timeOf } from '../../crds/time.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { windowOf } from '../../operator/observe/windows.ts';
+import { windowOf } from '../../lib/policy/windows.ts';
 import type { Millis } from '../../operator/plan/situation.ts';
 
 export type Standing = {

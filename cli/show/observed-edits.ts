@@ -1,5 +1,5 @@
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { oneLine } from '../../operator/text/one-line.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 import { span } from './age.ts';
 import { table } from './table.ts';
 

@@ -1,12 +1,12 @@
 import type { Reload } from '../../crds/reload.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { allowedUnavailable, reach } from '../../operator/plan/members/limits.ts';
-import { planned } from '../../operator/observe/planned-policy.ts';
-import type { GateNow } from '../gates-now.ts';
+import { allowedUnavailable, reach } from '../../operator/plan/pods/limits.ts';
+import { planned } from '../../lib/policy/planned-policy.ts';
+import type { GateNow } from '../preview/gates-now.ts';
 import { span } from './age.ts';
 import { estimate } from './estimate.ts';
 import { holds, type Standing } from './holds.ts';
-import { oneLine } from '../../operator/text/one-line.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 import { table } from './table.ts';
 
 export type Planned = Standing & {

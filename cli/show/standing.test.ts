@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Member } from '../members.ts';
+import type { Member } from '../cluster/pods.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import type { Words } from '../words.ts';
+import type { Words } from '../cluster/sidecar-log.ts';
 import { plain } from './paint.ts';
 import { standing } from './standing.ts';
 import { tree } from './tree.ts';

@@ -1,13 +1,13 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sayStart } from '../../operator/plan/words.ts';
-import { startOf } from '../../operator/pass/status.ts';
-import type { Member } from '../members.ts';
-import { sayUnproved } from '../proof.ts';
+import { startOf } from '../../lib/policy/status.ts';
+import type { Member } from '../cluster/pods.ts';
+import { sayUnproved } from '../cluster/proof.ts';
 import { span } from './age.ts';
 import { bar } from './bar.ts';
-import { memberBranches } from './member-branches.ts';
-import { oneLine } from '../../operator/text/one-line.ts';
+import { memberBranches } from './pod-branches.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 import type { Colour } from './paint.ts';
 import type { Branch, Piece } from './tree.ts';
 import { why } from './why.ts';

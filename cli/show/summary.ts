@@ -1,5 +1,5 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { oneLine } from '../../operator/text/one-line.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 
 /** How a policy stands, in a line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */
 export function summary({ metadata, spec, status = {} }: ReloadPolicy): string {

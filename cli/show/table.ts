@@ -1,4 +1,4 @@
-import { oneLine } from '../../operator/text/one-line.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 
 /** Columns as kubectl has them: three spaces between, none at the end. A cell that is empty is a -. */
 export function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {

@@ -1,4 +1,4 @@
-import { oneLine } from '../../operator/text/one-line.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 import type { Colour, Paint } from './paint.ts';
 
 export type Piece = string | readonly [Colour, string];

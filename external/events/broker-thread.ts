@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { once, setMaxListeners } from 'node:events';
 import { parentPort } from 'node:worker_threads';
-import { reasonOf } from '../../operator/text/one-line.ts';
+import { reasonOf } from '../../lib/text/one-line.ts';
 import { MessageRefused, MOST_BYTES } from './event.ts';
 import { type Endpoint, type Job, type JobContext, type Report, type Start, weigh } from './job.ts';
 

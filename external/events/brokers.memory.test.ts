@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { ANSWERS, deliver, frame, header, heardOf } from '../testing/a-rabbit.ts';
-import { aWorld } from '../testing/a-world.ts';
+import { aWorld } from '../testing/a-context.ts';
 import { kafka } from './kafka.ts';
 
 const MAX_GROWTH_MB = 60;

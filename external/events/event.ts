@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { z } from 'zod';
-import type { Answer, Question } from '../../operator/gates/ask.ts';
+import type { Answer, Question } from '../../lib/http/ask.ts';
 import type { HttpServer, Read, Reached } from '../presets/preset.ts';
 import type { Place } from '../talk.ts';
 import type { Job, Outgoing } from './job.ts';

@@ -9,7 +9,7 @@ import { located } from '../locate.ts';
 import { placeOf } from '../talk.ts';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { aRelay } from '../testing/a-relay.ts';
-import { aWorld } from '../testing/a-world.ts';
+import { aWorld } from '../testing/a-context.ts';
 import { createBrokerWorker } from './broker-worker.ts';
 import type { World } from './event.ts';
 import { findEnds, openBroker } from './kafka-client.ts';

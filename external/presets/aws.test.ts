@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { signed } from '../../sidecar/handles/model/aws-signature.ts';
+import { signed } from '../../lib/http/aws-signature.ts';
 import { sign } from './aws.ts';
 
 // The sidecar's signer is tested with the examples that AWS publishes.

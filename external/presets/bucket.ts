@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { AwsCredentials, ca, Model } from '../../crds/external/fields.ts';
-import { escaped } from '../../sidecar/handles/model/aws-signature.ts';
+import { escaped } from '../../lib/http/aws-signature.ts';
 import { awsLogin, sign } from './aws.ts';
 import { type Answered, type Refused, refused, type Server } from './preset.ts';
 

@@ -3,8 +3,8 @@ import type http from 'node:http';
 import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { test } from 'node:test';
-import { aServer } from '../../operator/gates/testing/a-bake.ts';
-import { issue, makeAuthority } from '../../operator/link/certificates.ts';
+import { aServer } from '../../lib/gates/testing/a-bake.ts';
+import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 
 const base64 = (words: string) => Buffer.from(words).toString('base64');

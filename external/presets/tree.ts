@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { Tree } from '../../crds/external/fields.ts';
-import { weighJson } from '../../operator/kube/json-weight.ts';
+import { weighJson } from '../../lib/kube/json-weight.ts';
 import { type Refused, refused } from './preset.ts';
 
 /** The values by the keys of the ConfigMap. */

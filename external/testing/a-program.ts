@@ -1,7 +1,7 @@
 import type { TestContext } from 'node:test';
 import type { ExternalConfig } from '../../crds/external-config.ts';
-import { openAsk } from '../../operator/gates/ask.ts';
-import { machineClock } from '../../operator/process.ts';
+import { openAsk } from '../../lib/http/ask.ts';
+import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
 import { AT_ONCE, openCopying } from '../copying.ts';
 import { openListening } from '../listening.ts';

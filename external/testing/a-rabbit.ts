@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { rabbitmq } from '../events/rabbitmq.ts';
 import { int } from '../framed.ts';
-import { aWorld } from './a-world.ts';
+import { aWorld } from './a-context.ts';
 
 export const short = (value: number) => int(value).subarray(2);
 export const word = (value: string) => Buffer.concat([Buffer.of(value.length), Buffer.from(value)]);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { signed } from '../../operator/messages/receiver-secret.ts';
-import { machineClock } from '../../operator/process.ts';
+import { signed } from '../../lib/http/receiver-secret.ts';
+import { machineClock } from '../../lib/process/process.ts';
 import { parseBrokers, serveRelay } from '../relay.ts';
 
 const KEY = 'a key of this test';

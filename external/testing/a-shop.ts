@@ -1,12 +1,12 @@
 import type { TestContext } from 'node:test';
 import type http from 'node:http';
 import { ExternalConfig } from '../../crds/external-config.ts';
-import { openAsk } from '../../operator/gates/ask.ts';
-import { aServer } from '../../operator/gates/testing/a-bake.ts';
-import { KubeError } from '../../operator/kube/errors.ts';
-import { machineClock } from '../../operator/process.ts';
+import { openAsk } from '../../lib/http/ask.ts';
+import { aServer } from '../../lib/gates/testing/a-bake.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
-import { type Edge, look, type Seen } from '../look.ts';
+import { type Edge, look, type Seen } from '../poll.ts';
 
 type Plural = 'configmaps' | 'secrets' | 'serviceaccounts';
 type Stored = {

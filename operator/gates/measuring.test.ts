@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { turnedClock } from '../link/testing/turned-clock.ts';
 import type { Measure, Measurement } from '../plan/situation.ts';
-import { type Bake, type Gate, type Outcome } from './gate.ts';
+import { type Bake, type Gate, type Outcome } from '../../lib/gates/gate.ts';
 import { keepMeasuring } from './measuring.ts';
-import { aBake, SINCE } from './testing/a-bake.ts';
+import { aBake, SINCE } from '../../lib/gates/testing/a-bake.ts';
 
 const HTTP = { http: [{ name: 'health', port: 80, path: '/health' }] };
 const BOTH = { http: [...HTTP.http, { name: 'more', port: 81, path: '/more' }] };

@@ -1,12 +1,12 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
-import type { Cancel, Clock, Log } from '../process.ts';
-import { isElsewhere, openAsk } from './ask.ts';
-import { type Bake, type Edge, type Gate, type Outcome, unknown } from './gate.ts';
+import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
+import { isElsewhere, openAsk } from '../../lib/http/ask.ts';
+import { type Bake, type Edge, type Gate, type Outcome, unknown } from '../../lib/gates/gate.ts';
 import { openReads, openShares, REQUESTS } from './shares.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Measure, Measured, Measurement } from '../plan/situation.ts';
-import { reasonOf } from '../text/one-line.ts';
-import { mapGates } from './table.ts';
+import { reasonOf } from '../../lib/text/one-line.ts';
+import { mapGates } from '../../lib/gates/table.ts';
 
 type GatesOptions = Pick<Edge, 'kube' | 'podOf' | 'askMember'> & {
   /** Something was measured for the policy of that key, `NAMESPACE/NAME`: look again. */

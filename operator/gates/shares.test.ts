@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import { test } from 'node:test';
 import { turnedClock } from '../link/testing/turned-clock.ts';
-import { openAsk, type Question } from './ask.ts';
+import { openAsk, type Question } from '../../lib/http/ask.ts';
 import { openReads, openShares, REQUESTS } from './shares.ts';
 
 const never = new Promise<never>(() => {});

@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
-import type { Clock } from '../process.ts';
-import { slots, slotsByKey } from '../slots.ts';
-import type { Ask } from './ask.ts';
-import type { Edge } from './gate.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { slots, slotsByKey } from '../../lib/limits/concurrency.ts';
+import type { Ask } from '../../lib/http/ask.ts';
+import type { Edge } from '../../lib/gates/gate.ts';
 
 /** Requests of gates at once. Pods that never answer can hold all those of their namespace. */
 export const REQUESTS = { ofAll: 128, ofNamespace: 32 };

@@ -2,15 +2,15 @@ import type { IncomingMessage } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { LINK_PATH, SUBPROTOCOL } from '../../sidecar/protocol.ts';
+import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { type Authenticate, linkAddress, type Pod } from './authenticate.ts';
-import type { Serving } from './certificates.ts';
-import type { Clock, Log } from '../process.ts';
+import type { Serving } from '../../lib/pki/certificates.ts';
+import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
-import { ENTRANCE, type Limits, openFront } from './entrance.ts';
-import { stopReadingAfter } from './stop-reading.ts';
+import { ENTRANCE, type Limits, openFront } from '../../lib/http/listener.ts';
+import { stopReadingAfter } from '../../lib/limits/stop-reading.ts';
 import { MAX_HEARD_BYTES } from './sidecar-frames.ts';
-import { openBucket, openBuckets } from './rate-limits.ts';
+import { openBucket, openBuckets } from '../../lib/limits/rate-limits.ts';
 
 export type AcceptOptions = {
   readonly host?: string | undefined;

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { openBucket, type Expiring, openExpiring } from './rate-limits.ts';
-import type { Clock } from '../process.ts';
+import { openBucket, type Expiring, openExpiring } from '../../lib/limits/rate-limits.ts';
+import type { Clock } from '../../lib/process/process.ts';
 import type { Counters, Refusal } from './counters.ts';
-import { AUDIENCE } from '../../sidecar/protocol.ts';
+import { AUDIENCE } from '../../lib/protocol/protocol.ts';
 
 /** A refusal names the `pod` where the API server says that the token is its own. */
 export type Verdict =

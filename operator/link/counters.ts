@@ -1,4 +1,4 @@
-import { NOT_LEADER, type Proof } from '../../sidecar/protocol.ts';
+import { NOT_LEADER, type Proof } from '../../lib/protocol/protocol.ts';
 
 /** What the link counts. Each line is one metric. Labels are from fixed lists: none grows with the fleet. */
 export type Counters = {

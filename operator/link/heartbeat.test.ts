@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { PING_MS } from '../../sidecar/protocol.ts';
+import { PING_MS } from '../../lib/protocol/protocol.ts';
 import { keepaliveIn } from '../../test/support/keepalive.ts';
-import { KEEPALIVE_MS } from './entrance.ts';
+import { KEEPALIVE_MS } from '../../lib/http/listener.ts';
 import { aHello, aLink, aSidecar, tokenOf, until } from './testing/a-link.ts';
 
 test('a sidecar that has not answered its ping after half the time to the next is dropped, and away', async () => {

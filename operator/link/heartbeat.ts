@@ -1,7 +1,7 @@
 import type { WebSocket } from 'ws';
-import { PING_MS } from '../../sidecar/protocol.ts';
-import type { Clock } from '../process.ts';
-import { MAX_WAITING_BYTES } from './member-stream.ts';
+import { PING_MS } from '../../lib/protocol/protocol.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { MAX_WAITING_BYTES } from './pod-stream.ts';
 
 /**
  * Pings every stream each 30 s. A sidecar sends no pings: ours tell it that we are there.

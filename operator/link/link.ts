@@ -1,26 +1,26 @@
 import { once } from 'node:events';
 import type { WebSocket } from 'ws';
-import type { Ack, Epoch } from '../../sidecar/protocol.ts';
+import type { Ack, Epoch } from '../../lib/protocol/protocol.ts';
 import { accept } from './accept.ts';
-import { openAllowance } from './rate-limits.ts';
+import { openAllowance } from '../../lib/limits/rate-limits.ts';
 import { authenticator, type Pod, type Review } from './authenticate.ts';
-import type { Serving } from './certificates.ts';
-import { type Clock, type Log, machineClock } from '../process.ts';
+import type { Serving } from '../../lib/pki/certificates.ts';
+import { type Clock, type Log, machineClock } from '../../lib/process/process.ts';
 import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
-import type { Limits } from './entrance.ts';
+import type { Limits } from '../../lib/http/listener.ts';
 import { type BytesOf, openFileLists, openTurns } from './send-files.ts';
 import { openHeartbeat } from './heartbeat.ts';
 import { openQuestions, type Questions } from './questions.ts';
 import type { Report } from './report.ts';
 import { openRoster } from './roster.ts';
-import type { Assignment } from './assign-member.ts';
-import { converse, GOODBYE_MS } from './member-stream.ts';
+import type { Assignment } from './assign-pod.ts';
+import { converse, GOODBYE_MS } from './pod-stream.ts';
 
 export type { Pod } from './authenticate.ts';
 export type { Counters } from './counters.ts';
 export type { Report } from './report.ts';
 export { tokenReview } from './authenticate.ts';
-export type { Assignment } from './assign-member.ts';
+export type { Assignment } from './assign-pod.ts';
 export type { BytesOf } from './send-files.ts';
 
 /** The operator's side of all sidecars' streams. `assign` says what a member should run; `report` says what became of it. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PLAIN } from '../../sidecar/handles/access.ts';
-import type { Question } from '../../sidecar/protocol.ts';
+import type { Question } from '../../lib/protocol/protocol.ts';
 import { aLink } from './testing/a-link.ts';
 
 const question = { port: 9090, path: '/health', access: PLAIN, timeoutMs: 5_000 };

@@ -1,5 +1,5 @@
-import type { Answer, Question } from '../../sidecar/protocol.ts';
-import type { Clock } from '../process.ts';
+import type { Answer, Question } from '../../lib/protocol/protocol.ts';
+import type { Clock } from '../../lib/process/process.ts';
 
 /** Questions of gates that a sidecar puts to its app. The answer is what is wrong, or null. */
 export type Questions = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ack, Assign, Hello } from '../../sidecar/protocol.ts';
+import type { Ack, Assign, Hello } from '../../lib/protocol/protocol.ts';
 import { answered, greeted, left, type Report, stated } from './report.ts';
 import { aHello, anAssignment } from './testing/a-link.ts';
 

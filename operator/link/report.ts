@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Ack, Assign, Attempt, Hello, Proof } from '../../sidecar/protocol.ts';
+import type { Ack, Assign, Attempt, Hello, Proof } from '../../lib/protocol/protocol.ts';
 
 /** What this leader knows of one member. Every time is in ms since 1970, by the operator's clock. */
 export type Report = {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ack, Assign, Epoch, Hello } from '../../sidecar/protocol.ts';
+import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
 import { openRoster, type StreamEvents } from './roster.ts';
-import type { Assignment } from './assign-member.ts';
-import type { Session } from './member-stream.ts';
+import type { Assignment } from './assign-pod.ts';
+import type { Session } from './pod-stream.ts';
 import { aHello, anAssignment, aPod } from './testing/a-link.ts';
 import { turnedClock } from './testing/turned-clock.ts';
 

@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
-import type { Ack, Epoch, Hello, Question } from '../../sidecar/protocol.ts';
-import type { Clock, Log } from '../process.ts';
-import { assignMember, type Assignment, type Member, newMember, openFitCheck } from './assign-member.ts';
+import type { Ack, Epoch, Hello, Question } from '../../lib/protocol/protocol.ts';
+import type { Clock, Log } from '../../lib/process/process.ts';
+import { assignMember, type Assignment, type Member, newMember, openFitCheck } from './assign-pod.ts';
 import type { Pod } from './authenticate.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
-import { hearAck, hearEnd, hearHello, type Hearing } from './hear-member.ts';
-import type { Session } from './member-stream.ts';
+import { hearAck, hearEnd, hearHello, type Hearing } from './handle-frames.ts';
+import type { Session } from './pod-stream.ts';
 import { isSameTry, type Report } from './report.ts';
 import { openSeenEpochs } from './seen-epochs.ts';
 import type { BytesOf } from './send-files.ts';

@@ -1,6 +1,6 @@
-import type { Epoch } from '../../sidecar/protocol.ts';
+import type { Epoch } from '../../lib/protocol/protocol.ts';
 import type { Pod } from './authenticate.ts';
-import type { Log } from '../process.ts';
+import type { Log } from '../../lib/process/process.ts';
 import type { Counters } from './counters.ts';
 
 /** Our own epoch, and the epochs that members have seen from any leader. */

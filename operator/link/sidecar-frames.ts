@@ -9,9 +9,9 @@ import {
   PROTOCOL_VERSION,
   type SourcePath,
   type Want,
-} from '../../sidecar/protocol.ts';
+} from '../../lib/protocol/protocol.ts';
 import { MOST_NAMED } from './send-files.ts';
-import { escaped, escapedStart } from '../text/one-line.ts';
+import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 
 /** A text frame of a sidecar. Its bytes are a stranger's: everything is checked, and words are cut and escaped. */
 export type Heard =

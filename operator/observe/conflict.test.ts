@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Pod } from '../kube/pods.ts';
-import type { PolicyEntry } from '../watches/read-policy.ts';
-import { openTurns } from '../leader/loop.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
+import { openTurns } from '../runtime/leader/loop.ts';
 import { conflictOf, reloadedIn, sourcesOfYounger } from './conflict.ts';
 
 type Look = { source?: string; handle?: object; born?: string; labels?: Record<string, string>; deleted?: boolean };

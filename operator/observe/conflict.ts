@@ -1,10 +1,10 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
-import type { Pod } from '../kube/pods.ts';
-import { isOlder, isReplacing, takesNoPods } from '../inject/claim.ts';
-import { conflictWith } from '../inject/policy-conflict.ts';
-import { matches } from '../kube/selector.ts';
-import type { World } from '../pass/world.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
+import { conflictWith } from '../../lib/inject/policy-conflict.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import type { World } from '../runtime/context.ts';
 
 /**
  * Several policies may select one pod, each with its own volumes. Where two claim the same, the older one has it, and the other one sends nothing at all.

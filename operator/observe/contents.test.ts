@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { openRecall } from '../leader/recall.ts';
-import type { RevisionContent } from '../sources/content.ts';
-import type { Reading } from '../sources/read.ts';
-import { contentOf } from '../sources/testing/a-store.ts';
-import type { World } from '../pass/world.ts';
+import { openRecall } from '../runtime/leader-cache.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
+import { contentOf } from '../../lib/sources/testing/a-store.ts';
+import type { World } from '../runtime/context.ts';
 import { contentsOf, type Wanted } from './contents.ts';
 
 const [r1, r2, r3] = [contentOf('one'), contentOf('two'), contentOf('three')];

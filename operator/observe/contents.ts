@@ -1,20 +1,20 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
-import { sourcesOfOlder } from '../inject/claim.ts';
+import { sourcesOfOlder } from '../../lib/inject/claim.ts';
 import type { Request, Revision } from '../plan/situation.ts';
-import { type RevisionContent, revisionOf } from '../sources/content.ts';
-import type { Reading } from '../sources/read.ts';
-import { indexReferences } from '../sources/index-references.ts';
-import { digestIn, type SourceRef } from '../sources/revisions.ts';
-import type { Owner } from '../sources/stable.ts';
-import type { World } from '../pass/world.ts';
+import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
+import { indexReferences } from '../../lib/sources/index-references.ts';
+import { digestIn, type SourceRef } from '../../lib/sources/revisions.ts';
+import type { Owner } from '../../lib/sources/stable.ts';
+import type { World } from '../runtime/context.ts';
 import type { Reload } from '../../crds/reload.ts';
-import type { Workloads } from './observe-fleet.ts';
+import type { Workloads } from './observe-pods.ts';
 import { grouped } from './regroup.ts';
-import { hasRoom, NO_ROOM } from './revision-room.ts';
+import { hasRoom, NO_ROOM } from './revision-budget.ts';
 import { addressesIn, isThere, selectedPods } from './selected-pods.ts';
-import { knownStatus, keptRevisions } from '../reloads/policy-reloads.ts';
-import { requestsOf } from '../reloads/verbs-and-wishes.ts';
+import { knownStatus, keptRevisions } from '../../lib/policy/policy-reloads.ts';
+import { requestsOf } from './actions-and-requests.ts';
 
 type Contents = {
   readonly reading: Reading;

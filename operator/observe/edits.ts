@@ -1,7 +1,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Millis, Progress, Revision, Situation } from '../plan/situation.ts';
-import type { SourceContent } from '../sources/content.ts';
-import type { Reading } from '../sources/read.ts';
+import type { SourceContent } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
 
 /** Edits that no rollout was begun for yet, as this leader saw them. `revision`: what they came to so far. */
 export type Burst = NonNullable<Situation['edited']> & { readonly revision: Revision };

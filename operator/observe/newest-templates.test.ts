@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '../kube/pods.ts';
-import type { Template } from '../kube/workloads.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { Template } from '../../lib/kube/workloads.ts';
 import { beginning } from '../plan/progress.ts';
 import { newestOf, templatesIn } from './newest-templates.ts';
 

@@ -1,5 +1,5 @@
-import type { Pod } from '../kube/pods.ts';
-import { type Template, templateName } from '../kube/workloads.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { type Template, templateName } from '../../lib/kube/workloads.ts';
 import type { Member, Millis, Newest, Progress } from '../plan/situation.ts';
 
 /** A pod so young is a sign that its owner is at it: the next one may be replaced in a moment. */

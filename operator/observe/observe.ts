@@ -1,30 +1,30 @@
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import type { Pod } from '../kube/pods.ts';
-import type { Template, Workload } from '../kube/workloads.ts';
-import { isNamedByOther, progressOf } from '../pass/status.ts';
-import type { World } from '../pass/world.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { Template, Workload } from '../../lib/kube/workloads.ts';
+import { isNamedByOther, progressOf } from '../../lib/policy/status.ts';
+import type { World } from '../runtime/context.ts';
 import { isNewTemplate, unknownTemplates } from '../plan/new-templates.ts';
 import type { Situation } from '../plan/situation.ts';
-import { lastReloadOf } from '../reloads/policy-reloads.ts';
-import { verbsOf } from '../reloads/verbs-and-wishes.ts';
-import { mostFilesIn, type RevisionContent } from '../sources/content.ts';
-import type { Observed as ObservedSource, Reading } from '../sources/read.ts';
-import { lackingOf } from '../watches/rights.ts';
+import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
+import { verbsOf } from './actions-and-requests.ts';
+import { mostFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
+import type { Observed as ObservedSource, Reading } from '../../lib/sources/read.ts';
+import { lackingOf } from './rights.ts';
 import { conflictOf } from './conflict.ts';
 import { contentsOf, keptFor, wishesOf } from './contents.ts';
 import { editedSince, restlessSources } from './edits.ts';
-import { observeFleet, observeWorkloads } from './observe-fleet.ts';
-import { planned } from './planned-policy.ts';
+import { observeFleet, observeWorkloads } from './observe-pods.ts';
+import { planned } from '../../lib/policy/planned-policy.ts';
 import { releasesUnderWay } from './releases-under-way.ts';
 import { renewalFirst } from './renewal-first.ts';
-import { NO_ROOM } from './revision-room.ts';
+import { NO_ROOM } from './revision-budget.ts';
 import { isMember, selectedPods } from './selected-pods.ts';
 import { regroup } from './regroup.ts';
 import { heldBy, heldByPreflight, sourceOf, unread, withSources } from './source-state.ts';
 import { waitForTurn } from './source-turns.ts';
-import { freezeOf, windowNow } from './windows.ts';
+import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
 
 /** Everything a pass looks at, taken together before anything is decided. */
 export type Observed = {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Pod } from '../kube/pods.ts';
-import { restartingMember } from '../restart/members.ts';
-import { type RevisionContent, revisionOf } from '../sources/content.ts';
-import type { Reading } from '../sources/read.ts';
-import { keptName } from '../sources/revisions.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { restartingMember } from './restarting-pods.ts';
+import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
+import { keptName } from '../../lib/sources/revisions.ts';
 import { regroup } from './regroup.ts';
 
 /** Such as `{ web: '1', extra: null }`: the text of each source, or that it is not there. */

@@ -1,6 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type RevisionContent, revisionName, revisionOf, type SourceContent } from '../sources/content.ts';
-import type { Reading } from '../sources/read.ts';
+import { type RevisionContent, revisionName, revisionOf, type SourceContent } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
 
 type Regrouped = {
   /** With the new names in its status. */

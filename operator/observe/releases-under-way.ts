@@ -1,10 +1,10 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { provesReleases } from '../inject/claim.ts';
-import type { Pod } from '../kube/pods.ts';
+import { provesReleases } from '../../lib/inject/claim.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import type { HeldPod, Release, Releases, StartedPod } from '../plan/situation.ts';
-import { type Looking, revisionsOf } from '../restart/members.ts';
+import { type Looking, revisionsOf } from './restarting-pods.ts';
 import { templatesIn } from './newest-templates.ts';
-import type { Workloads } from './observe-fleet.ts';
+import type { Workloads } from './observe-pods.ts';
 
 /** Deployments whose pods get another spec, for a policy with `releases: Canary`. Undefined for other policies. */
 export function releasesUnderWay(

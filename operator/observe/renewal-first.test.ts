@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aPolicy } from '../inject/testing/shapes.ts';
-import { type RevisionContent, revisionOf } from '../sources/content.ts';
-import type { Reading } from '../sources/read.ts';
+import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
 import { renewalFirst } from './renewal-first.ts';
 
 /** What a person wrote into ConfigMap web, and the certificate that a machine renews. */

@@ -2,10 +2,10 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type Content, nextContent } from '../plan/next-content.ts';
 import { isByPerson } from '../plan/reasons.ts';
-import { keptRevisions } from '../reloads/policy-reloads.ts';
-import { type RevisionContent, revisionName, revisionOf } from '../sources/content.ts';
-import type { Reading } from '../sources/read.ts';
-import type { SourceRef } from '../sources/revisions.ts';
+import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
+import { type RevisionContent, revisionName, revisionOf } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
 
 type Next = {
   readonly reading: Reading;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Container } from '../kube/containers.ts';
+import type { Container } from '../../lib/kube/containers.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Pod, type RawPod, stripPod } from '../kube/pods.ts';
+import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import type { Member } from '../plan/situation.ts';
 import { budgetsOver, isMember, jobsIn, memberOf, topologyOf, whyLeftOut } from './selected-pods.ts';
 

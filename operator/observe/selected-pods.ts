@@ -1,16 +1,16 @@
-import { BECAUSE_MAX } from '../../crds/because.ts';
+import { BECAUSE_MAX } from '../../crds/message.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Pod } from '../kube/pods.ts';
-import type { Scales } from '../kube/scales.ts';
-import type { Workload } from '../kube/workloads.ts';
-import { firstLine } from '../text/one-line.ts';
-import { matches } from '../kube/selector.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { Scales } from '../../lib/kube/scales.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
+import { firstLine } from '../../lib/text/one-line.ts';
+import { matches } from '../../lib/kube/selector.ts';
 import type { Report } from '../link/link.ts';
 import type { Budget, Member, Policy, Revision } from '../plan/situation.ts';
-import type { Container } from '../kube/containers.ts';
-import { covers, type DisruptionBudget } from '../kube/disruption-budgets.ts';
-import { sidecarOf } from '../inject/claim.ts';
-import { SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
+import type { Container } from '../../lib/kube/containers.ts';
+import { covers, type DisruptionBudget } from '../../lib/kube/disruption-budgets.ts';
+import { sidecarOf } from '../../lib/inject/claim.ts';
+import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { linkAddress } from '../link/authenticate.ts';
 
 /** Of the policy's own namespace: all that its selector selects, also what has ended or is on its way out. */

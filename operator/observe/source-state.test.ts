@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aPolicy } from '../inject/testing/shapes.ts';
-import type { World } from '../pass/world.ts';
+import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import type { World } from '../runtime/context.ts';
 import { withSources } from './source-state.ts';
 
 test('a live source is left to the app: it is in no revision, and no pod is replaced for it', async () => {

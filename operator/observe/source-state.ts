@@ -1,12 +1,12 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { entriesOf, type Source as SourceSpec, SOURCES_MAX, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
-import type { Pod } from '../kube/pods.ts';
-import type { World } from '../pass/world.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { World } from '../runtime/context.ts';
 import type { SourceFault } from '../plan/reasons.ts';
 import type { Source } from '../plan/situation.ts';
-import { compareWithStable } from '../preflight/content-faults.ts';
-import type { RevisionContent } from '../sources/content.ts';
-import type { Reading } from '../sources/read.ts';
+import { compareWithStable } from '../../lib/preflight/content-faults.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
 import { reloadedIn, sourcesOfYounger } from './conflict.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 

@@ -1,10 +1,10 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Turns } from '../leader/recall.ts';
-import type { World } from '../pass/world.ts';
+import type { Turns } from '../runtime/leader-cache.ts';
+import type { World } from '../runtime/context.ts';
 import type { Millis, Situation } from '../plan/situation.ts';
-import { keptRevisions } from '../reloads/policy-reloads.ts';
-import type { Reading } from '../sources/read.ts';
-import type { SourceRef } from '../sources/revisions.ts';
+import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
+import type { Reading } from '../../lib/sources/read.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
 
 /** From the look at the sources until the status says that the rollout has begun. A policy that is held does not begin, and loses its turn by then. */
 const CLAIM_MS: Millis = 5_000;

@@ -1,9 +1,9 @@
 /** `mode: Observe`. Nothing is pinned, replaced or told: the pods that start on an edit say what it did, and where a wave would have stopped it. */
 
-import { type Answered, answerOf } from './members/answer.ts';
-import { weighFailures } from './members/evidence.ts';
-import { reach } from './members/limits.ts';
-import { isSince } from './members/state.ts';
+import { type Answered, answerOf } from './pods/answer.ts';
+import { weighFailures } from './pods/evidence.ts';
+import { reach } from './pods/limits.ts';
+import { isSince } from './pods/state.ts';
 import { beginning, type ObservedEdit } from './progress.ts';
 import type { Member, Millis, Plan, Policy, Progress, Situation, Snapshot } from './situation.ts';
 import { earliest, inWords } from './words.ts';

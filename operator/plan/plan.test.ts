@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { aFleet, aPolicy, apply, askedMembers, change, type Fleet, join, refuse } from '../../test/fleet/index.ts';
-import { isNews } from './members/state.ts';
+import { isNews } from './pods/state.ts';
 import { plan } from './plan.ts';
-import { allowedUnavailable, reach } from './members/limits.ts';
+import { allowedUnavailable, reach } from './pods/limits.ts';
 import type { Policy, Share, Situation } from './situation.ts';
 
 const share: fc.Arbitrary<Share> = fc.oneof(

@@ -1,6 +1,6 @@
-import { assign } from './members/assign.ts';
-import { recoveredAt } from './members/evidence.ts';
-import { isNews, nextTryAt, patience } from './members/state.ts';
+import { assign } from './pods/assign.ts';
+import { recoveredAt } from './pods/evidence.ts';
+import { isNews, nextTryAt, patience } from './pods/state.ts';
 import { isReturning } from './progress.ts';
 import { observeEdits } from './observe-edits.ts';
 import { replaceAllLeaving, replaceAllUnpinned } from './replace/all-pods.ts';
@@ -14,7 +14,7 @@ import { rest } from './steps/rest.ts';
 import { awaitReturn, reconsider } from './steps/await-return.ts';
 import { followSources } from './steps/start.ts';
 import { proveReleases } from './steps/prove-release.ts';
-import { hearVerb } from './steps/verbs.ts';
+import { hearVerb } from './steps/actions.ts';
 import { warnOfLiveRefusal } from './steps/live-refusal.ts';
 import { rollForward } from './steps/wave.ts';
 import { type View, viewOf } from './view.ts';

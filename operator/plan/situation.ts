@@ -1,9 +1,9 @@
-import type { Member } from './member.ts';
+import type { Member } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';
 import type { Progress, Said } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 export type * from './policy.ts';
-export type * from './member.ts';
+export type * from './pod.ts';
 export type { Belonging, Heard, Outcome, Progress, ProvenRelease, Quarantined, Renewed, Said, Start, WaveRecord } from './progress.ts';
 export type { Failure, Reason } from './reasons.ts';
 

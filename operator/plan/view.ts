@@ -1,6 +1,6 @@
-import { type Answered, answerOf } from './members/answer.ts';
-import { orderMembers, reachedMembers, type TemplateRule, templateRule } from './members/order.ts';
-import { type Trial, trialOf } from './members/evidence.ts';
+import { type Answered, answerOf } from './pods/answer.ts';
+import { orderMembers, reachedMembers, type TemplateRule, templateRule } from './pods/order.ts';
+import { type Trial, trialOf } from './pods/evidence.ts';
 import type { Member, Owner, Progress, Situation, Snapshot } from './situation.ts';
 
 /** What a step looks at: the situation, one progress, and what follows from both. Each of these values is worked out once, here. */

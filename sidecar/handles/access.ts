@@ -2,10 +2,10 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
-import { type Fields, integer, list, object, oneOf, sourcePath, string } from '../frame-fields.ts';
-import type { Access, MountedKey } from '../protocol.ts';
+import { type Fields, integer, list, object, oneOf, sourcePath, string } from './frame-fields.ts';
+import type { Access, MountedKey } from '../../lib/protocol/protocol.ts';
 import { type Expect, LOGINS, SCHEMES } from '../../crds/access.ts';
-import { ANY_2XX } from './expect.ts';
+import { ANY_2XX } from '../../lib/http/expect.ts';
 
 export const PLAIN: Access = { scheme: 'HTTP', ca: null, auth: null, expect: ANY_2XX };
 

@@ -1,6 +1,6 @@
 import type { HandleName } from '../../crds/handles/handle.ts';
-import type { Fields } from '../frame-fields.ts';
-import { type Handle, TOO_OLD, type Verify } from '../protocol.ts';
+import type { Fields } from './frame-fields.ts';
+import { type Handle, TOO_OLD, type Verify } from '../../lib/protocol/protocol.ts';
 import { fileWatch } from './file-watch/file-watch.ts';
 import { http } from './http/http.ts';
 import type { HandleRunner } from './kind.ts';

@@ -1,8 +1,8 @@
-import type { Fields } from '../frame-fields.ts';
-import type { Placed, Seen } from '../journal.ts';
-import type { SourcePath, Verify } from '../protocol.ts';
-import type { Quote } from '../quote.ts';
-import type { Result } from '../work.ts';
+import type { Fields } from './frame-fields.ts';
+import type { Placed, Seen } from '../state/journal.ts';
+import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
+import type { Quote } from '../log/quote.ts';
+import type { Result } from '../state/work.ts';
 
 /** What handles and proofs need of the machine. */
 export type World = {

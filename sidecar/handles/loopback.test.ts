@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import type { Verify } from '../protocol.ts';
+import type { Verify } from '../../lib/protocol/protocol.ts';
 import { ask, type Request } from './loopback.ts';
 import { lookOverHttp } from './verify-http.ts';
 

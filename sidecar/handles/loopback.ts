@@ -1,13 +1,13 @@
 import http from 'node:http';
 import https from 'node:https';
-import { isCode } from '../folder.ts';
-import type { Access } from '../protocol.ts';
-import type { Quote } from '../quote.ts';
-import { oneLine, reasonOf, seconds } from '../sentence.ts';
+import { isCode } from '../files/folder.ts';
+import type { Access } from '../../lib/protocol/protocol.ts';
+import type { Quote } from '../log/quote.ts';
+import { oneLine, reasonOf, seconds } from '../../lib/text/sentence.ts';
 import { loginKeys } from '../../crds/access.ts';
-import { authorization, tlsFor } from './login.ts';
+import { authorization, tlsFor } from '../../lib/http/login.ts';
 import { PLAIN, readKeys } from './access.ts';
-import { type Judge, lookFor, wrongWith } from './expect.ts';
+import { type Judge, lookFor, wrongWith } from '../../lib/http/expect.ts';
 
 /** An answer is read up to here; one that is larger is none that we ask for. */
 const BODY_BYTES = 64 * 1024;

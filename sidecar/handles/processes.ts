@@ -1,5 +1,5 @@
 import fs from 'node:fs';
-import type { Process } from '../journal.ts';
+import type { Process } from '../state/journal.ts';
 
 export type Running = Process & { readonly name: string; readonly parent: number };
 

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
-import type { Verify } from '../protocol.ts';
-import type { Quote } from '../quote.ts';
-import { oneLine, seconds } from '../sentence.ts';
-import { atPath } from './json-path.ts';
+import type { Verify } from '../../lib/protocol/protocol.ts';
+import type { Quote } from '../log/quote.ts';
+import { oneLine, seconds } from '../../lib/text/sentence.ts';
+import { atPath } from '../../lib/http/json-path.ts';
 import { type Answer, ask, type Asking, quotingFor } from './loopback.ts';
 import type { Look } from './verify-workers.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Seen } from '../journal.ts';
+import type { Seen } from '../state/journal.ts';
 import { aProc, type MadeUp } from '../test/proc.ts';
 import { lookAtWorkers, type Look } from './verify-workers.ts';
 

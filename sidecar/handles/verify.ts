@@ -1,7 +1,7 @@
-import type { Placed } from '../journal.ts';
-import type { Verify } from '../protocol.ts';
-import { oneLine } from '../sentence.ts';
-import type { Result, Work } from '../work.ts';
+import type { Placed } from '../state/journal.ts';
+import type { Verify } from '../../lib/protocol/protocol.ts';
+import { oneLine } from '../../lib/text/sentence.ts';
+import type { Result, Work } from '../state/work.ts';
 import { kindOf, type World } from './index.ts';
 import { lookOverHttp } from './verify-http.ts';
 import { lookAtWorkers, type Look } from './verify-workers.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Result } from '../work.ts';
+import type { Result } from '../state/work.ts';
 import type { FleetOfOne } from './fleet-of-one.ts';
 
 /** Ends what is in flight, one work after another, until one of that kind is. */

@@ -1,8 +1,8 @@
-import { durable, EMPTY_JOURNAL, type Journal, type Placed } from '../journal.ts';
-import { type Event, mayStart, step } from '../decide.ts';
-import type { Ack, Assign } from '../protocol.ts';
-import { resume } from '../resume.ts';
-import type { Effect, Member, Next, Result, Work } from '../work.ts';
+import { durable, EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
+import { type Event, mayStart, step } from '../decide/decide.ts';
+import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
+import { resume } from '../decide/resume.ts';
+import type { Effect, Member, Next, Result, Work } from '../state/work.ts';
 
 /** What the app does with a content: takes it, keeps the old one, or is gone. */
 export type Behaviour = 'takes' | 'keeps' | 'gone';

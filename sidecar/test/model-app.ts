@@ -1,6 +1,6 @@
 import { Handle, tellHandle } from '../../crds/handles/handle.ts';
 import { kindOf, readHandle, type World } from '../handles/index.ts';
-import type { Placed } from '../journal.ts';
+import type { Placed } from '../state/journal.ts';
 
 /** A request in the Open Inference Protocol, V2. */
 export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","data":[0]}]}';

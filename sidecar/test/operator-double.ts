@@ -17,7 +17,7 @@ import {
   type SourcePath,
   SUBPROTOCOL,
   type Want,
-} from '../protocol.ts';
+} from '../../lib/protocol/protocol.ts';
 import type { TestCa } from './certificate.ts';
 
 /** The bytes of a revision: `{ 'configmaps/web': { 'app.conf': 'x' } }`. */

@@ -3,13 +3,13 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
-import { type Folders, openFolders } from '../volume-folders.ts';
-import type { Placed } from '../journal.ts';
-import type { Volume } from '../layout.ts';
-import { contentOf, type FileEntry, type SourcePath } from '../protocol.ts';
-import { receive } from '../receive.ts';
-import { stage } from '../staging.ts';
-import { volumesByHand, volumesFrom } from '../read-volumes.ts';
+import { type Folders, openFolders } from '../files/volume-folders.ts';
+import type { Placed } from '../state/journal.ts';
+import type { Volume } from '../files/layout.ts';
+import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/protocol.ts';
+import { receive } from '../files/receive.ts';
+import { stage } from '../files/staging.ts';
+import { volumesByHand, volumesFrom } from '../files/read-volumes.ts';
 
 export type Texts = { readonly [source in SourcePath]?: Readonly<Record<string, string | Buffer>> };
 

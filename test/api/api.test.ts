@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { BAD_POLICIES, GOOD_SPEC } from '../../crds/fixtures/bad-policies.ts';
 import { fullStatus, overfullStatus } from '../../crds/fixtures/full-status.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { bytesOf, fit } from '../../operator/pass/fit-status.ts';
+import { bytesOf, fit } from '../../lib/policy/fit-status.ts';
 import { anApiUser, eventually } from '../support/api-user.ts';
 
 const { run, kubectl, create, patch, columns, alike, leave } = await anApiUser();

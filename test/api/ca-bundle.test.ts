@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, before, test } from 'node:test';
-import { type CaBundle, keepCaBundle } from '../../operator/leader/webhook-keys.ts';
-import { connect, type Kube } from '../../operator/kube/client.ts';
-import { makeAuthority } from '../../operator/link/certificates.ts';
+import { type CaBundle, keepCaBundle } from '../../operator/runtime/leader/webhook-keys.ts';
+import { connect, type Kube } from '../../lib/kube/client.ts';
+import { makeAuthority } from '../../lib/pki/certificates.ts';
 import { stays } from '../support/stays.ts';
 import { until } from '../support/until.ts';
 

@@ -3,10 +3,10 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { connect, connectAs, type Kube } from '../../operator/kube/client.ts';
-import { serviceAccount } from '../../operator/kube/credentials.ts';
-import { isKube } from '../../operator/kube/errors.ts';
-import { pathOf } from '../../operator/kube/paths.ts';
+import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
+import { serviceAccount } from '../../lib/kube/credentials.ts';
+import { isKube } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
 import { type FaultProxy, openFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 

@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { connect, type Kube } from '../../operator/kube/client.ts';
-import { openRecall } from '../../operator/leader/recall.ts';
-import { ALL_RIGHTS, SEES_ALL } from '../../operator/watches/rights.ts';
-import { digestOf } from '../../operator/sources/content.ts';
-import { keptName, openRevisions } from '../../operator/sources/revisions.ts';
-import { collectRevisions, type Collecting } from '../../operator/reloads/collect.ts';
+import { connect, type Kube } from '../../lib/kube/client.ts';
+import { openRecall } from '../../operator/runtime/leader-cache.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../operator/observe/rights.ts';
+import { digestOf } from '../../lib/sources/content.ts';
+import { keptName, openRevisions } from '../../lib/sources/revisions.ts';
+import { collectRevisions, type Collecting } from '../../operator/report/history/collect.ts';
 import { until } from '../support/until.ts';
-import { aReload } from '../../operator/reloads/testing/a-shop.ts';
+import { aReload } from '../../operator/report/history/testing/a-shop.ts';
 
 const NAMESPACE = `collect-${process.pid}`;
 const TEN_MINUTES = 600_000;

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { inject, type Pod } from '../../operator/inject/inject.ts';
-import { OPTIONS, type Shape, shapes } from '../../operator/inject/testing/shapes.ts';
+import { inject, type Pod } from '../../lib/inject/inject.ts';
+import { OPTIONS, type Shape, shapes } from '../../lib/inject/testing/shapes.ts';
 import { anApiUser, eventually } from '../support/api-user.ts';
 import { letsNoRootIn } from '../support/pod-security.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { connect, type Kube } from '../../operator/kube/client.ts';
-import { type Durations, type Election, elect } from '../../operator/kube/lease.ts';
-import type { Lease } from '../../operator/kube/lease-state.ts';
-import { pathOf } from '../../operator/kube/paths.ts';
+import { connect, type Kube } from '../../lib/kube/client.ts';
+import { type Durations, type Election, elect } from '../../lib/kube/lease.ts';
+import type { Lease } from '../../lib/kube/lease-state.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
 import { type FaultProxy, openFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 

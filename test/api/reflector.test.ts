@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import { after, before, type TestContext, test } from 'node:test';
-import type { Change } from '../../operator/kube/cache.ts';
-import { connect, type Kube } from '../../operator/kube/client.ts';
-import { isKube } from '../../operator/kube/errors.ts';
-import { pathOf } from '../../operator/kube/paths.ts';
-import { reflect, type Tuning } from '../../operator/kube/reflector.ts';
+import type { Change } from '../../lib/kube/cache.ts';
+import { connect, type Kube } from '../../lib/kube/client.ts';
+import { isKube } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { reflect, type Tuning } from '../../lib/kube/reflector.ts';
 import { type FaultProxy, openFaultProxy } from '../support/fault-proxy.ts';
 import { createPodWithRawByte } from '../support/raw-bytes.ts';
 import { until } from '../support/until.ts';

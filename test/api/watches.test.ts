@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../crds/kind.ts';
-import type { Kube } from '../../operator/kube/client.ts';
-import { pathOf } from '../../operator/kube/paths.ts';
-import { openLog } from '../../operator/process.ts';
-import { ALL_RIGHTS } from '../../operator/watches/rights.ts';
-import { openWatches, type Watches } from '../../operator/watches/watches.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { openLog } from '../../lib/process/process.ts';
+import { ALL_RIGHTS } from '../../operator/observe/rights.ts';
+import { openWatches, type Watches } from '../../operator/runtime/watches/watches.ts';
 import { type Cluster, openCluster } from '../support/cluster.ts';
 import { applyDefinitions } from '../support/definitions.ts';
 import { until } from '../support/until.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { aReview } from '../../operator/inject/testing/a-review.ts';
+import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aDeployment, review } from './pods.ts';

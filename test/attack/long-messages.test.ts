@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { RawPod } from '../../operator/kube/pods.ts';
+import type { RawPod } from '../../lib/kube/pods.ts';
 import { until } from '../support/until.ts';
 import { attack, residentMb } from './attack.ts';
 import { RESTRICTED } from './pods.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
-import { aReview } from '../../operator/inject/testing/a-review.ts';
+import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aMember, injects, review } from './pods.ts';
 

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { API_VERSION } from '../../crds/kind.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Pod } from '../../operator/inject/pod-spec.ts';
-import { type Referring, referencesIn } from '../../operator/kube/references.ts';
-import { isPinOf } from '../../operator/sources/revisions.ts';
-import { openPinning } from '../../operator/inject/webhook/pinning.ts';
+import type { Pod } from '../../lib/inject/pod-spec.ts';
+import { type Referring, referencesIn } from '../../lib/kube/references.ts';
+import { isPinOf } from '../../lib/sources/revisions.ts';
+import { openPinning } from '../../operator/webhook/pinning.ts';
 
 /** The pod template of a real chart, reduced to what injection looks at, with neutral names. */
 export type Shape = { readonly id: string; readonly kind: string; readonly pod: Pod };

@@ -10,7 +10,7 @@ import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
-import { wholePlugin } from '../../cli/build.ts';
+import { wholePlugin } from '../../hack/release/build-plugin.ts';
 import { openBrowser, openTab, overflowPx, PHONE, type Tab } from '../support/browser.ts';
 import type { Fleet } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';

@@ -1,9 +1,9 @@
 /** A watch of ours, while the API server is killed and started again. */
 
 import assert from 'node:assert/strict';
-import { isExpired } from '../../operator/kube/errors.ts';
-import { reflect } from '../../operator/kube/reflector.ts';
-import { eventsOf, type KubeObject } from '../../operator/kube/watch-events.ts';
+import { isExpired } from '../../lib/kube/errors.ts';
+import { reflect } from '../../lib/kube/reflector.ts';
+import { eventsOf, type KubeObject } from '../../lib/kube/watch-events.ts';
 import { eventually } from '../support/api-user.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { onCluster } from '../support/kubectl.ts';

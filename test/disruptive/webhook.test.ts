@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Agent, request } from 'node:https';
-import { issue, makeAuthority } from '../../operator/link/certificates.ts';
+import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { isReady, pidOf, restartsOf } from '../support/containers.ts';
 import { aPod, CONFIGURATION, hasSidecar, injectedFleet, isInjected, messageOf } from '../support/injected-pods.ts';
 import { kubectl } from '../support/kubectl.ts';

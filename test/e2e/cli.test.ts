@@ -79,7 +79,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
 
   await step('a plan of what is there already, and of an edit', async () => {
     await reload('plan web');
-    await reload('plan web --with demo/edits/1-good.yaml');
+    await reload('plan web --with hack/demo/edits/1-good.yaml');
     await reload('plan web --with examples/nginx/4-web.yaml');
   });
 
@@ -94,7 +94,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
       - { name: errors, prometheus: { address: '${address}', query: vector(0.5) }, max: 1 }
       - { name: slow, prometheus: { address: 'http://nobody.${namespace}', query: slow }, max: 1 }
 `;
-      await reload('plan -f - --with demo/edits/1-good.yaml', `${POLICY}${gates}`);
+      await reload('plan -f - --with hack/demo/edits/1-good.yaml', `${POLICY}${gates}`);
       await reload('plan -f -', POLICY);
       await reload('plan -f -', POLICY.replace('name: web', 'name: web-too'));
       await reload('plan -f -', POLICY.replace('name: web', 'name: nobody').replaceAll('app: web', 'app: nobody'));
@@ -159,7 +159,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
     await fleet.serves('v3');
     await reload(`undo web --to 0123456789abcdef`);
     await reload('history web -o wide');
-    await reload('plan web --with demo/edits/1-good.yaml');
+    await reload('plan web --with hack/demo/edits/1-good.yaml');
     await reload(`diff ${fleet.status().stableRevision} ${revision}`);
     await reload(`diff ${revision} 0123456789abcdef`);
   });

@@ -1,4 +1,4 @@
-/** What GitOps tools make of a policy and its rollouts in each phase, and what Argo CD's actions do: the scripts of integrations/argo-cd. */
+/** What GitOps tools make of a policy and its rollouts in each phase, and what Argo CD's actions do: the scripts of charts/argo-cd. */
 
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { FILE } from '../../integrations/argo-cd/config-map.ts';
+import { FILE } from '../../hack/generate/argo-cd.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { type Fleet, makeAnew } from '../support/fleet.ts';
 import { action, enabled, type Parameters, type Seen, seen } from '../support/gitops.ts';

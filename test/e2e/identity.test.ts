@@ -8,7 +8,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { aHello, aSidecar, type Closed } from '../../operator/link/testing/a-link.ts';
-import { type Assign, contentOf, type FromOperator, type Hello, LINK_PATH, SUBPROTOCOL } from '../../sidecar/protocol.ts';
+import { type Assign, contentOf, type FromOperator, type Hello, LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { type BoundPod, makeNamespace, tokenOfPod } from '../support/bound-tokens.ts';
 import { CANARY } from '../support/canary.ts';
 import { kubectl } from '../support/kubectl.ts';

@@ -7,7 +7,7 @@ import { before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { shapes } from '../../operator/inject/testing/shapes.ts';
+import { shapes } from '../../lib/inject/testing/shapes.ts';
 import type { Cluster } from '../support/cluster.ts';
 import { linesOf, type Pod } from '../support/containers.ts';
 import { kubectl } from '../support/kubectl.ts';
@@ -24,7 +24,7 @@ const CHANGE_EVERY_MS = 3_000;
 /** A line `path mode[:group] key` for each file that a container reads; of each file the content is its key and the version. */
 type Reads = Readonly<Record<string, readonly string[]>>;
 
-/** `operator/inject/golden` has each of them, and why it is there. `alone`: what is mounted alone, of which the kubelet never shows an edit. */
+/** `lib/inject/golden` has each of them, and why it is there. `alone`: what is mounted alone, of which the kubelet never shows an edit. */
 const SHAPES: Readonly<
   Record<string, { readonly reads: Reads; readonly comes?: Reads; readonly alone?: readonly string[]; readonly isRestricted?: true }>
 > = {

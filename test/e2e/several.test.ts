@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Store } from '../../operator/kube/reflector.ts';
+import type { Store } from '../../lib/kube/reflector.ts';
 import { isReady, linesOf, type Pod, SOME_CPU } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';

@@ -1,11 +1,11 @@
-import type { Pod } from '../../operator/kube/pods.ts';
-import type { Template, Workload } from '../../operator/kube/workloads.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import { type Burst, burstOf } from '../../operator/observe/edits.ts';
 import { plan } from '../../operator/plan/plan.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import type { Assignment, Member, Plan, Policy, Progress, Revision, Situation, Source, Verbs } from '../../operator/plan/situation.ts';
-import { openPlaces } from '../../operator/restart/places.ts';
-import { digestOf, type RevisionContent, revisionOf } from '../../operator/sources/content.ts';
+import { openPlaces } from '../../operator/webhook/slots/slots.ts';
+import { digestOf, type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import { App, aTemplate, Cluster } from './settings.ts';
 
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
@@ -94,7 +94,7 @@ export class Fleet {
     return { ...operator, source, edited, bootable, verbs, requests, freeze, window, measured, ...this.driver.observe(this) };
   }
 
-  /** Plans, records the progress, and acts, as operator/pass/reconcile.ts does. `dies`: the operator ends after the record. */
+  /** Plans, records the progress, and acts, as operator/runtime/reconcile.ts does. `dies`: the operator ends after the record. */
   reconcile(dies = false): Plan & { readonly news: readonly Assignment[] } {
     const { progress: before, because, pods } = this;
     this.noteEdit();

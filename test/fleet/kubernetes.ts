@@ -1,8 +1,8 @@
 /** The workload's controller, our webhook and the kubelet, as far as the planner can notice them. */
 
-import type { Pod } from '../../operator/kube/pods.ts';
-import { templateName } from '../../operator/kube/workloads.ts';
-import { pinnedName } from '../../operator/sources/revisions.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { templateName } from '../../lib/kube/workloads.ts';
+import { pinnedName } from '../../lib/sources/revisions.ts';
 import type { Fleet } from './fleet.ts';
 
 /** Kubernetes writes times in whole seconds. */

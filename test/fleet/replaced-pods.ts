@@ -3,16 +3,16 @@
  * which reload app.conf at once. Then only a change of listen.conf replaces pods.
  */
 
-import type { Pod } from '../../operator/kube/pods.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import { newestOf, templatesIn } from '../../operator/observe/newest-templates.ts';
 import { releasesUnderWay } from '../../operator/observe/releases-under-way.ts';
 import { budgetsOver, isMember, memberOf } from '../../operator/observe/selected-pods.ts';
-import { storeRelease } from '../../operator/pass/stored-releases.ts';
-import { templateRule } from '../../operator/plan/members/order.ts';
+import { storeRelease } from '../../lib/policy/stored-releases.ts';
+import { templateRule } from '../../operator/plan/pods/order.ts';
 import { bootAssignments } from '../../operator/plan/replace/replace.ts';
 import type { Assignment, Holding, Member, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
-import { leavingMember, type Looking, ownersOf, reloadedMember, restartingMember } from '../../operator/restart/members.ts';
-import { isReplacedNow } from '../../operator/restart/start-keys.ts';
+import { leavingMember, type Looking, ownersOf, reloadedMember, restartingMember } from '../../operator/observe/restarting-pods.ts';
+import { isReplacedNow } from '../../operator/observe/start-keys.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { runControllers, runKubelet } from './kubernetes.ts';

@@ -1,6 +1,6 @@
 /** Pods with sidecars that do only what a test tells them. The scenarios run on these. */
 
-import { isNews } from '../../operator/plan/members/state.ts';
+import { isNews } from '../../operator/plan/pods/state.ts';
 import { replacesNow } from '../../operator/plan/replace/replace.ts';
 import type { Assignment, Member, Newest, Owner, Plan, Policy, Release, Situation } from '../../operator/plan/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';

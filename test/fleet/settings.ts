@@ -1,4 +1,4 @@
-import { type Template, templateName, type Workload } from '../../operator/kube/workloads.ts';
+import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
 import type { Policy } from '../../operator/plan/situation.ts';
 
 export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({

@@ -1,8 +1,8 @@
-import type { Ack, StepsMs } from '../../sidecar/protocol.ts';
+import type { Ack, StepsMs } from '../../lib/protocol/protocol.ts';
 import type { Member } from '../../operator/plan/situation.ts';
-import { reloadSpans } from '../../operator/traces/member-spans.ts';
-import { rolloutSpans, type Stage, stageOf } from '../../operator/traces/rollout-spans.ts';
-import type { Span } from '../../operator/traces/span.ts';
+import { reloadSpans } from '../../operator/report/traces/pod-spans.ts';
+import { rolloutSpans, type Stage, stageOf } from '../../operator/report/traces/rollout-spans.ts';
+import type { Span } from '../../operator/report/traces/span.ts';
 import type { Fleet } from './fleet.ts';
 import { measureGates } from './gate-results.ts';
 import { apply, askedMembers, refuse } from './scripted-pods.ts';

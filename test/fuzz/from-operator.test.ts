@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { fromOperator } from '../../sidecar/operator-frames.ts';
-import { EMPTY_JOURNAL } from '../../sidecar/journal.ts';
-import { step } from '../../sidecar/decide.ts';
-import { type Assign, contentOf, type Epoch } from '../../sidecar/protocol.ts';
+import { fromOperator } from '../../sidecar/link/operator-frames.ts';
+import { EMPTY_JOURNAL } from '../../sidecar/state/journal.ts';
+import { step } from '../../sidecar/decide/decide.ts';
+import { type Assign, contentOf, type Epoch } from '../../lib/protocol/protocol.ts';
 import { anAssignment } from '../../sidecar/test/operator-double.ts';
-import type { Member } from '../../sidecar/work.ts';
+import type { Member } from '../../sidecar/state/work.ts';
 import { nearly } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';
 

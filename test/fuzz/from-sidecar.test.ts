@@ -5,14 +5,14 @@ import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { WebSocket } from 'ws';
-import { openAllowance } from '../../operator/link/rate-limits.ts';
+import { openAllowance } from '../../lib/limits/rate-limits.ts';
 import { ENDINGS, NO_COUNTERS } from '../../operator/link/counters.ts';
 import { MAX_HEARD_BYTES } from '../../operator/link/sidecar-frames.ts';
-import { converse } from '../../operator/link/member-stream.ts';
+import { converse } from '../../operator/link/pod-stream.ts';
 import { isSameTry } from '../../operator/link/report.ts';
 import { aHello, anAssignment, aPod } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
-import type { Ack, Hello } from '../../sidecar/protocol.ts';
+import type { Ack, Hello } from '../../lib/protocol/protocol.ts';
 import { nearly } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';
 

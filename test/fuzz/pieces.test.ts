@@ -5,12 +5,12 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { setImmediate as others } from 'node:timers/promises';
 import fc from 'fast-check';
-import { effects } from '../../sidecar/effects.ts';
+import { effects } from '../../sidecar/runtime/effects.ts';
 import type { World } from '../../sidecar/handles/index.ts';
-import { swap } from '../../sidecar/swap.ts';
+import { swap } from '../../sidecar/files/swap.ts';
 import { anAssignment } from '../../sidecar/test/operator-double.ts';
 import { aVolume } from '../../sidecar/test/volume.ts';
-import type { Result } from '../../sidecar/work.ts';
+import type { Result } from '../../sidecar/state/work.ts';
 import { aSpoiling } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';
 

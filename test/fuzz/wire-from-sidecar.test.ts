@@ -5,10 +5,10 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
-import { ENTRANCE } from '../../operator/link/entrance.ts';
+import { ENTRANCE } from '../../lib/http/listener.ts';
 import { MAX_HEARD_BYTES } from '../../operator/link/sidecar-frames.ts';
 import { aHello, aLink, aPod, tokenOf, until } from '../../operator/link/testing/a-link.ts';
-import { LINK_PATH, SUBPROTOCOL } from '../../sidecar/protocol.ts';
+import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { converseOften, FRAMES } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';
 

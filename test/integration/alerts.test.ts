@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
-import { described } from '../../operator/metrics/reference.ts';
+import { described } from '../../hack/generate/metrics-reference.ts';
 import { onCluster } from '../support/kubectl.ts';
 import { promtool } from '../support/promtool.ts';
 import { CASES, type Case } from './alerts/cases.ts';

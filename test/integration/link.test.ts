@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
-import { connect, type Kube } from '../../operator/kube/client.ts';
-import { keepAuthority, publishCa } from '../../operator/link/authority.ts';
-import { issue } from '../../operator/link/certificates.ts';
+import { connect, type Kube } from '../../lib/kube/client.ts';
+import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
+import { issue } from '../../lib/pki/certificates.ts';
 import { type Link, openLink, tokenReview } from '../../operator/link/link.ts';
 import { aHello, anAssignment, aSidecar, refusal } from '../../operator/link/testing/a-link.ts';
-import { LINK_PATH, SUBPROTOCOL } from '../../sidecar/protocol.ts';
+import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { type BoundPod, makeNamespace, makePod, removePod, resigned, tokenOf, tokenOfPod } from '../support/bound-tokens.ts';
 import { until } from '../support/until.ts';
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { after, before, test } from 'node:test';
-import type { Ack, Assign } from '../../sidecar/protocol.ts';
+import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
 import { testCa } from '../../sidecar/test/certificate.ts';
 import { anAssignment, type Bytes, type OperatorDouble, operatorDouble } from '../../sidecar/test/operator-double.ts';
 import { SOME_CPU } from '../support/containers.ts';

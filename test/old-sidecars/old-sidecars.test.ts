@@ -10,8 +10,8 @@ import { test } from 'node:test';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { aLink, anAssignment } from '../../operator/link/testing/a-link.ts';
 import { parseFrame } from '../../operator/link/sidecar-frames.ts';
-import { handleOf } from '../../operator/pass/publish.ts';
-import type { Answer, Assign, Hello, Question } from '../../sidecar/protocol.ts';
+import { handleOf } from '../../operator/act/publish.ts';
+import type { Answer, Assign, Hello, Question } from '../../lib/protocol/protocol.ts';
 
 type Recorded = {
   /** Each was understood as it is. */

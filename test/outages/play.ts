@@ -1,9 +1,9 @@
 import { parse } from 'yaml';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { planned } from '../../operator/observe/planned-policy.ts';
+import { planned } from '../../lib/policy/planned-policy.ts';
 import type { Member } from '../../operator/plan/situation.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
-import { compareWithStable } from '../../operator/preflight/content-faults.ts';
+import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import { aFleet, apply, askedMembers, change, type Fleet, measureGates } from '../fleet/index.ts';
 
 /** What the edit does to a pod that has it for so long. */

@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { serveHints } from '../../external/hints.ts';
 import { aProgram } from '../../external/testing/a-program.ts';
 import { aConfig } from '../../external/testing/a-shop.ts';
-import { machineClock } from '../../operator/process.ts';
+import { machineClock } from '../../lib/process/process.ts';
 import { until } from '../support/until.ts';
 import { startServer } from './servers.ts';
 

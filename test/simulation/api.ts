@@ -1,8 +1,8 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Pod as KubePod } from '../../operator/kube/pods.ts';
+import type { Pod as KubePod } from '../../lib/kube/pods.ts';
 import { textOfBytes } from './content.ts';
-import type { SourceData } from '../../operator/sources/source-kinds.ts';
+import type { SourceData } from '../../lib/sources/source-kinds.ts';
 
 /** What the API server keeps, by name; pods by uid. Bodies of writes have been through JSON. */
 export type Objects = {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { digestOf, type RevisionContent, revisionOf } from '../../operator/sources/content.ts';
+import { digestOf, type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 
 /**
  * What the source says, such as `bad-7`. The word tells what apps make of it: good; bad (refused by every app); flaky (by every second

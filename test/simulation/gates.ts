@@ -1,9 +1,9 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
-import type { Gate as MeasuredGate, Outcome } from '../../operator/gates/gate.ts';
+import type { Gate as MeasuredGate, Outcome } from '../../lib/gates/gate.ts';
 import { type Gates, keepMeasuring } from '../../operator/gates/measuring.ts';
 import type { Measure } from '../../operator/plan/situation.ts';
 import type { Operator } from './operator.ts';
-import { logOf } from './operator-world.ts';
+import { logOf } from './operator-context.ts';
 import type { World } from './world.ts';
 
 /** A measurement under way: the story says what it finds, and when. */

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Reload } from '../../crds/reload.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { KubeError } from '../../operator/kube/errors.ts';
-import type { World as OperatorWorld } from '../../operator/pass/world.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import type { World as OperatorWorld } from '../../operator/runtime/context.ts';
 import { type ConfigMap, metadataIn, NAMESPACE, put } from './api.ts';
 import type { Answer, Operator } from './operator.ts';
 import type { World } from './world.ts';

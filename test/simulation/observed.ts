@@ -1,6 +1,6 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Pod as KubePod } from '../../operator/kube/pods.ts';
+import type { Pod as KubePod } from '../../lib/kube/pods.ts';
 import type { Report } from '../../operator/link/report.ts';
 import type { Measured } from '../../operator/plan/situation.ts';
 

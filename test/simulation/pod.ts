@@ -1,5 +1,5 @@
-import type { Pod as KubePod } from '../../operator/kube/pods.ts';
-import type { Assign } from '../../sidecar/protocol.ts';
+import type { Pod as KubePod } from '../../lib/kube/pods.ts';
+import type { Assign } from '../../lib/protocol/protocol.ts';
 import { NAMESPACE } from './api.ts';
 import { isHeads, temperOf } from './content.ts';
 import type { Sidecar } from './sidecar.ts';

@@ -1,6 +1,6 @@
 import { attempts } from './promises/attempts.ts';
 import { hooked } from './promises/hooks.ts';
-import { roomAndReach } from './promises/i01-room-and-reach.ts';
+import { roomAndReach } from './promises/i01-budget-and-reach.ts';
 import { recordedFirst } from './promises/i02-recorded-first.ts';
 import { epochsRise } from './promises/i03-epochs-rise.ts';
 import { filesAreWhole } from './promises/i04-files-are-whole.ts';
@@ -17,8 +17,8 @@ import { rolloutsEnd } from './promises/i14-rollouts-end.ts';
 import { openJudge } from './promises/judge.ts';
 import { quarantineLasts } from './promises/quarantine.ts';
 import { rolloutsAreCounted } from './promises/rollouts.ts';
-import { verbsAreHeardOnce } from './promises/verbs.ts';
-import { wishesAreAnswered } from './promises/wishes.ts';
+import { verbsAreHeardOnce } from './promises/actions.ts';
+import { wishesAreAnswered } from './promises/requests.ts';
 import type { World } from './world.ts';
 
 /** Told of everything as it happens; each says when it is broken. The numbers are those of docs/promises.md. */

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { allowedUnavailable, reach } from '../../operator/plan/members/limits.ts';
+import { allowedUnavailable, reach } from '../../operator/plan/pods/limits.ts';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { seeded } from './random.ts';

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import type { WebSocket } from 'ws';
-import type { FromSidecar } from '../../sidecar/protocol.ts';
+import type { FromSidecar } from '../../lib/protocol/protocol.ts';
 import type { Operator } from './operator.ts';
 
 /** One connection of one sidecar: frames wait on both ways, in order, until somebody hears them. Null is the news that it has ended. */

@@ -1,6 +1,6 @@
-import type { Placed } from '../../sidecar/journal.ts';
-import type { Assign } from '../../sidecar/protocol.ts';
-import type { Result, Work } from '../../sidecar/work.ts';
+import type { Placed } from '../../sidecar/state/journal.ts';
+import type { Assign } from '../../lib/protocol/protocol.ts';
+import type { Result, Work } from '../../sidecar/state/work.ts';
 import { type Pod, tell } from './pod.ts';
 import type { Sidecar } from './sidecar.ts';
 import type { World } from './world.ts';

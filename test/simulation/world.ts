@@ -1,5 +1,5 @@
-import { keptName } from '../../operator/sources/revisions.ts';
-import type { RevisionContent } from '../../operator/sources/content.ts';
+import { keptName } from '../../lib/sources/revisions.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
 import { type Api, openApi, SOURCE } from './api.ts';
 import { revisionFor, type Text } from './content.ts';
 import { tellCluster } from './cluster.ts';

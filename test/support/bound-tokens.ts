@@ -1,8 +1,8 @@
 import { randomBytes, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Kube } from '../../operator/kube/client.ts';
-import { AUDIENCE } from '../../sidecar/protocol.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { AUDIENCE } from '../../lib/protocol/protocol.ts';
 import { until } from './until.ts';
 
 /* Pods' tokens, made by the real API server and reviewed by it. The pods are never scheduled: a token is bound to the object. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { connect, type Kube } from '../../operator/kube/client.ts';
-import type { CallOptions } from '../../operator/kube/exchange.ts';
-import { reflect, type Store } from '../../operator/kube/reflector.ts';
-import type { KubeObject } from '../../operator/kube/watch-events.ts';
+import { connect, type Kube } from '../../lib/kube/client.ts';
+import type { CallOptions } from '../../lib/kube/exchange.ts';
+import { reflect, type Store } from '../../lib/kube/reflector.ts';
+import type { KubeObject } from '../../lib/kube/watch-events.ts';
 
 /** The real cluster that KUBECONFIG names, with our images and CRDs in it. Once a test file; its end ends the watches. */
 export type Cluster = {

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { FILE } from '../../integrations/argo-cd/config-map.ts';
+import { FILE } from '../../hack/generate/argo-cd.ts';
 
 /** What GitOps tools make of an object: asked of test/cluster/go/gitops, which is built of their own libraries. */
 export type Seen = { readonly argoCd: string; readonly kstatus: string; readonly message: string };

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../operator/kube/watch-events.ts';
+import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, linesOf, pidOf, type Pod, restartsOf } from './containers.ts';
 import { assertOwnCluster, isShared, kubectl, onCluster } from './kubectl.ts';

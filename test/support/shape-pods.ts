@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import type { Container, Mount, Pod } from '../../operator/inject/pod-spec.ts';
-import { shownBy } from '../../operator/inject/filled-volumes.ts';
-import type { Shape } from '../../operator/inject/testing/shapes.ts';
+import type { Container, Mount, Pod } from '../../lib/inject/pod-spec.ts';
+import { shownBy } from '../../lib/inject/filled-volumes.ts';
+import type { Shape } from '../../lib/inject/testing/shapes.ts';
 import { INJECT } from './plain-fleet.ts';
 
 const APP = readFileSync(`${import.meta.dirname}/reading-app.ts`, 'utf8');

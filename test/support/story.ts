@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { KubeObject } from '../../operator/kube/watch-events.ts';
+import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { type Cluster, openCluster } from './cluster.ts';
 import { linesOf } from './containers.ts';
 import { type Fleet, type Kind, openFleet } from './fleet.ts';

@@ -66,7 +66,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} pods of {{ $labels.policy }} in {{ $labels.namespace }} get edits without waves'
-          runbook_url: docs/runbooks/unmanaged-members.md
+          runbook_url: docs/runbooks/unmanaged-pods.md
 
       # Each is renewed when a third of its life is left: at a quarter, that did not go well.
       - alert: FleetReloadCertificateExpires

@@ -1,5 +1,5 @@
 import { PassThrough, Readable } from 'node:stream';
-import type { CallOptions, Kube } from '../../../operator/kube/client.ts';
+import type { CallOptions, Kube } from '../../../lib/kube/client.ts';
 
 type Objects = { readonly reloadpolicies: readonly object[]; readonly reloads: readonly object[]; readonly pods: readonly object[] };
 

@@ -1,4 +1,4 @@
-import type { Operator } from '../../operators.ts';
+import type { Operator } from '../../cluster/operators.ts';
 
 /** Two replicas that are Ready, in the namespace system. */
 export function anOperator(its: Partial<Operator> = {}): Operator {

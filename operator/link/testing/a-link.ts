@@ -11,12 +11,12 @@ import {
   type Hello,
   LINK_PATH,
   SUBPROTOCOL,
-} from '../../../sidecar/protocol.ts';
-import { issue, makeAuthority } from '../certificates.ts';
+} from '../../../lib/protocol/protocol.ts';
+import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { claimsOf } from '../authenticate.ts';
 import { NO_COUNTERS } from '../counters.ts';
 import { type Assignment, type LinkOptions, openLink, type Pod } from '../link.ts';
-import { GOODBYE_MS } from '../member-stream.ts';
+import { GOODBYE_MS } from '../pod-stream.ts';
 import { turnedClock } from './turned-clock.ts';
 
 /* For the tests of this folder: a real link on loopback, the sidecar's end of a real stream, and what they say to each other. */

@@ -1,4 +1,4 @@
-import type { Clock } from '../../process.ts';
+import type { Clock } from '../../../lib/process/process.ts';
 
 /** A clock for tests: time passes when `turn` says so, and what is due then runs at once. */
 export function turnedClock(start = Date.parse('2026-11-24T12:00:00Z')): Clock & { turn(ms: number): void } {

@@ -1,8 +1,8 @@
 /** Replaces all pods in waves though there is no new revision: since the policy leaves (`spec.leave`), or since its pods need a pin (`spec.pin`). */
 
-import { limitReplacements, reach, releasedToDelete, stuckOn } from '../members/limits.ts';
-import { hasFailed } from '../members/state.ts';
-import { podToTry, unpinnedSince } from '../members/unpinned.ts';
+import { limitReplacements, reach, releasedToDelete, stuckOn } from '../pods/limits.ts';
+import { hasFailed } from '../pods/state.ts';
+import { podToTry, unpinnedSince } from '../pods/unpinned.ts';
 import { isReturning } from '../progress.ts';
 import type { Member, Millis, Owner, Plan, Pod, Progress, Replacement, Snapshot } from '../situation.ts';
 import { currentStop } from '../steps/holds.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '../../kube/pods.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
 import { aRestartingFleet, type Fleet, runKubelet } from '../../../test/fleet/index.ts';
 
 const waves = [

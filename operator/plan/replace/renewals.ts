@@ -4,9 +4,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { limitReplacements, stuckOn } from '../members/limits.ts';
-import { failedPods, isDue, isOnCandidate, readersOf, sayRenewal } from '../members/renewed.ts';
-import { hasFailed } from '../members/state.ts';
+import { limitReplacements, stuckOn } from '../pods/limits.ts';
+import { failedPods, isDue, isOnCandidate, readersOf, sayRenewal } from '../pods/renewed.ts';
+import { hasFailed } from '../pods/state.ts';
 import { beginning, isReturning, lastRenewal } from '../progress.ts';
 import { joinReasons } from '../reasons.ts';
 import type { Member, Millis, Plan, Progress, Reason, Renewed, Situation, Snapshot } from '../situation.ts';

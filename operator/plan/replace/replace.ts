@@ -1,9 +1,9 @@
 /** Pods that read their config only as they start: another pod, on another revision, takes their place. */
 
-import { byOwner, limitReplacements, releasedToDelete } from '../members/limits.ts';
-import { hasPlace, waveSize } from '../members/order.ts';
-import { graceEndsAt, hasFailed, hasStopped, isServing, isSince, nextAttempt } from '../members/state.ts';
-import { failedUnpinned, podToTry, unpinnedSince } from '../members/unpinned.ts';
+import { byOwner, limitReplacements, releasedToDelete } from '../pods/limits.ts';
+import { hasPlace, waveSize } from '../pods/order.ts';
+import { graceEndsAt, hasFailed, hasStopped, isServing, isSince, nextAttempt } from '../pods/state.ts';
+import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
 import type { Assignment, Member, Millis, Pod, Progress, Replacement, Restarts, Revision, Situation, Snapshot } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import type { View } from '../view.ts';

@@ -1,13 +1,13 @@
-import { answerOf } from '../members/answer.ts';
-import { excuseFor } from '../members/evidence.ts';
-import { stuckOn } from '../members/limits.ts';
-import { hasRefused, isCalledBack, startedMembers, reportsDue, unreportedMembers } from '../members/state.ts';
+import { answerOf } from '../pods/answer.ts';
+import { excuseFor } from '../pods/evidence.ts';
+import { stuckOn } from '../pods/limits.ts';
+import { hasRefused, isCalledBack, startedMembers, reportsDue, unreportedMembers } from '../pods/state.ts';
 import { isQuarantined } from '../progress.ts';
 import type { Member, Progress, Reason, Revision, Situation, Snapshot, Step } from '../situation.ts';
 import type { View } from '../view.ts';
 import { sentence } from '../words.ts';
 import { addToQuarantine, cutFailure, reasonOfFailure, recallFailure } from './roll-back.ts';
-import { isAborted } from './verbs.ts';
+import { isAborted } from './actions.ts';
 
 /**
  * Waits until the members of a failed rollout are back on stable, and then records how it ended. `assign` sends them back. No member is asked more often than its

@@ -1,7 +1,7 @@
-import { allowedFailures, blockedBy, settling, stuckOn } from '../members/limits.ts';
-import { weighFailures } from '../members/evidence.ts';
-import { bakeMsOf, isLate, ownersOf, waitingForOwner } from '../members/order.ts';
-import { hearsNothing, startedMembers, reportsDue, startsDue, unreportedMembers } from '../members/state.ts';
+import { allowedFailures, blockedBy, settling, stuckOn } from '../pods/limits.ts';
+import { weighFailures } from '../pods/evidence.ts';
+import { bakeMsOf, isLate, ownersOf, waitingForOwner } from '../pods/order.ts';
+import { hearsNothing, startedMembers, reportsDue, startsDue, unreportedMembers } from '../pods/state.ts';
 import { isLastWave } from '../progress.ts';
 import type { Failure, Member, Millis, Progress, Reason, Revision } from '../situation.ts';
 import { countMissing, type View } from '../view.ts';

@@ -1,7 +1,7 @@
-/** What to measure in a bake, and what the measurements say. The measuring itself is in `operator/gates/`. */
+/** What to measure in a bake, and what the measurements say. The measuring itself is in `lib/gates/`. */
 
-import { allowedFailures } from '../members/limits.ts';
-import { isOn, startedMembers } from '../members/state.ts';
+import { allowedFailures } from '../pods/limits.ts';
+import { isOn, startedMembers } from '../pods/state.ts';
 import type { Assignment, Gate, GateVerdict, Measure, Measurement, Member, Situation, Snapshot } from '../situation.ts';
 import type { View } from '../view.ts';
 import { sentence } from '../words.ts';

@@ -1,6 +1,6 @@
 /** `releases: Canary`: the first new pod of a Deployment's release has to prove itself, and the others wait for it, unscheduled. */
 
-import { patience, UNREADY_MS } from '../members/state.ts';
+import { patience, UNREADY_MS } from '../pods/state.ts';
 import type { ProvenRelease } from '../progress.ts';
 import { joinReasons } from '../reasons.ts';
 import type { Failure, Holding, Measure, Millis, Plan, Progress, Reason, Release, Revision, Situation } from '../situation.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { aFleet, aRestartingFleet, type Fleet, join } from '../../../test/fleet/index.ts';
 import { plan } from '../plan.ts';
 import type { Newest, Progress, Situation } from '../situation.ts';
-import { templateRule } from '../members/order.ts';
+import { templateRule } from '../pods/order.ts';
 
 /** One policy over many workloads, such as an umbrella chart with one ConfigMap: `helm upgrade` gives each another image, and the config with them. */
 function anUmbrella(workloads: number): { readonly next: (progress: Progress) => Situation; readonly adopted: Progress } {

@@ -1,5 +1,5 @@
-import { blockedBy, settling } from '../members/limits.ts';
-import { hearsNothing, startedMembers, patience, reportsDue, unreportedMembers } from '../members/state.ts';
+import { blockedBy, settling } from '../pods/limits.ts';
+import { hearsNothing, startedMembers, patience, reportsDue, unreportedMembers } from '../pods/state.ts';
 import { joinReasons } from '../reasons.ts';
 import type { Millis, Progress, Quarantined, Reason, Revision, Step } from '../situation.ts';
 import type { View } from '../view.ts';

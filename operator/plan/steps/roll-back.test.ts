@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import * as status from '../../../crds/because.ts';
+import * as status from '../../../crds/message.ts';
 import { aFleet, apply, askedMembers, refuse } from '../../../test/fleet/index.ts';
-import { cut } from '../../text/cut.ts';
+import { cut } from '../../../lib/text/cut.ts';
 import { BECAUSE_MAX, LISTED_BECAUSE_MAX } from './roll-back.ts';
 import { sayReasons } from '../reasons.ts';
 

@@ -1,4 +1,4 @@
-import { cut } from '../../text/cut.ts';
+import { cut } from '../../../lib/text/cut.ts';
 import { isQuarantined } from '../progress.ts';
 import type { Failure, Millis, Progress, Reason, Revision } from '../situation.ts';
 import { sayStart } from '../words.ts';

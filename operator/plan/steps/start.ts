@@ -1,5 +1,5 @@
-import { wellAt } from '../members/evidence.ts';
-import { startedMembers, UNREADY_MS, unreportedMembers } from '../members/state.ts';
+import { wellAt } from '../pods/evidence.ts';
+import { startedMembers, UNREADY_MS, unreportedMembers } from '../pods/state.ts';
 import { isByPerson } from '../reasons.ts';
 import { beginning, isQuarantined, isRelease, isReturning, lastRenewal } from '../progress.ts';
 import type { Belonging, Millis, Progress, Quarantined, Reason, Revision, Snapshot, Source, Start } from '../situation.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { bakeMsOf, nextWave, ownersOf, reachesFurther, waitingForOwner } from '../members/order.ts';
-import { startedMembers } from '../members/state.ts';
+import { bakeMsOf, nextWave, ownersOf, reachesFurther, waitingForOwner } from '../pods/order.ts';
+import { startedMembers } from '../pods/state.ts';
 import { isLastWave, isQuarantined, isRelease, openedWaves } from '../progress.ts';
 import { joinReasons, sayReasons } from '../reasons.ts';
 import type { Failure, Millis, Progress, Reason, Revision, Snapshot, Step, WaveRecord } from '../situation.ts';
@@ -9,7 +9,7 @@ import { awaitingMembers, countWave, earliest, inWords } from '../words.ts';
 import { currentHold, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave } from './judge.ts';
 import { addToQuarantine, cutFailure, failCandidate, undoneBy } from './roll-back.ts';
-import { approverOf, promoterOf } from './verbs.ts';
+import { approverOf, promoterOf } from './actions.ts';
 
 /** Moves the rollout of the candidate: judges the open wave, then opens the next one, fails, or waits. */
 export function rollForward(view: View, candidate: Revision): Step {

@@ -1,6 +1,6 @@
 import { METHODS } from '../../../crds/handles/enums.ts';
-import { integer, list, object, oneOf, path, string } from '../../frame-fields.ts';
-import { reasonOf } from '../../sentence.ts';
+import { integer, list, object, oneOf, path, string } from '../frame-fields.ts';
+import { reasonOf } from '../../../lib/text/sentence.ts';
 import { readAccess } from '../access.ts';
 import { handleRunner, type World } from '../kind.ts';
 import { ask } from '../loopback.ts';

@@ -1,4 +1,4 @@
-import { oneLine, reasonOf, seconds } from '../../sentence.ts';
+import { oneLine, reasonOf, seconds } from '../../../lib/text/sentence.ts';
 
 /**
  * A gRPC call with one message to the pod's own loopback. Its answer is not read: what went wrong is in the status, and throws a sentence. HTTP/2 takes memory, so it is loaded only

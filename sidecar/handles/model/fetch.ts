@@ -3,14 +3,14 @@ import fs from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { inVolume } from '../../disk-errors.ts';
-import { eachName, type Folder, isCode, isFolder, openBelow, openFolder, pathIn, remove, removeAll, within } from '../../folder.ts';
-import type { Access } from '../../protocol.ts';
-import { reasonOf, seconds } from '../../sentence.ts';
+import { inVolume } from '../../files/disk-errors.ts';
+import { eachName, type Folder, isCode, isFolder, openBelow, openFolder, pathIn, remove, removeAll, within } from '../../files/folder.ts';
+import type { Access } from '../../../lib/protocol/protocol.ts';
+import { reasonOf, seconds } from '../../../lib/text/sentence.ts';
 import { loginKeys, signingKeys } from '../../../crds/access.ts';
-import { authorization } from '../login.ts';
+import { authorization } from '../../../lib/http/login.ts';
 import { readKeys } from '../access.ts';
-import { signed } from './aws-signature.ts';
+import { signed } from '../../../lib/http/aws-signature.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 
 /** `handle.model.fetch`, as the sidecar is told. */

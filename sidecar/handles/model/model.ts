@@ -1,5 +1,5 @@
-import { boolean, type Fields, integer, list, object, oneOf, path, string } from '../../frame-fields.ts';
-import { reasonOf } from '../../sentence.ts';
+import { boolean, type Fields, integer, list, object, oneOf, path, string } from '../frame-fields.ts';
+import { reasonOf } from '../../../lib/text/sentence.ts';
 import { PLAIN, readAccess } from '../access.ts';
 import { handleRunner, type World } from '../kind.ts';
 import type { Fetching } from './fetch.ts';

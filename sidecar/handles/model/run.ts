@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { reasonOf, seconds } from '../../sentence.ts';
+import { reasonOf, seconds } from '../../../lib/text/sentence.ts';
 import { PLAIN } from '../access.ts';
 import type { World } from '../kind.ts';
 import { callGrpc } from './call-grpc.ts';
@@ -8,7 +8,7 @@ import { textOfKey } from '../text-of-key.ts';
 import { differ } from './differ.ts';
 import { type Fetching, fetchModel, forgetModels } from './fetch.ts';
 import { idOf, type Model, readPointer } from './pointer.ts';
-import { roomAt } from './room.ts';
+import { roomAt } from './disk-space.ts';
 import type { ServerName } from '../../../crds/handles/enums.ts';
 import { SERVERS } from './servers/index.ts';
 import type { Call, HttpSteps, Line, Send } from './servers/server.ts';

@@ -8,7 +8,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { before, after, test, type TestContext } from 'node:test';
 import { until } from '../../../test/support/until.ts';
-import type { Seen } from '../../journal.ts';
+import type { Seen } from '../../state/journal.ts';
 import { processes, processOf } from '../processes.ts';
 import { findTarget, type Signal, sendSignal } from './target.ts';
 

@@ -1,4 +1,4 @@
-import { oneOf, string } from '../../frame-fields.ts';
+import { oneOf, string } from '../frame-fields.ts';
 import { handleRunner } from '../kind.ts';
 import { SIGNALS } from '../../../crds/handles/enums.ts';
 import { findTarget, sendSignal } from './target.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, test } from 'node:test';
-import type { Seen } from '../../journal.ts';
+import type { Seen } from '../../state/journal.ts';
 import { addProcess, aProc, type MadeUp, removeProcess } from '../../test/proc.ts';
 import { processOf } from '../processes.ts';
 import { findTarget, type Signal, sendSignal } from './target.ts';

@@ -1,6 +1,6 @@
 import type { SIGNALS } from '../../../crds/handles/enums.ts';
-import { isCode } from '../../folder.ts';
-import type { Seen } from '../../journal.ts';
+import { isCode } from '../../files/folder.ts';
+import type { Seen } from '../../state/journal.ts';
 import type { Fired, Found } from '../kind.ts';
 import { cgroupOf, isQuitting, isSame, processes, processOf, type Running, titleOf } from '../processes.ts';
 

@@ -1,8 +1,8 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Assignment } from '../../../operator/link/assign-member.ts';
-import type { Journal } from '../../../sidecar/journal.ts';
-import type { Ack, Assign, Hello } from '../../../sidecar/protocol.ts';
+import type { Assignment } from '../../../operator/link/assign-pod.ts';
+import type { Journal } from '../../../sidecar/state/journal.ts';
+import type { Ack, Assign, Hello } from '../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 

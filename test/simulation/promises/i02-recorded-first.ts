@@ -1,6 +1,6 @@
 import { millis } from '../../../crds/duration.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { allowedFailures } from '../../../operator/plan/members/limits.ts';
+import { allowedFailures } from '../../../operator/plan/pods/limits.ts';
 import { temperOf } from '../content.ts';
 import type { Operator } from '../operator.ts';
 import { accepted, frameOf, holds, isAllReady, isLate, isLive } from './facts.ts';

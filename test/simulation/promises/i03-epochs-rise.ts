@@ -1,5 +1,5 @@
 import { compareEpochs } from '../../../operator/link/seen-epochs.ts';
-import type { Journal } from '../../../sidecar/journal.ts';
+import type { Journal } from '../../../sidecar/state/journal.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 

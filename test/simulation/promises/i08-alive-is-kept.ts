@@ -1,4 +1,4 @@
-import { keptName } from '../../../operator/sources/revisions.ts';
+import { keptName } from '../../../lib/sources/revisions.ts';
 import { policyIn, SOURCE, STABLE } from '../api.ts';
 import { revisionFor, textOfBytes } from '../content.ts';
 import type { Hooks } from './hooks.ts';

@@ -6,7 +6,7 @@ const DIGEST = /[0-9a-f]{64}/;
 
 /**
  * I9: secret bytes, and digests by which they could be guessed, are in no log, event and status. Here: what the operator says, of whatever is kept as a
- * revision. What a sidecar says is proved in sidecar/quote.test.ts, and that argv, environment and core dumps have none of it, by how it is started.
+ * revision. What a sidecar says is proved in sidecar/log/quote.test.ts, and that argv, environment and core dumps have none of it, by how it is started.
  */
 export function secretsStay({ broken }: Judge): Partial<Hooks> {
   return {
@@ -20,7 +20,7 @@ export function secretsStay({ broken }: Judge): Partial<Hooks> {
   };
 }
 
-/** The digest of a rollout's record is made of what stands beside it, and of no content: see operator/reloads/seal.ts. */
+/** The digest of a rollout's record is made of what stands beside it, and of no content: see lib/policy/seal.ts. */
 function withoutSeals(field: string, value: unknown): unknown {
   return (field === 'digest' || field === 'previous') && typeof value === 'string' && value.length === 64 ? undefined : value;
 }

@@ -1,5 +1,5 @@
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { windowOf } from '../../../operator/observe/windows.ts';
+import { windowOf } from '../../../lib/policy/windows.ts';
 import type { Observed } from '../observed.ts';
 import { accepted, frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';

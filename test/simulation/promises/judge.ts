@@ -1,4 +1,4 @@
-import type { Assign } from '../../../sidecar/protocol.ts';
+import type { Assign } from '../../../lib/protocol/protocol.ts';
 import type { Pod } from '../pod.ts';
 import type { World } from '../world.ts';
 

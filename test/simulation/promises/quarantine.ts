@@ -1,4 +1,4 @@
-import { wishOn } from '../../../operator/reloads/verbs-and-wishes.ts';
+import { wishOn } from '../../../operator/observe/actions-and-requests.ts';
 import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';

@@ -1,0 +1,143 @@
+/** What `kubectl reload uninstall` takes away, in which order, and what pods still need. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Kube } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import type { Outcome } from '../terminal/outcome.ts';
+import { program } from '../program.ts';
+
+const OURS = { 'app.kubernetes.io/name': 'fleet-reload', 'app.kubernetes.io/instance': 'fleet-reload' };
+const SYSTEM = 'fleet-reload-system';
+const configMaps = '/api/v1/namespaces/shop/configmaps';
+
+/** By path. A pod is pinned, one waits for a wave, and one was let go for a successor. */
+const CLUSTER: Readonly<Record<string, object>> = {
+  '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/fleet-reload': { metadata: { labels: OURS } },
+  '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/fleet-reload-kept': { metadata: { labels: OURS } },
+  [`/apis/apps/v1/namespaces/${SYSTEM}/deployments/fleet-reload`]: { metadata: { labels: OURS }, spec: { template: { spec: {} } } },
+  [`/api/v1/namespaces/${SYSTEM}/serviceaccounts/fleet-reload`]: { metadata: { labels: OURS } },
+  [`/api/v1/namespaces/${SYSTEM}/secrets/fleet-reload-ca`]: { metadata: {} },
+  '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/reloadpolicies.fleetreload.dev': { metadata: {} },
+  '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/others.example.com': { metadata: {} },
+  '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web': {
+    metadata: { finalizers: ['example.com/gone'] },
+    status: { phase: 'Degraded', because: 'web-1 refused it' },
+  },
+  '/apis/fleetreload.dev/v1alpha1/namespaces/shop/externalconfigs/limits': {
+    metadata: { uid: 'e' },
+    spec: { to: { configMap: { name: 'limits' } } },
+  },
+  [`${configMaps}/limits`]: { metadata: { ownerReferences: [{ uid: 'e' }, { uid: 'other' }] } },
+  '/api/v1/namespaces/shop': { metadata: { labels: { 'fleetreload.dev/inject': 'true', team: 'web' } } },
+  '/apis/apps/v1/namespaces/shop/replicasets/web-5d9c7b': {
+    metadata: { labels: { 'pod-template-hash': '5d9c7b' } },
+    spec: { replicas: 2 },
+  },
+  '/api/v1/namespaces/shop/pods/web-1': {
+    metadata: { uid: 'a', labels: { 'pod-template-hash': 'released-5d9c7b' } },
+    spec: { containers: [{ envFrom: [{ configMapRef: { name: 'web-0123456789abcdef' } }] }] },
+  },
+  '/api/v1/namespaces/shop/pods/web-2': {
+    metadata: { uid: 'b' },
+    spec: { schedulingGates: [{ name: 'fleetreload.dev/wave' }, { name: 'example.com/quota' }] },
+    status: { phase: 'Pending' },
+  },
+  [`${configMaps}/web-0123456789abcdef`]: { metadata: { labels: { 'fleetreload.dev/kept': 'revision' } } },
+  [`${configMaps}/web-fedcba9876543210`]: { metadata: { labels: { 'fleetreload.dev/kept': 'revision' } } },
+  [`${configMaps}/web`]: { metadata: {} },
+};
+
+async function uninstall(...flags: readonly string[]) {
+  const objects = new Map(Object.entries(CLUSTER));
+  const writes: string[] = [];
+  const patches = new Map<string, object>();
+  const isGiven = (labels: Readonly<Record<string, string>>, selector: string) => {
+    const [key = '', value] = selector.split('=');
+    return labels[key] !== undefined && (value === undefined || labels[key] === value);
+  };
+  const kube: Partial<Kube> = {
+    list: async <T>(path: string, { query = {} } = {}) => {
+      if (path.includes('monitoring.coreos.com')) throw new KubeError('no such kind', { status: 404, reason: 'NotFound' });
+      const { labelSelector = '', fieldSelector = '' } = query as { labelSelector?: string; fieldSelector?: string };
+      const [, root = '', namespace, plural = ''] = /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)$/.exec(path) ?? [];
+      const items = [...objects].flatMap(([at, object]) => {
+        const [, its, of, kind, name] = /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)\/([^/]+)$/.exec(at) ?? [];
+        const { metadata } = object as { metadata: { labels?: Record<string, string> } };
+        const isIt = its === root && kind === plural && (namespace === undefined || of === namespace);
+        const isNamed = !fieldSelector.startsWith('metadata.name=') || fieldSelector === `metadata.name=${name}`;
+        if (!isIt || !isNamed || (labelSelector !== '' && !isGiven(metadata.labels ?? {}, labelSelector))) return [];
+        return [{ ...object, metadata: { ...metadata, name, ...(of !== undefined && { namespace: of }) } }];
+      });
+      return { metadata: { resourceVersion: '1' }, items: items as T[] };
+    },
+    patch: async <T>(path: string, body: object) => {
+      patches.set(path, body);
+      writes.push(path);
+      return {} as T;
+    },
+    remove: async (path: string) => {
+      if (!objects.has(path)) return true;
+      writes.push(path);
+      // The API server deletes the objects of a definition first.
+      if (path.includes('/customresourcedefinitions/')) setTimeout(() => objects.delete(path), 100);
+      else objects.delete(path);
+      return true;
+    },
+    close: async () => {},
+  };
+  const outcomes: Outcome[] = [];
+  const open = async () => ({ namespace: 'default', kube: kube as Kube });
+  await program({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(['uninstall', ...flags], { from: 'user' });
+  const [outcome] = outcomes;
+  assert.ok(outcome);
+  return { objects, patches, writes, ...outcome };
+}
+
+test('without --yes it changes nothing, and says what it would do', async () => {
+  const { writes, stdout, said } = await uninstall();
+  assert.deepEqual(writes, []);
+  assert.match(stdout, /^○ 1 × webhook configurations\n/);
+  assert.match(
+    said[0] ?? '',
+    /^To do: mend the sources of policy shop\/web, since new pods start on them, and they failed before: web-1 refused it$/,
+  );
+});
+
+test('the webhook goes first and the definitions last; what is not ours stays', async () => {
+  const { objects, writes, exitCode, said } = await uninstall('--yes');
+  assert.deepEqual([exitCode, said.length], [0, 1]);
+  assert.match(writes[0] ?? '', /mutatingwebhookconfigurations/);
+  assert.match(writes.at(-1) ?? '', /customresourcedefinitions\/reloadpolicies/);
+  assert.deepEqual(
+    [...objects.keys()].filter((path) => !path.includes('/pods/')),
+    [
+      '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/others.example.com',
+      '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web',
+      '/apis/fleetreload.dev/v1alpha1/namespaces/shop/externalconfigs/limits',
+      `${configMaps}/limits`,
+      '/api/v1/namespaces/shop',
+      '/apis/apps/v1/namespaces/shop/replicasets/web-5d9c7b',
+      `${configMaps}/web-0123456789abcdef`,
+      `${configMaps}/web`,
+    ],
+  );
+});
+
+test('what was copied from elsewhere does not go with its ExternalConfig', async () => {
+  const { patches } = await uninstall('--yes');
+  assert.deepEqual(patches.get(`${configMaps}/limits`), { metadata: { ownerReferences: [{ uid: 'other' }] } });
+});
+
+test('pods keep what they start their containers with, and are gated or let go no more', async () => {
+  const { patches } = await uninstall('--yes');
+  const owner = { apiVersion: 'v1', kind: 'Pod', name: 'web-1', uid: 'a' };
+  assert.deepEqual(patches.get(`${configMaps}/web-0123456789abcdef`), { metadata: { ownerReferences: [owner] } });
+  assert.deepEqual(patches.get('/api/v1/namespaces/shop/pods/web-2'), {
+    metadata: { labels: { 'fleetreload.dev/held': null } },
+    spec: { schedulingGates: [{ name: 'example.com/quota' }] },
+  });
+  const released = patches.get('/api/v1/namespaces/shop/pods/web-1') as { metadata: { labels: object } };
+  assert.deepEqual(released.metadata.labels, { 'pod-template-hash': '5d9c7b' });
+  assert.deepEqual(patches.get('/api/v1/namespaces/shop'), { metadata: { labels: { 'fleetreload.dev/inject': null }, annotations: {} } });
+});

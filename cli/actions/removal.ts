@@ -1,0 +1,294 @@
+/** Everything of Fleet Reload that is in a cluster, in the order in which it goes. Nothing here needs the operator. */
+
+import { API_VERSION } from '../../crds/kind.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { pathIn, pathOf, POLICIES, type Resource } from '../../lib/kube/paths.ts';
+import { HELD_LABEL, RELEASED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { type Referring, referencesIn } from '../../lib/kube/references.ts';
+import { KEPT_LABEL } from '../../lib/sources/revisions.ts';
+import { MANAGER } from '../cluster/cluster.ts';
+import { poll } from '../terminal/poll.ts';
+
+/** Steps that say the same are counted together. Without `run`: a person has to do it. */
+export type Step = { readonly says: string; readonly run?: () => Promise<unknown> };
+
+type Metadata = {
+  readonly name: string;
+  readonly namespace?: string;
+  readonly uid?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly finalizers?: readonly string[];
+  readonly ownerReferences?: readonly { readonly uid: string }[];
+};
+type Found = { readonly metadata: Metadata };
+type Named = { readonly name: string };
+type Copying = Found & { readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } } };
+type Templated = Found & { readonly spec: { readonly template: { readonly spec: Referring } } };
+type Pod = Found & {
+  readonly spec: Referring & { readonly schedulingGates?: readonly { readonly name: string }[] };
+  readonly status?: { readonly phase?: string };
+};
+
+const resource = (apiVersion: string, ...plurals: readonly string[]): readonly Resource[] =>
+  plurals.map((plural) => ({ apiVersion, plural }));
+const PODS = { apiVersion: 'v1', plural: 'pods' };
+const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
+const WEBHOOKS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
+const RULES = resource('admissionregistration.k8s.io/v1', 'validatingadmissionpolicybindings', 'validatingadmissionpolicies');
+/** What the chart installs beside. */
+const INSTALLED = [
+  ...resource('v1', 'services', 'serviceaccounts', 'configmaps', 'secrets'),
+  ...resource('policy/v1', 'poddisruptionbudgets'),
+  ...resource('networking.k8s.io/v1', 'networkpolicies'),
+  ...resource('rbac.authorization.k8s.io/v1', 'rolebindings', 'roles', 'clusterrolebindings', 'clusterroles'),
+  ...resource('monitoring.coreos.com/v1', 'servicemonitors', 'podmonitors', 'prometheusrules'),
+  ...resource('cert-manager.io/v1', 'certificates', 'issuers'),
+];
+const OURS = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
+const MARK = 'fleetreload.dev/';
+const ENDED_MS = 60_000;
+
+/** Each answers its steps when those before it are done. */
+export const phases: readonly ((kube: Kube) => Promise<readonly Step[]>)[] = [
+  warnings,
+  // New pods start without us from here on.
+  webhooks,
+  programs,
+  async (kube) => (await Promise.all(RULES.map((rule) => removed(kube, rule, 'admission rules', { query: OURS })))).flat(),
+  gatedPods,
+  releasedPods,
+  keptObjects,
+  copiedObjects,
+  markedNamespaces,
+  installed,
+  definitions,
+];
+
+/** New pods read the live objects. */
+async function warnings(kube: Kube): Promise<readonly Step[]> {
+  const policies = await listed<ReloadPolicy>(kube, POLICIES);
+  const releases = policies.flatMap(({ metadata: { namespace }, status }) =>
+    (status?.releases ?? [])
+      .filter(({ state }) => state === 'Failed')
+      .map(({ owner, because }) => ({
+        says: `undo the release of ${owner} in ${namespace} first, since its pods start now, and its first one failed: ${because}`,
+      })),
+  );
+  const edits = policies
+    .filter(({ status }) => status?.phase === 'Degraded' || status?.reasons?.some(({ reason }) => reason === 'HeldByUndo'))
+    .map(({ metadata: { namespace, name }, status }) => ({
+      says: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.because}`,
+    }));
+  return [...releases, ...edits];
+}
+
+async function webhooks(kube: Kube): Promise<readonly Step[]> {
+  return await removed(kube, WEBHOOKS, 'webhook configurations', { query: OURS });
+}
+
+async function programs(kube: Kube): Promise<readonly Step[]> {
+  const steps = await removed(kube, DEPLOYMENTS, 'Deployments of the operator', { query: OURS });
+  const arePodsGone = async () => {
+    const pods = await listed<Pod>(kube, PODS, {
+      labelSelector: 'app.kubernetes.io/name in (fleet-reload, fleet-reload-webhook, fleet-reload-external)',
+    });
+    return pods.length === 0 ? true : null;
+  };
+  // An operator that still runs would write again what is deleted here. On a node that is away it does no harm.
+  return steps.length === 0 ? [] : [...steps, { says: 'operators that have to end first', run: () => poll(arePodsGone, ENDED_MS) }];
+}
+
+async function gatedPods(kube: Kube): Promise<readonly Step[]> {
+  const pods = await listed<Pod>(kube, PODS, {}, 'status.phase=Pending');
+  const isOurs = ({ name }: { readonly name: string }) => name.startsWith(MARK);
+  return pods
+    .filter(({ spec }) => spec.schedulingGates?.some(isOurs))
+    .map(({ metadata, spec }) => ({
+      says: 'pods that waited for a release, and start now',
+      run: () =>
+        kube.patch(
+          at(PODS, metadata),
+          {
+            metadata: { labels: { [HELD_LABEL]: null } },
+            spec: { schedulingGates: spec.schedulingGates?.filter((gate) => !isOurs(gate)) },
+          },
+          'merge',
+          { query: MANAGER },
+        ),
+    }));
+}
+
+/** Pods that were to go when their successor serves. Their ReplicaSet takes them back, and deletes one pod, which is not Ready if there is such a one. */
+async function releasedPods(kube: Kube): Promise<readonly Step[]> {
+  const pods = (await listed<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(({ metadata }) =>
+    metadata.labels?.[TEMPLATE_HASH]?.startsWith(RELEASED),
+  );
+  if (pods.length === 0) return [];
+  const sets = await listed<Found & { readonly spec: { readonly replicas?: number } }>(kube, { ...DEPLOYMENTS, plural: 'replicasets' });
+  return pods.map(({ metadata }) => {
+    const { name, namespace, uid, labels = {} } = metadata;
+    const hash = labels[TEMPLATE_HASH]?.slice(RELEASED.length) ?? '';
+    // A ReplicaSet of an older template wants no pods, and would delete this one before its successor serves.
+    const isWanted = sets.some(
+      (set) => set.metadata.namespace === namespace && set.metadata.labels?.[TEMPLATE_HASH] === hash && (set.spec.replicas ?? 1) > 0,
+    );
+    if (!isWanted) return { says: `delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it` };
+    const given = { uid, labels: { [TEMPLATE_HASH]: hash }, ownerReferences: null, annotations: { [SAFE_TO_EVICT]: null } };
+    return {
+      says: 'pods that their ReplicaSet takes back',
+      run: () => kube.patch(at(PODS, metadata), { metadata: given }, 'merge', { query: MANAGER }),
+    };
+  });
+}
+
+/** Copies of config that a pod starts its containers with stay until that pod is gone: then Kubernetes deletes them, since the pod owns them. */
+async function keptObjects(kube: Kube): Promise<readonly Step[]> {
+  const kept = (
+    await Promise.all(
+      Object.entries({ ConfigMap: 'configmaps', Secret: 'secrets' }).map(async ([kind, plural]) => {
+        const its = { apiVersion: 'v1', plural };
+        const marked = await listed<Found>(kube, its, { labelSelector: KEPT_LABEL });
+        const authorities = kind === 'ConfigMap' ? await listed<Found>(kube, its, {}, 'metadata.name=fleetreload-ca') : [];
+        return [...marked, ...authorities].map(({ metadata }) => ({ metadata, path: at(its, metadata), ref: `${kind}/${metadata.name}` }));
+      }),
+    )
+  ).flat();
+  const namespaces = [...new Set(kept.flatMap(({ metadata }) => metadata.namespace ?? []))];
+  const users = new Map(await Promise.all(namespaces.map(async (it) => [it, await usersIn(kube, it)] as const)));
+  return kept.map(({ metadata, path, ref }) => {
+    const ownerReferences = (users.get(metadata.namespace ?? '') ?? [])
+      .filter(({ refersTo }) => refersTo.has(ref))
+      .map(({ owner }) => owner);
+    return ownerReferences.length === 0
+      ? { says: 'copies of config that no pod uses', run: () => kube.remove(path) }
+      : {
+          says: 'copies of config that Kubernetes deletes with the last pod that uses them',
+          run: () => kube.patch(path, { metadata: { ownerReferences } }, 'merge', { query: MANAGER }),
+        };
+  });
+}
+
+/** What an ExternalConfig copied stays: apps read it. Kubernetes would delete it along with its owner. */
+async function copiedObjects(kube: Kube): Promise<readonly Step[]> {
+  const copying = await listed<Copying>(kube, { apiVersion: API_VERSION, plural: 'externalconfigs' });
+  const steps = copying.map(async ({ metadata: { namespace = '', uid }, spec: { to } }) => {
+    const resource = { apiVersion: 'v1', plural: to.secret === undefined ? 'configmaps' : 'secrets' };
+    const name = (to.secret ?? to.configMap)?.name ?? '';
+    const copies = await listed<Found>(kube, resource, {}, `metadata.name=${name}`, namespace);
+    return copies.map(({ metadata }) => {
+      const ownerReferences = (metadata.ownerReferences ?? []).filter((owner) => owner.uid !== uid);
+      return {
+        says: 'ConfigMaps and Secrets that were copied from elsewhere, and stay as they are now',
+        run: () => kube.patch(at(resource, metadata), { metadata: { ownerReferences } }, 'merge', { query: MANAGER }),
+      };
+    });
+  });
+  return (await Promise.all(steps)).flat();
+}
+
+/** Pods, and workloads whose own template refers to what is kept. */
+async function usersIn(kube: Kube, namespace: string) {
+  const pods = await listed<Pod>(kube, PODS, {}, '', namespace);
+  const user = (apiVersion: string, kind: string, { name, uid }: Metadata, spec: Referring) => ({
+    owner: { apiVersion, kind, name, uid },
+    refersTo: new Set(referencesIn(spec)),
+  });
+  const workloads = await Promise.all(
+    Object.entries({ Deployment: 'deployments', StatefulSet: 'statefulsets', DaemonSet: 'daemonsets' }).map(async ([kind, plural]) => {
+      const found = await listed<Templated>(kube, { apiVersion: 'apps/v1', plural }, {}, '', namespace);
+      return found.map(({ metadata, spec }) => user('apps/v1', kind, metadata, spec.template.spec));
+    }),
+  );
+  return [...pods.map(({ metadata, spec }) => user('v1', 'Pod', metadata, spec)), ...workloads.flat()];
+}
+
+async function markedNamespaces(kube: Kube): Promise<readonly Step[]> {
+  const resourceOf = { apiVersion: 'v1', plural: 'namespaces' };
+  const without = (marks: Readonly<Record<string, string>> = {}) =>
+    Object.fromEntries(Object.keys(marks).flatMap((key) => (key.startsWith(MARK) ? [[key, null]] : [])));
+  return (await listed<Found>(kube, resourceOf)).flatMap(({ metadata }) => {
+    const [labels, annotations] = [without(metadata.labels), without(metadata.annotations)];
+    if (Object.keys({ ...labels, ...annotations }).length === 0) return [];
+    const run = () => kube.patch(at(resourceOf, metadata), { metadata: { labels, annotations } }, 'merge', { query: MANAGER });
+    return [{ says: 'Namespaces with our labels', run }];
+  });
+}
+
+/** Also what the operator made for itself, and Helm's records of the release. */
+async function installed(kube: Kube): Promise<readonly Step[]> {
+  const accounts = await listed<Found>(kube, { apiVersion: 'v1', plural: 'serviceaccounts' }, OURS);
+  const homes = new Map(accounts.map(({ metadata }) => [metadata.namespace ?? '', metadata.labels?.['app.kubernetes.io/instance'] ?? '']));
+  const made = [...homes].flatMap(([namespace, release]) => [
+    ...['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys', `${release}-webhook-keys`].map((name) =>
+      at({ apiVersion: 'v1', plural: 'secrets' }, { namespace, name }),
+    ),
+    at({ apiVersion: 'coordination.k8s.io/v1', plural: 'leases' }, { namespace, name: 'fleet-reload' }),
+  ]);
+  const records = await Promise.all(
+    [...homes].map(([namespace, release]) =>
+      removed(kube, { apiVersion: 'v1', plural: 'secrets' }, "Helm's records of the release", {
+        query: { labelSelector: `owner=helm,name=${release}` },
+        namespace,
+      }),
+    ),
+  );
+  const labelled = await Promise.all(INSTALLED.map((each) => removed(kube, each, 'objects that the chart installed', { query: OURS })));
+  const own = made.map((path) => ({ says: 'keys and Leases of the operator', run: () => kube.remove(path) }));
+  return [...labelled.flat(), ...own, ...records.flat()];
+}
+
+/** Last, since all policies and Reloads go with them. A finalizer of somebody who is gone, too, would hold them for ever. */
+async function definitions(kube: Kube): Promise<readonly Step[]> {
+  const crds = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
+  const there = (await listed<Found>(kube, crds)).filter(({ metadata }) => metadata.name.endsWith('.fleetreload.dev'));
+  const held = await Promise.all(
+    there.map(async ({ metadata: { name } }) => {
+      const kind = { apiVersion: API_VERSION, plural: name.slice(0, name.indexOf('.')) };
+      return (await listed<Found>(kube, kind))
+        .filter(({ metadata }) => (metadata.finalizers ?? []).length > 0)
+        .map(({ metadata }) => ({
+          says: 'objects with a finalizer, which would hold their definition',
+          run: () => kube.patch(at(kind, metadata), { metadata: { finalizers: null } }, 'merge', { query: MANAGER }),
+        }));
+    }),
+  );
+  const says = 'definitions, with all policies and Reloads';
+  const removeAll = async ({ metadata }: Found) => {
+    await kube.remove(at(crds, metadata));
+    // The API server deletes its objects first. Until then, nobody can install the definition again.
+    const isGone = async () => ((await listed<Found>(kube, crds)).some((it) => it.metadata.name === metadata.name) ? null : true);
+    await poll(isGone, ENDED_MS);
+  };
+  return [...held.flat(), ...there.map((definition) => ({ says, run: () => removeAll(definition) }))];
+}
+
+type Which = { readonly query?: { readonly labelSelector: string }; readonly namespace?: string };
+
+async function removed(kube: Kube, kind: Resource, says: string, { query = OURS, namespace }: Which): Promise<readonly Step[]> {
+  const found = await listed<Found>(kube, kind, query, '', namespace);
+  return found.map(({ metadata }) => ({ says, run: () => kube.remove(at(kind, metadata)) }));
+}
+
+/** None where the cluster does not have that kind. */
+async function listed<T>(
+  kube: Kube,
+  kind: Resource,
+  query = {},
+  fieldSelector = '',
+  namespace: string | null = null,
+): Promise<readonly T[]> {
+  try {
+    const { items } = await kube.list<T>(pathIn(kind, namespace), { query: { ...query, ...(fieldSelector && { fieldSelector }) } });
+    return items;
+  } catch (error) {
+    if (error instanceof KubeError && error.status === 404) return [];
+    throw error;
+  }
+}
+
+function at(kind: Resource, { namespace, name }: Pick<Metadata, 'namespace' | 'name'>): string {
+  return pathOf(kind, { name, ...(namespace !== undefined && { namespace }) });
+}

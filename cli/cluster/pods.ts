@@ -1,0 +1,119 @@
+import { text } from 'node:stream/consumers';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
+import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
+import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
+import type { Cluster } from './cluster.ts';
+import { sentenceOf } from '../terminal/sentence.ts';
+import { type Words, wordsIn } from './sidecar-log.ts';
+
+export type Member = {
+  readonly name: string;
+  readonly ready: boolean;
+  readonly managed: boolean;
+  /** What its sidecar said, or its pin says; a sentence where its log cannot be read, null where it was not. */
+  readonly words: Words | string | null;
+};
+
+/** More logs are not read: a request each. Of the others the policy's status names those that refused. */
+const LOGS_MAX = 50;
+const LINES = 200;
+const BYTES = 256 * 1024;
+
+/** The pods that the policy selects and that are not on their way out, by name. */
+export async function podsOf({ kube }: Cluster, { metadata: { namespace }, spec }: ReloadPolicy): Promise<readonly Pod[]> {
+  const { matchLabels = {} } = spec.targets.selector;
+  const labelSelector = Object.entries(matchLabels)
+    .map(([key, value]) => `${key}=${value}`)
+    .join(',');
+  const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), { query: { labelSelector } });
+  return selected(
+    items.map((pod) => stripPod(pod)),
+    spec,
+  );
+}
+
+/** Those of the policy's namespace that it selects and that are not on their way out, by name. */
+export function selected(pods: readonly Pod[], { targets }: ReloadPolicy['spec']): readonly Pod[] {
+  return pods
+    .filter(({ labels, phase, terminating, isJob }) => matches(targets.selector, labels) && phase !== 'ended' && !terminating && !isJob)
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+}
+
+/** The same, with what their sidecars say. */
+export async function membersOf(cluster: Cluster, policy: ReloadPolicy): Promise<readonly Member[]> {
+  const pods = await podsOf(cluster, policy);
+  const isManaged = managedBy(policy);
+  if (isReplacing(policy))
+    return pods.map((pod) => ({ name: pod.name, managed: isManaged(pod), ready: isReady(pod), words: pinIn(pod, policy) }));
+  const its = sidecarOf(policy);
+  const read = new Set(
+    pods
+      .filter((pod) => its(pod) !== null)
+      .slice(0, LOGS_MAX)
+      .map(({ name }) => name),
+  );
+  return await Promise.all(
+    pods.map(async (pod) => ({
+      name: pod.name,
+      managed: isManaged(pod),
+      ready: isReady(pod),
+      words: read.has(pod.name) ? await wordsOf(cluster.kube, policy.metadata.namespace, pod.name, its(pod)) : null,
+    })),
+  );
+}
+
+/** Whether a pod takes part: it has the sidecar or, where the policy replaces pods, a pin. The next rollout gives a pin to pods that are older than their policy. */
+export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
+  const its = sidecarOf(policy);
+  if (!isReplacing(policy)) return (pod) => its(pod) !== null;
+  // The label may be that of the namespace, which the operator has seen.
+  const isLabelled = policy.status?.members?.managed !== 0;
+  return ({ place, owner, unpinnable }) => place !== undefined || (isLabelled && owner !== null && unpinnable === undefined);
+}
+
+/** The revision whose objects the pod refers to. */
+export function pinIn({ place, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): Words {
+  const { candidateRevision, stableRevision, revisions = [], rollout = 0 } = status;
+  const isOn = (revision: string | undefined) =>
+    revisions
+      .find(({ name }) => name === revision)
+      ?.sources.every(({ kind, name, digest }) =>
+        refersTo.every((ref) => {
+          const object = ref.slice(kind.length + 1);
+          return !ref.startsWith(`${kind}/`) || !isPinOf(name, object) || object === pinnedName(name, digest);
+        }),
+      ) === true;
+  const revision = [candidateRevision, stableRevision].find(isOn) ?? '';
+  const running = place === undefined ? { revision: '', proof: 'reads the live objects' } : { revision, proof: 'Booted' };
+  const isAsked = place !== undefined && revision !== '' && revision === candidateRevision;
+  return {
+    running,
+    asked: isAsked ? { attempt: `${rollout}.1`, revision, at: bornAt } : null,
+    answered: true,
+    refused: null,
+    trouble: null,
+  };
+}
+
+export function isReady({ unreadySince, containers }: Pod): boolean {
+  return unreadySince === null && containers.length > 0 && containers.every(({ ready }) => ready);
+}
+
+const PODS = { apiVersion: 'v1', plural: 'pods' };
+
+/** A sentence where its log cannot be read. */
+export async function wordsOf(kube: Kube, namespace: string, name: string, sidecar: string | null): Promise<Words | string> {
+  const query = { watch: undefined, container: sidecar ?? SIDECAR_CONTAINER, tailLines: LINES, limitBytes: BYTES };
+  try {
+    // A log is a stream of lines, as a watch is.
+    const log = await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), { query, signal: AbortSignal.timeout(10_000) });
+    return wordsIn(await text(log));
+  } catch (error) {
+    return sentenceOf(error);
+  }
+}

@@ -1,0 +1,48 @@
+import { once } from 'node:events';
+import { InvalidArgumentError, Option } from 'commander';
+import { onCluster } from '../commands/command.ts';
+import { openDashboard } from '../dashboard/dashboard.ts';
+import { policyView } from '../dashboard/view.ts';
+import { membersOf } from '../cluster/pods.ts';
+import { policiesIn, reloadsIn } from '../cluster/objects.ts';
+import { done } from '../terminal/outcome.ts';
+import { sentenceOf } from '../terminal/sentence.ts';
+
+type Options = { readonly allNamespaces?: true; readonly port: number; readonly actions?: true; readonly output?: 'json' };
+
+export const dashboard = onCluster<Options>(
+  {
+    usage: 'dashboard',
+    says: 'serve a page for your browser: all pods as a map, the waves, gates and changed lines of a rollout, and the history. Without --actions it changes nothing. Only this machine can open it',
+    example: 'kubectl reload dashboard -n shop',
+    options: [
+      new Option('-A, --all-namespaces', 'of all namespaces'),
+      new Option('--actions', 'add buttons to approve, pause, promote, abort, retry, undo and freeze, if you have the right'),
+      new Option('--port <number>', 'the port on 127.0.0.1; 0 means any free port').default(0).argParser(portIn),
+      new Option('-o, --output <format>', 'print what the page would show now, and end').choices(['json']),
+    ],
+  },
+  async ({ cluster, options: { allNamespaces: everywhere = false, port, actions: canAct = false, output }, screen }) => {
+    if (output === 'json') {
+      const policies = await policiesIn(cluster, { everywhere });
+      const views = policies.map(async (policy) => {
+        const there = { ...cluster, namespace: policy.metadata.namespace };
+        const [reloads, members] = await Promise.all([reloadsIn(there), membersOf(there, policy).catch(sentenceOf)]);
+        return policyView({ policy, reloads, members });
+      });
+      return done(JSON.stringify({ policies: await Promise.all(views) }, null, 4));
+    }
+    const ended = new AbortController();
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
+    const { url } = await openDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal: ended.signal });
+    screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
+    if (!ended.signal.aborted) await once(ended.signal, 'abort');
+    return done('');
+  },
+);
+
+function portIn(text: string): number {
+  const port = Number(text);
+  if (!/^\d+$/.test(text) || port > 65_535) throw new InvalidArgumentError('A port is a number up to 65535.');
+  return port;
+}

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
+import { deedsOf, type Right } from './offered-actions.ts';
+
+const ALL: readonly Right[] = ['patch reloads', 'create reloads', 'patch namespaces'];
+const atRest: ReloadPolicyStatus = { ...healthy, rollout: 7, outcome: 'Succeeded' };
+const waiting: ReloadPolicyStatus = { ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }] };
+
+/** What can be done: the commands without their reasons. */
+function offered(status: ReloadPolicyStatus, { rights = ALL, isFrozen = false, spec = {} } = {}) {
+  const reloads = [aReload(7, { revision: STABLE, from: CANDIDATE, ...spec }, { outcome: 'Succeeded' })];
+  return deedsOf({ policy: aPolicy(status), reloads, rights: new Set(rights), isFrozen }).flatMap(({ args, lacks }) =>
+    lacks === null ? [args.join(' ')] : [],
+  );
+}
+
+test('in a rollout it can be paused, promoted or aborted, and at rest it can be undone', () => {
+  assert.deepEqual(offered(rolling), ['pause web', 'promote web', 'abort web', 'freeze shop']);
+  assert.deepEqual(offered(atRest), [`undo web --to ${CANDIDATE}`, 'freeze shop']);
+});
+
+test('a rollout that failed and goes back cannot be paused, promoted or aborted', () => {
+  const { candidateRevision: _, ...goingBack } = rolling;
+  assert.deepEqual(offered(goingBack), ['freeze shop']);
+});
+
+test('an approval names the wave that was looked at', () => {
+  assert.ok(offered(waiting).includes('approve web --wave 3'));
+});
+
+test('what is paused or frozen can go on', () => {
+  assert.deepEqual(offered(rolling, { spec: { pause: {} }, isFrozen: true }), ['resume web', 'promote web', 'abort web', 'unfreeze shop']);
+});
+
+test('who may not do it is told so', () => {
+  assert.deepEqual(offered(rolling, { rights: ['patch namespaces'] }), ['freeze shop']);
+  const [approve] = deedsOf({ policy: aPolicy(waiting), reloads: [], rights: new Set(), isFrozen: false });
+  assert.equal(approve?.lacks, 'You may not patch reloads in shop.');
+});
+
+test('a failed rollout that waits for a person can be retried, though its revision is not in quarantine', () => {
+  assert.ok(offered({ ...rolling, failed: 'web-b refused it' }).includes(`retry ${CANDIDATE} --policy web`));
+});
+
+test('after a rollback, undo is not offered: it would take back the good edit', () => {
+  assert.deepEqual(offered({ ...atRest, outcome: 'RolledBack' }), ['freeze shop']);
+});

@@ -1,0 +1,119 @@
+/** What a person can do from the page. Each deed is a command of the terminal: the page shows it, and the server runs it. Pure. */
+
+import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { before } from '../actions/before.ts';
+import { retryable } from '../actions/retryable.ts';
+import { nothingUnderWay, underWay } from '../actions/say.ts';
+
+/** `lacks`: why it cannot be done now; null where it can. `does`: what comes of it, as the person agrees to it. */
+export type Deed = {
+  readonly name: string;
+  readonly does: string;
+  readonly args: readonly string[];
+  /** Null: the deed is about the namespace. */
+  readonly target: Target | null;
+  /** Whether the command takes `--reason`. */
+  readonly reason: 'required' | 'optional' | 'none';
+  readonly hasRight: boolean;
+  readonly lacks: string | null;
+};
+
+/** The rollout and the revision that the person saw. A policy that is made anew counts its rollouts from 1 again, and has another `uid`. */
+export type Target = { readonly uid: string; readonly rollout: number; readonly revision: string };
+
+export type Right = 'patch reloads' | 'create reloads' | 'patch namespaces';
+
+export type Known = {
+  readonly policy: ReloadPolicy;
+  /** Oldest first. */
+  readonly reloads: readonly Reload[];
+  /** What the person may do in the namespace. */
+  readonly rights: ReadonlySet<Right>;
+  readonly isFrozen: boolean;
+};
+
+export function deedsOf({ policy, reloads, rights, isFrozen }: Known): readonly Deed[] {
+  const { metadata, spec, status = {} } = policy;
+  const { name, namespace } = metadata;
+  const { candidateRevision: candidate = '', stableRevision: stable = '', rollout = 0, wave = 0, reasons = [] } = status;
+  const reload = underWay(policy);
+  const goingBack = candidate === '' ? 'The pods are on their way back to stable.' : null;
+  const idle = reload === null ? nothingUnderWay(policy) : goingBack;
+  const isPaused = reloads.find((it) => it.metadata.name === reload)?.spec.pause !== undefined;
+  const awaited = reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
+  const isLast = wave >= spec.waves.length;
+  const earlier = before(policy, reloads);
+  const notStable = status.outcome === 'Succeeded' ? null : 'The last rollout did not succeed, so its revision never became stable.';
+  const failed = retryable(status).at(-1);
+
+  const target = { uid: metadata.uid, rollout, revision: candidate };
+
+  const deed = (right: Right, args: readonly string[], does: string, lacks: string | null, more: Partial<Deed> = {}): Deed => ({
+    name: args[0] ?? '',
+    does,
+    args,
+    target,
+    reason: 'optional',
+    hasRight: rights.has(right),
+    lacks: rights.has(right) ? lacks : `You may not ${right} in ${namespace}.`,
+    ...more,
+  });
+  return [
+    deed(
+      'patch reloads',
+      ['approve', name, ...(awaited === undefined ? [] : ['--wave', String(awaited)])],
+      `Wave ${awaited} of ${spec.waves.length} opens: its pods get ${candidate}.`,
+      awaited === undefined ? 'No wave waits for approval.' : null,
+    ),
+    isPaused
+      ? deed('patch reloads', ['resume', name], `The rollout of ${candidate} goes on from where it stands.`, idle, { reason: 'none' })
+      : deed('patch reloads', ['pause', name], `No further pod gets ${candidate}, and no wave opens, until you resume.`, idle),
+    deed(
+      'patch reloads',
+      ['promote', name],
+      isLast
+        ? `The rollout ends now as a success: ${candidate} becomes stable without the rest of the bake and its gates.`
+        : `Wave ${wave + 1} of ${spec.waves.length} opens now, without the rest of the bake, its gates or an approval. Its pods get ${candidate}.`,
+      idle,
+    ),
+    deed(
+      'patch reloads',
+      ['abort', name],
+      `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is in quarantine: it is not rolled out again until you retry it.`,
+      idle,
+    ),
+    deed(
+      'patch reloads',
+      ['retry', failed?.revision ?? '', '--policy', name],
+      failed?.revision === candidate
+        ? `The rollout of ${candidate} starts again at wave 1. It failed because: ${failed.because}`
+        : `${failed?.revision} leaves quarantine. Where the sources still say it, it is rolled out again in waves. It failed because: ${failed?.because}`,
+      failed === undefined ? 'No revision is in quarantine.' : null,
+      { reason: 'required', target: { ...target, rollout: failed?.rollout ?? 0, revision: failed?.revision ?? '' } },
+    ),
+    deed(
+      'create reloads',
+      ['undo', name, ...(earlier === null ? [] : ['--to', earlier])],
+      `The fleet goes back from ${stable} to ${earlier}, in waves. What the sources say now is passed over until it changes.`,
+      reload !== null
+        ? (goingBack ?? 'A rollout is under way: abort takes its pods back to stable.')
+        : earlier === null
+          ? 'No record says what ran before.'
+          : notStable,
+      { target: { ...target, revision: earlier ?? '' } },
+    ),
+    isFrozen
+      ? deed('patch namespaces', ['unfreeze', namespace], `Rollouts in ${namespace} go forward again.`, null, {
+          target: null,
+          reason: 'none',
+        })
+      : deed(
+          'patch namespaces',
+          ['freeze', namespace],
+          `No rollout in the namespace ${namespace} goes forward, of any policy, until you unfreeze it. Going back stays possible.`,
+          null,
+          { target: null },
+        ),
+  ];
+}

@@ -1,0 +1,63 @@
+/** The operator's side of the link, with nothing in front of it or behind it: no API server, no watches and no passes. */
+
+import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
+import { claimsOf } from '../../operator/link/authenticate.ts';
+import { type Assignment, type Link, openLink, type SeenPod } from '../../operator/link/link.ts';
+import { keepHeapSmall, openLog } from '../../lib/process/process.ts';
+import { enclosedOf, revisionOf } from '../../lib/sources/content.ts';
+
+/** Pods are named by number, and so are their tokens. */
+export type AloneTold = { readonly kind: 'serve'; readonly members: number } | { readonly kind: 'assign'; readonly text: string };
+export type AloneSaid = { readonly port: number; readonly ca: string };
+
+const pods = new Map<string, SeenPod>();
+let link: Link | null = null;
+
+keepHeapSmall();
+process.on('message', (told: AloneTold) => {
+  switch (told.kind) {
+    case 'serve':
+      return void serve(told.members);
+    case 'assign':
+      return assign(Buffer.from(told.text));
+  }
+});
+process.on('disconnect', () => process.exit());
+
+async function serve(members: number): Promise<void> {
+  for (let i = 0; i < members; i++) pods.set(`${i}`, { namespace: 'alone', name: `web-${i}`, managed: true });
+  const authority = await makeAuthority(Date.now());
+  link = await openLink({
+    host: '127.0.0.1',
+    port: 0,
+    serving: await issue(authority, ['localhost'], Date.now()),
+    review: async (token) => {
+      const uid = claimsOf(token)?.podUid ?? '';
+      const pod = pods.get(uid);
+      return pod === undefined ? { kind: 'invalid' } : { kind: 'pod', pod: { uid, namespace: pod.namespace, name: pod.name } };
+    },
+    podOf: (uid) => pods.get(uid),
+    onChange: () => {},
+    log: openLog('info', 'alone'),
+  });
+  link.lead(1);
+  process.send?.({ port: link.port, ca: authority.cert } satisfies AloneSaid);
+}
+
+/** As a pass does it: what is the same for all is one object. */
+function assign(bytes: Buffer): void {
+  const revision = revisionOf([{ kind: 'ConfigMap', name: 'web', digest: null, files: [{ key: 'app', bytes }] }]);
+  const { content, files } = revision;
+  const same: Omit<Assignment, 'containerId'> = {
+    revision: content.slice(0, 16),
+    content,
+    attempt: '1.1',
+    sources: ['configmaps/web'],
+    files,
+    enclosed: enclosedOf(revision) ?? undefined,
+    handle: { kind: 'signal', signal: 'SIGHUP', process: 'nginx', container: 'nginx', verify: null },
+    timeoutMs: 30_000,
+    appRuns: true,
+  };
+  for (const uid of pods.keys()) link?.assign(uid, { ...same, containerId: uid.padEnd(64, '0') }, revision.bytes);
+}

@@ -1,0 +1,83 @@
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { openSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { OPERATOR_ENV } from '../images/operator-process.ts';
+import { tokenOf } from '../../operator/link/testing/a-link.ts';
+import type { AloneSaid, AloneTold } from './alone-server.ts';
+import { median } from './median.ts';
+import { nodeFlags } from './operator.ts';
+import { cpuMsOf, memoryOf } from './process.ts';
+import { openCrowd } from './sidecar-crowd.ts';
+import type { Findings } from './table.ts';
+import { waitUntil } from './wait-until.ts';
+
+const SESSIONS = Number(process.env.ALONE_SESSIONS ?? 5_000);
+const ROUNDS = Number(process.env.ROUNDS ?? 5);
+const IDLE_MS = Number(process.env.IDLE_MS ?? 30_000);
+
+/** The link without Kubernetes around it: what is left of the link's cost when passes, watches and TokenReviews are taken away. */
+export async function aloneBench(): Promise<Findings> {
+  const log = openSync(process.env.ALONE_LOG ?? '/dev/null', 'w');
+  const server = fork(`${import.meta.dirname}/alone-server.ts`, {
+    execArgv: [...nodeFlags()],
+    env: { ...process.env, ...OPERATOR_ENV },
+    stdio: ['ignore', log, 'inherit', 'ipc'],
+  });
+  const pid = server.pid ?? 0;
+  const tell = (told: AloneTold) => void server.send(told);
+  const crowd = openCrowd();
+  try {
+    tell({ kind: 'serve', members: SESSIONS });
+    const [{ port, ca }] = (await once(server, 'message')) as [AloneSaid];
+    const dials = Array.from({ length: SESSIONS }, (_, i) => ({ operator: `localhost:${port}`, token: tokenOf(`${i}`), ca }));
+    const first = Math.floor(SESSIONS / 4);
+    await crowd.connect(dials.slice(0, first));
+    const before = { mb: memoryOf(pid).rssMb, cpuMs: cpuMsOf(pid) };
+    await crowd.connect(dials.slice(first));
+    const dial = ((cpuMsOf(pid) - before.cpuMs) * 1000) / (SESSIONS - first);
+    await sleep(IDLE_MS / 3);
+    const memoryKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / (SESSIONS - first);
+
+    const idleFrom = cpuMsOf(pid);
+    await sleep(IDLE_MS);
+    const idleCpuMs = cpuMsOf(pid) - idleFrom;
+
+    const rounds: { readonly ms: number; readonly cpuMs: number }[] = [];
+    for (let round = 0; round <= ROUNDS; round++) {
+      crowd.beginAnew();
+      const cpuBefore = cpuMsOf(pid);
+      tell({ kind: 'assign', text: `version: ${round}\n`.padEnd(1024, 'key: value\n') });
+      await waitUntil('all have acked', async () => (await crowd.count()).acked >= SESSIONS);
+      const { firstAssignedAt, lastAckedAt } = await crowd.count();
+      rounds.push({ ms: lastAckedAt - firstAssignedAt, cpuMs: cpuMsOf(pid) - cpuBefore });
+    }
+    // Their first files are for a member that has none.
+    const sent = rounds.slice(1);
+    const afterwardsKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / (SESSIONS - first);
+    const ofAll = (us: number) => ((us * 10_000) / 1e6).toFixed(2);
+    const cpuUs = (median(sent.map(({ cpuMs }) => cpuMs)) * 1000) / SESSIONS;
+    return {
+      tables: [
+        {
+          title: 'The link alone',
+          says: `${SESSIONS} sidecars, the operator's side with its flags and its log, and no Kubernetes. Medians of ${ROUNDS}.`,
+          columns: ['', 'measured', 'promised at 10,000'],
+          rows: [
+            ['memory a session, KB', memoryKb.toFixed(1), '60'],
+            ['… after assignments', afterwardsKb.toFixed(1), '60'],
+            ['a dial, µs of CPU', dial.toFixed(0), ''],
+            ['10,000 at rest, % of a core', ((idleCpuMs / IDLE_MS) * 100 * (10_000 / SESSIONS)).toFixed(1), '2.5'],
+            ['1 KiB out and an ack in, µs of CPU', cpuUs.toFixed(0), ''],
+            ['… of 10,000, s', ofAll(cpuUs), '0.8'],
+            ['… by the clock, s', (median(sent.map(({ ms }) => ms)) / 1000).toFixed(2), ''],
+          ],
+        },
+      ],
+      broken: [],
+    };
+  } finally {
+    crowd.close();
+    server.disconnect();
+  }
+}

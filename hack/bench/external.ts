@@ -1,0 +1,200 @@
+import { execFileSync } from 'node:child_process';
+import { createHmac } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startServer } from '../../test/partners/servers.ts';
+import { kubectl } from '../../test/support/kubectl.ts';
+import { machine } from '../../test/support/machine.ts';
+import { applyOperator, SYSTEM } from '../../test/support/operator.ts';
+import { median } from './median.ts';
+import type { Findings } from './table.ts';
+
+const NAMESPACE = 'bench-external';
+const ROUNDS = Number(process.env.ROUNDS ?? 5);
+const HOOK = 's3cret';
+const KEY = 'shop/application.properties';
+const MOST_MS = 60_000;
+
+/** Changes it where it lives, and resolves when that server has it. */
+type Change = (version: number) => Promise<void>;
+type Place = { readonly name: string; readonly promisedMs: number; readonly from: object; readonly change: Change };
+
+/** From a change in a real etcd and a real Consul, and from a push to Git behind a real Spring Cloud Config Server, to the first pod that serves it. */
+export async function externalBench(): Promise<Findings> {
+  const ends: (() => unknown)[] = [];
+  const test = { after: (end: () => unknown) => void ends.push(end) };
+  const here = machine();
+  try {
+    await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${here}}`]);
+    const rows: (readonly (string | number)[])[] = [];
+    for (const open of [openEtcd, openConsul, openGit]) {
+      const { name, promisedMs, from, change } = await open(test, here);
+      await change(0);
+      await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
+      await kubectl(['apply', '-f', '-'], manifests(from));
+      await kubectl(['wait', '-n', NAMESPACE, 'externalconfig/shop', '--for=condition=Ready', '--timeout=60s']);
+      await kubectl(['wait', '-n', NAMESPACE, '--for=create', 'configmap/fleetreload-ca', '--timeout=60s']);
+      await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], PODS);
+      await kubectl(['rollout', 'status', '-n', NAMESPACE, 'deployment/shop', '--timeout=120s']);
+      await kubectl(['wait', '-n', NAMESPACE, 'rp/shop', '--for=jsonpath={.status.members.applied}=3', '--timeout=60s']);
+      const took: number[] = [];
+      for (let version = 1; version <= ROUNDS; version++) took.push(await firstPod(change, version));
+      rows.push([name, Math.round(median(took)), Math.round(Math.max(...took)), promisedMs]);
+    }
+    const columns = ['change', 'median ms', 'longest ms', 'promised ms'];
+    const says = `Until the first of three pods serves it, by a handle that reloads. ${ROUNDS} rounds.`;
+    return { tables: [{ title: 'From a change elsewhere to the canary', says, columns, rows }], broken: [] };
+  } finally {
+    for (const end of ends) await end();
+    await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']);
+  }
+}
+
+type Ends = { readonly after: (end: () => unknown) => void };
+
+async function openEtcd(test: Ends, here: string): Promise<Place> {
+  const address = `http://${here}:12379`;
+  const peer = 'http://127.0.0.1:12380';
+  const options = {
+    'listen-client-urls': address,
+    'advertise-client-urls': address,
+    'listen-peer-urls': peer,
+    'initial-advertise-peer-urls': peer,
+    'initial-cluster': `default=${peer}`,
+  };
+  const args = (folder: string) => [
+    '--unsafe-no-fsync',
+    '--data-dir',
+    folder,
+    ...Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]),
+  ];
+  await startServer(test as never, { name: 'etcd', ready: `${address}/health`, args });
+  const base64 = (text: string) => Buffer.from(text).toString('base64');
+  const change: Change = async (version) => {
+    const body = JSON.stringify({ key: base64(KEY), value: base64(textOf(version)) });
+    await fetch(`${address}/v3/kv/put`, { method: 'POST', body });
+  };
+  return { name: 'a key in etcd', promisedMs: 1_000, from: { etcd: { address, key: KEY } }, change };
+}
+
+async function openConsul(test: Ends, here: string): Promise<Place> {
+  const address = `http://${here}:18500`;
+  const ports = 'ports { http=18500 dns=-1 grpc=-1 grpc_tls=-1 server=18300 serf_lan=18301 serf_wan=18302 }';
+  const args = [
+    'agent',
+    '-dev',
+    '-bind',
+    '127.0.0.1',
+    '-client',
+    here,
+    '-disable-host-node-id',
+    '-hcl',
+    'disable_update_check=true',
+    '-hcl',
+    ports,
+  ];
+  await startServer(test as never, { name: 'consul', ready: `${address}/v1/catalog/nodes?consistent`, args: () => args });
+  const change: Change = async (version) => {
+    await fetch(`${address}/v1/kv/${KEY}`, { method: 'PUT', body: textOf(version) });
+  };
+  return { name: 'a key in Consul', promisedMs: 1_000, from: { consul: { address, key: KEY } }, change };
+}
+
+async function openGit(test: Ends, here: string): Promise<Place> {
+  const address = `http://${here}:18888`;
+  const folder = mkdtempSync(join(tmpdir(), 'bench-git-'));
+  test.after(() => rmSync(folder, { recursive: true }));
+  const git = (...args: readonly string[]) =>
+    execFileSync('git', ['-C', folder, '-c', 'user.name=alice', '-c', 'user.email=a@example.com', ...args]);
+  const commit = (version: number) => {
+    writeFileSync(join(folder, 'shop.properties'), textOf(version));
+    git('add', '.');
+    git('commit', '-qm', `version ${version}`);
+  };
+  git('init', '-q', '-b', 'main');
+  commit(-1);
+  const options = { 'server.address': here, 'server.port': 18_888, 'spring.cloud.config.server.git.uri': `file://${folder}` };
+  const args = [...Object.entries(options), ['spring.cloud.config.server.git.default-label', 'main']].map(
+    ([name, value]) => `--${name}=${value}`,
+  );
+  await startServer(test as never, { name: 'spring-config', ready: `${address}/shop/default`, args: () => args });
+  const hooks = await kubectl(['get', 'service', '-n', SYSTEM, 'fleet-reload-external', '-o', 'jsonpath={.spec.clusterIP}']);
+  const headers = { 'x-hub-signature-256': `sha256=${createHmac('sha256', HOOK).update('{}').digest('hex')}` };
+  const change: Change = async (version) => {
+    commit(version);
+    await fetch(`http://${hooks}/look/${NAMESPACE}/shop`, { method: 'POST', headers, body: '{}' });
+  };
+  return {
+    name: 'a push to Git, with a webhook',
+    promisedMs: 2_000,
+    from: { springCloudConfig: { address, application: 'shop' } },
+    change,
+  };
+}
+
+async function firstPod(change: Change, version: number): Promise<number> {
+  // Edits of people are further apart, and the rollout before is over.
+  await sleep(5_000);
+  const ips = (await kubectl(['get', 'pods', '-n', NAMESPACE, '-o', 'jsonpath={.items[*].status.podIP}'])).split(' ');
+  const start = performance.now();
+  await change(version);
+  const serves = async (ip: string) => (await (await fetch(`http://${ip}:8080/`)).text()) === textOf(version);
+  while (!(await Promise.all(ips.map(serves))).includes(true)) {
+    if (performance.now() - start > MOST_MS) throw new Error(`no pod serves version ${version}`);
+    await sleep(10);
+  }
+  return performance.now() - start;
+}
+
+function textOf(version: number): string {
+  return `version=${version}\n`;
+}
+
+function manifests(from: object): string {
+  const spec = { from, to: { configMap: { name: 'shop-config' } }, refresh: '24h', refreshOn: [{ webhook: { secret: { name: 'hook' } } }] };
+  const policy = {
+    sources: [{ configMap: { name: 'shop-config' } }],
+    targets: { selector: { matchLabels: { app: 'shop' } } },
+    handle: { http: { port: 8080, path: '/', method: 'GET' } },
+    waves: [{ upTo: 1, bake: '1s' }, { upTo: '100%' }],
+  };
+  const items = [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels: { 'fleetreload.dev/inject': 'true' } } },
+    { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'hook', namespace: NAMESPACE }, stringData: { webhookSecret: HOOK } },
+    { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ExternalConfig', metadata: { name: 'shop', namespace: NAMESPACE }, spec },
+    { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'shop', namespace: NAMESPACE }, spec: policy },
+  ];
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+}
+
+/** Answers with its file. */
+const SCRIPT = `
+const read = () => fs.readFileSync('/config/application.properties');
+http.createServer((_, to) => to.end(read())).listen(8080);
+process.on('SIGTERM', () => process.exit());`;
+const PODS = JSON.stringify({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'shop' },
+  spec: {
+    replicas: 3,
+    selector: { matchLabels: { app: 'shop' } },
+    template: {
+      metadata: { labels: { app: 'shop' } },
+      spec: {
+        containers: [
+          {
+            name: 'shop',
+            image: 'localhost/node:24',
+            command: ['node', '--eval', SCRIPT],
+            readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1 },
+            volumeMounts: [{ name: 'config', mountPath: '/config' }],
+          },
+        ],
+        volumes: [{ name: 'config', configMap: { name: 'shop-config' } }],
+      },
+    },
+  },
+});

@@ -1,0 +1,115 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { appConfig, appFleet } from '../../test/support/app-fleet.ts';
+import { openCluster } from '../../test/support/cluster.ts';
+import type { Pod } from '../../test/support/containers.ts';
+import { type Fleet, openFleet, since } from '../../test/support/fleet.ts';
+import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
+import { openStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
+import { median } from './median.ts';
+import type { Findings } from './table.ts';
+
+const ROUNDS = Number(process.env.ROUNDS ?? 5);
+const PODS = 8;
+/** The rollout is in the middle. */
+const DONE = 3;
+
+/** `twice`: members that were told, or pods that were replaced, more than once. */
+type Round = { readonly handle: string; readonly leadsMs: number; readonly nextMs: number; readonly twice: number };
+
+/** The leader's process is killed in the middle of a rollout: how long until another one leads, and until the next member has its turn. */
+export async function failoverBench(): Promise<Findings> {
+  const cluster = await openCluster();
+  try {
+    const operator = await installOperator(cluster, USUAL_LEASE);
+    const kind = appFleet({ replicas: PODS, waves: '[{ upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' });
+    const hot = await openFleet('bench-failover-hot', kind, cluster, operator);
+    const rounds: Round[] = [];
+    // On a busy machine an app may answer too late, so that its edit is rolled back: such a round tells nothing.
+    const repeat = async (act: (version: string) => Promise<Round | null>) => {
+      const enough = rounds.length + ROUNDS;
+      for (let version = 2; rounds.length < enough; version++) rounds.push(...[await act(`${version}`)].filter((round) => round !== null));
+    };
+    await repeat((version) => reload(hot, `v${version}`));
+    await cluster.kube.remove(`/api/v1/namespaces/${hot.namespace}`);
+    const waves = [{ upTo: '100%', bake: '0s' }];
+    const starting = await openStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
+    await repeat((version) => restart(starting, operator, version));
+    await starting.close();
+    return findings(rounds);
+  } finally {
+    await cluster.close();
+  }
+}
+
+async function reload(fleet: Fleet, version: string): Promise<Round | null> {
+  await fleet.operator.settle();
+  await fleet.whole(PODS);
+  const [before, rollout] = [fleet.told(), (fleet.status().rollout ?? 0) + 1];
+  const told = () => Object.values(since(before, fleet.told()));
+  const sum = () => told().reduce((all, count) => all + count, 0);
+  await fleet.edit(appConfig(version));
+  const times = await killWhen(fleet.operator, sum);
+  const { status } = await fleet.ended(rollout);
+  const twice = told().filter((count) => count > 1).length;
+  return status?.outcome === 'Succeeded' ? { handle: 'hot reload', ...times, twice } : null;
+}
+
+async function restart(fleet: StartingFleet, operator: Operator, version: string): Promise<Round | null> {
+  await operator.settle();
+  await fleet.whole(PODS);
+  const { rollout = 0 } = fleet.status();
+  const before = fleet.pods().map(({ metadata }) => metadata.uid);
+  const all = fleet.seen().size;
+  await fleet.edit(version);
+  const times = await killWhen(operator, () => before.filter((uid) => isReplaced(fleet.seen().get(uid))).length);
+  await fleet.until('the rollout has ended', (status) => status.rollout === rollout + 1 && status.outcome !== undefined);
+  await fleet.whole(PODS);
+  const twice = fleet.seen().size - all - PODS;
+  return fleet.status().outcome === 'Succeeded' ? { handle: 'restart', ...times, twice } : null;
+}
+
+/** The operator has let go of the pod, or has ended it. */
+function isReplaced(pod: Pod | undefined): boolean {
+  return pod?.metadata.deletionTimestamp !== undefined || pod?.metadata.labels?.['pod-template-hash']?.startsWith('released-') === true;
+}
+
+/** Kills the leader when so many members have had their turn. */
+async function killWhen(operator: Operator, count: () => number): Promise<Pick<Round, 'leadsMs' | 'nextMs'>> {
+  await soon(() => count() >= DONE);
+  const leader = operator.identity();
+  operator.killLeader();
+  const killedAt = performance.now();
+  const passed = () => performance.now() - killedAt;
+  await soon(() => operator.identity() !== leader);
+  const [leadsMs, had] = [passed(), count()];
+  await soon(() => count() > had);
+  return { leadsMs, nextMs: passed() };
+}
+
+async function soon(holds: () => boolean): Promise<void> {
+  while (!holds()) await sleep(25);
+}
+
+function findings(rounds: readonly Round[]): Findings {
+  const seconds = (values: readonly number[]) => [median(values), Math.max(...values)].map((ms) => (ms / 1000).toFixed(1));
+  const rows = [...Map.groupBy(rounds, ({ handle }) => handle)].map(([handle, its]) => [
+    handle,
+    ...seconds(its.map(({ leadsMs }) => leadsMs)),
+    ...seconds(its.map(({ nextMs }) => nextMs)),
+    its.reduce((sum, { twice }) => sum + twice, 0),
+  ]);
+  // A pod that is made while no leader can be found starts on stable, and is replaced once more: that is no broken promise.
+  const told = rounds.filter(({ handle, twice }) => handle === 'hot reload' && twice > 0);
+  const broken = told.map(({ twice }) => `${twice} members were told twice`);
+  return {
+    tables: [
+      {
+        title: 'The leader is killed in the middle of a rollout',
+        says: `\`kill -9\` of its process when ${DONE} of ${PODS} members have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next member is told, or the next pod is replaced.`,
+        columns: ['handle', 'leads: median s', 'longest', 'next member: median s', 'longest', 'twice'],
+        rows,
+      },
+    ],
+    broken,
+  };
+}

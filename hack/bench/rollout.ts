@@ -1,0 +1,88 @@
+import { openCluster } from '../../test/support/cluster.ts';
+import { kubectl } from '../../test/support/kubectl.ts';
+import { installOperator } from '../../test/support/operator.ts';
+import { openStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
+import { operatorsRequests } from './audit.ts';
+import { median } from './median.ts';
+import type { Findings } from './table.ts';
+import { waitUntil } from './wait-until.ts';
+
+const PODS = Number(process.env.PODS ?? 20);
+const ROUNDS = Number(process.env.ROUNDS ?? 3);
+const HANDLES = {
+  'hot reload': { http: { port: 8080, path: '/', method: 'GET' } },
+  restart: { restart: { timeout: '5m' } },
+};
+
+type Rollout = { readonly handle: string; readonly seconds: number; readonly requests: number };
+
+/** The same edit to the same pods on a real node, in one wave: told to reload, and made anew. */
+export async function rolloutBench(): Promise<Findings> {
+  const cluster = await openCluster();
+  const fleets: [handle: string, fleet: StartingFleet][] = [];
+  try {
+    await installOperator(cluster);
+    for (const [name, handle] of Object.entries(HANDLES)) {
+      const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
+      fleets.push([
+        name,
+        await openStartingFleet(`bench-${name.replace(' ', '-')}`, { replicas: PODS, policy, filesAlone: true }, cluster),
+      ]);
+    }
+    const rollouts: Rollout[] = [];
+    for (let round = 1; round <= ROUNDS; round++)
+      for (const [handle, fleet] of fleets) {
+        rollouts.push({ handle, ...(await rollOut(fleet, `${round + 1}`)) });
+        if (handle === 'restart') rollouts.push({ handle: 'kubectl rollout restart', ...(await restartByHand(fleet)) });
+      }
+    return findings(rollouts);
+  } finally {
+    for (const [, fleet] of fleets) await fleet.close();
+    await cluster.close();
+  }
+}
+
+async function rollOut(fleet: StartingFleet, version: string): Promise<Omit<Rollout, 'handle'>> {
+  const { rollout = 0 } = fleet.status();
+  const before = requests(fleet.namespace);
+  const start = performance.now();
+  await fleet.edit(version);
+  await waitUntil(`${fleet.namespace} has the edit`, () => fleet.status().rollout === rollout + 1 && fleet.status().outcome !== undefined);
+  const seconds = (performance.now() - start) / 1000;
+  const { outcome, because } = fleet.status();
+  if (outcome !== 'Succeeded') throw new Error(`the rollout in ${fleet.namespace} ended ${outcome}: ${because}`);
+  return { seconds, requests: requests(fleet.namespace) - before };
+}
+
+/** What a Deployment does by itself, with the same strategy. */
+async function restartByHand({ namespace, whole }: StartingFleet): Promise<Omit<Rollout, 'handle'>> {
+  const before = requests(namespace);
+  const start = performance.now();
+  await kubectl(['rollout', 'restart', 'deployment/web', '-n', namespace]);
+  await kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, '--timeout=5m']);
+  const seconds = (performance.now() - start) / 1000;
+  await whole(PODS);
+  return { seconds, requests: requests(namespace) - before };
+}
+
+function requests(namespace: string): number {
+  return operatorsRequests().filter((request) => request.namespace === namespace).length;
+}
+
+function findings(rollouts: readonly Rollout[]): Findings {
+  const rows = [...Map.groupBy(rollouts, ({ handle }) => handle)].map(([handle, rounds]) => {
+    const seconds = rounds.map((round) => round.seconds);
+    return [handle, median(seconds).toFixed(1), Math.max(...seconds).toFixed(1), median(rounds.map((round) => round.requests))];
+  });
+  return {
+    tables: [
+      {
+        title: `A rollout to ${PODS} pods in one wave`,
+        says: `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded. Requests are the operator's own to the API server for that namespace, by the server's log, without its watches.`,
+        columns: ['handle', 'median s', 'longest s', 'requests'],
+        rows,
+      },
+    ],
+    broken: [],
+  };
+}

@@ -1,0 +1,180 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import type { Session } from '../../sidecar/link/operator-stream.ts';
+import { type Cluster, openCluster } from '../../test/support/cluster.ts';
+import { each, makeNamespace, makePod, tokenOf, unlessThere } from './made-up-pods.ts';
+import { median } from './median.ts';
+import { startOperator } from './operator.ts';
+import { memoryOf } from './process.ts';
+import { madeUpSidecar } from './sidecar.ts';
+import type { Findings } from './table.ts';
+import { waitUntil } from './wait-until.ts';
+
+const QUIET = 'tenants-quiet';
+const NOISY = 'tenants-noisy';
+const POLICIES = Number(process.env.POLICIES ?? 1_000);
+const EDITS_A_SECOND = Number(process.env.EDITS ?? 100);
+/** Of a busy API server. */
+const PATIENT = { timeoutMs: 120_000 };
+/** Every so many sources are as large as an object may be. */
+const LARGE_EVERY = 50;
+const LARGE_BYTES = 1024 * 1024;
+const ROLLOUTS = Number(process.env.ROUNDS ?? 20);
+const PROMISED = 1.5;
+
+/** How long a rollout takes to reach its first pod, while another namespace does all it can. */
+export async function tenantsBench(): Promise<Findings> {
+  const cluster = await openCluster();
+  const operator = await startOperator(cluster.kube);
+  const { kube } = cluster;
+  try {
+    const quiet = await openQuiet(cluster, operator.link);
+    const phases: Phase[] = [];
+    const measure = async (beside: string, editsASecond = 0) => {
+      const times: number[] = [];
+      for (let i = 0; i < ROLLOUTS; i++) times.push(await quiet.reach());
+      phases.push({ beside, times, editsASecond, rssMb: memoryOf(operator.pid).rssMb });
+    };
+    await measure('nothing');
+    await makeNamespace(kube, NOISY);
+    const names = Array.from({ length: POLICIES }, (_, i) => `app-${i}`);
+    await each(names, (name, i) => unlessThere(kube.create(SOURCES, sourceOf(name, i % LARGE_EVERY === 0))));
+    // The API server, etcd and this bench have the same cores: what they cost is no fault of the operator.
+    await beside(kube, names, (rate) => measure('edits that no policy sees', rate));
+    await each(names, (name) => unlessThere(kube.create(POLICIES_THERE, policyOf(name))));
+    await waitUntil('the policies have been looked at', async () => (await unseen(kube)) === 0);
+    await beside(kube, names, (rate) => measure(`the same edits, and ${POLICIES.toLocaleString('en')} policies`, rate));
+    quiet.close();
+    return findings(phases);
+  } finally {
+    for (const name of [QUIET, NOISY]) await kube.remove(`/api/v1/namespaces/${name}`);
+    await operator.stop();
+    await cluster.close();
+  }
+}
+
+type Phase = { readonly beside: string; readonly times: readonly number[]; readonly editsASecond: number; readonly rssMb: number };
+
+function findings(phases: readonly Phase[]): Findings {
+  const [alone, edited] = phases.map(({ times }) => median(times));
+  const times = (ms: number, of = Number.NaN) => `${(ms / of).toFixed(2)} ×`;
+  const rows = phases.map(({ beside: what, times: its, editsASecond, rssMb }) => {
+    const ms = median(its);
+    return [
+      what,
+      editsASecond.toFixed(0),
+      ms.toFixed(0),
+      Math.max(...its).toFixed(0),
+      times(ms, alone),
+      times(ms, edited),
+      rssMb.toFixed(0),
+    ];
+  });
+  return {
+    tables: [
+      {
+        title: 'A quiet tenant beside a noisy one',
+        says: `From the edit of a source until the first of three pods is told, median of ${ROLLOUTS} rollouts. In another namespace ${EDITS_A_SECOND} edits a second are tried, every ${LARGE_EVERY}th of a source of 1 MiB. Promised: ${PROMISED} × at most.`,
+        columns: ['beside', 'edits a second', 'median ms', 'most ms', 'of nothing', 'of edits alone', 'RSS, MB'],
+        rows,
+      },
+    ],
+    broken: [],
+  };
+}
+
+const SOURCES = `/api/v1/namespaces/${NOISY}/configmaps`;
+const POLICIES_THERE = `/apis/fleetreload.dev/v1alpha1/namespaces/${NOISY}/reloadpolicies`;
+
+/** Edits one source after another for as long as `work` takes; it is told how many were edited a second, in the first seconds. */
+async function beside(kube: Kube, names: readonly string[], work: (editsASecond: number) => Promise<void>): Promise<void> {
+  let isOver = false;
+  let [next, edits] = [0, 0];
+  const worker = async () => {
+    while (!isOver) {
+      const startedAt = performance.now();
+      const name = names[next++ % names.length] ?? '';
+      // An API server that is late is part of the noise.
+      const isEdited = await kube.patch(`${SOURCES}/${name}`, { data: { app: `edit ${next}` } }, 'merge').then(
+        () => true,
+        () => false,
+      );
+      if (isEdited) edits++;
+      await sleep(Math.max(0, (WORKERS * 1000) / EDITS_A_SECOND - (performance.now() - startedAt)));
+    }
+  };
+  const workers = Array.from({ length: WORKERS }, worker);
+  await sleep(WARM_UP_MS);
+  await work((edits * 1000) / WARM_UP_MS);
+  isOver = true;
+  await Promise.all(workers);
+}
+
+const WORKERS = 20;
+const WARM_UP_MS = 10_000;
+
+async function unseen(kube: Kube): Promise<number> {
+  const { items } = await kube.list<ReloadPolicy>(POLICIES_THERE);
+  return items.filter(({ status }) => status?.phase === undefined).length;
+}
+
+async function openQuiet({ kube, follow }: Cluster, link: string) {
+  await makeNamespace(kube, QUIET);
+  const sources = `/api/v1/namespaces/${QUIET}/configmaps`;
+  const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${QUIET}/reloadpolicies`;
+  await kube.create(sources, sourceOf('web', false));
+  await kube.create(policies, policyOf('web'));
+  const store = await follow<ReloadPolicy>(policies);
+  const status = () => store.get(`${QUIET}/web`)?.status ?? {};
+  await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
+  const pods = await each(['web-0', 'web-1', 'web-2'], (name) => makePod(kube, QUIET, name, { app: 'web' }));
+  let ca = '';
+  await waitUntil('the CA is there', async () => {
+    ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${sources}/fleetreload-ca`))?.data['ca.crt'] ?? '';
+    return ca !== '';
+  });
+  let reached = Promise.withResolvers<void>();
+  const watch = { connected() {}, lost() {}, acked() {}, assigned: () => reached.resolve() };
+  const sessions: Session[] = [];
+  for (const pod of pods)
+    sessions.push(madeUpSidecar({ operator: link, token: await tokenOf(kube, pod), ca }, watch, { least: 5, most: 20 }));
+  await waitUntil('its sidecars are connected, and counted', () => status().members?.applied === pods.length);
+  let edits = 0;
+  return {
+    /** In ms. */
+    reach: async (): Promise<number> => {
+      const rollout = (status().rollout ?? 0) + 1;
+      reached = Promise.withResolvers();
+      const startedAt = performance.now();
+      await kube.patch(`${sources}/web`, { data: { app: `quiet ${++edits}` } }, 'merge', PATIENT);
+      await reached.promise;
+      const ms = performance.now() - startedAt;
+      await waitUntil(`rollout ${rollout} ends`, () => status().rollout === rollout && status().outcome !== undefined);
+      return ms;
+    },
+    close: () => sessions.forEach((session) => session.close()),
+  };
+}
+
+function sourceOf(name: string, isLarge: boolean): object {
+  const data = { app: 'first', ...(isLarge && { more: 'x'.repeat(LARGE_BYTES - 1024) }) };
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data };
+}
+
+function policyOf(name: string): object {
+  return {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadPolicy',
+    metadata: { name },
+    spec: {
+      sources: [{ configMap: { name } }],
+      targets: { selector: { matchLabels: { app: name } } },
+      handle: { signal: { signal: 'SIGHUP', process: 'nginx' } },
+      waves: [
+        { upTo: 1, bake: '0s' },
+        { upTo: '100%', bake: '0s' },
+      ],
+    },
+  };
+}

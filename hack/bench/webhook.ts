@@ -1,0 +1,191 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Pod } from '../../lib/inject/inject.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
+import { type Cluster, openCluster } from '../../test/support/cluster.ts';
+import { kubectl } from '../../test/support/kubectl.ts';
+import { installOperator, type Operator } from '../../test/support/operator.ts';
+import { collectSpans } from './collector.ts';
+import { added, boundMs, type Histogram, histogramIn, meanMs, since } from './histogram.ts';
+import { largePod } from './large-pod.ts';
+import { median, p99 } from './median.ts';
+import type { Span } from './spans.ts';
+import type { Findings } from './table.ts';
+import { connectTraced } from './traced.ts';
+import { waitUntil } from './wait-until.ts';
+
+const NAMESPACE = 'webhook';
+const CREATES = Number(process.env.CREATES ?? 1000);
+const ROUNDS = Number(process.env.ROUNDS ?? 3);
+const WARM_UP = 300;
+const PROMISED_MS = 10;
+const INJECT = { 'fleetreload.dev/inject': 'true' };
+/** Where hack/make/bench.sh lets the API server send its spans. It does so every 5 s. */
+const SPANS = 'dist/bench/spans.sock';
+const SENT_MS = 6_000;
+
+type Sized = { readonly name: string; readonly pod: Pod; readonly creates: number };
+
+const APP = { name: 'app-0', image: 'localhost/none:1', volumeMounts: [{ name: 'conf', mountPath: '/etc/app' }] };
+const SMALL: Sized = {
+  name: 'small',
+  creates: CREATES,
+  pod: {
+    metadata: { labels: { app: 'small' } },
+    spec: {
+      securityContext: { runAsUser: 101 },
+      containers: [APP],
+      volumes: [{ name: 'conf', configMap: { name: 'config-0' } }],
+    },
+  },
+};
+/** Of some 330 kB, which the API server itself takes its time for. */
+const LARGE: Sized = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod('large') };
+
+/** What the webhook adds to the creation of a pod, by the API server's own measure and by ours, beside the same pods that do not ask for it. */
+export async function webhookBench(): Promise<Findings> {
+  const cluster = await openCluster();
+  const traced = await connectTraced();
+  const collector = await collectSpans(SPANS, isCall);
+  try {
+    const operator = await installOperator(cluster);
+    await makePolicies(cluster);
+    const rounds: Round[] = [];
+    for (const sized of [SMALL, LARGE]) {
+      await waitUntil(`a ${sized.name} pod is injected, and the API server sends its spans`, async () => {
+        return (await create(traced, sized.pod, INJECT)).isInjected && collector.spans.length > 0;
+      });
+      await inTurn(traced, sized.pod, Math.min(WARM_UP, sized.creates));
+      for (let round = 1; round <= ROUNDS; round++) rounds.push(await measure(traced, operator, sized));
+    }
+    await sleep(SENT_MS);
+    return findings(rounds, collector.spans);
+  } finally {
+    collector.close();
+    await traced.close();
+    await cluster.kube.remove(`/api/v1/namespaces/${NAMESPACE}`);
+    await cluster.close();
+  }
+}
+
+type Created = { readonly isInjected: boolean; readonly ms: number };
+type Round = {
+  readonly name: string;
+  readonly startMs: number;
+  readonly endMs: number;
+  readonly asking: readonly Created[];
+  readonly others: readonly Created[];
+  readonly byWebhook: Histogram;
+};
+
+async function measure(kube: Kube, operator: Operator, { name, pod, creates }: Sized): Promise<Round> {
+  const before = await byWebhook(operator);
+  const startMs = Date.now();
+  const { asking, others } = await inTurn(kube, pod, creates);
+  return { name, startMs, endMs: Date.now(), asking, others, byWebhook: since(before, await byWebhook(operator)) };
+}
+
+/** One of each in turn, so that both find the machine equally busy. */
+async function inTurn(kube: Kube, pod: Pod, times: number): Promise<Pick<Round, 'asking' | 'others'>> {
+  const asking: Created[] = [];
+  const others: Created[] = [];
+  for (let i = 0; i < times; i++) {
+    asking.push(await create(kube, pod, INJECT));
+    others.push(await create(kube, pod, {}));
+  }
+  return { asking, others };
+}
+
+/** All of it but that it is kept: a dry run goes through admission, and needs no node. */
+async function create(kube: Kube, { metadata, spec }: Pod, more: Readonly<Record<string, string>>): Promise<Created> {
+  const body = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'tried-', labels: { ...metadata?.labels, ...more } }, spec };
+  const start = performance.now();
+  const made = await kube.create<Pod>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, { query: { dryRun: 'All' } });
+  const ms = performance.now() - start;
+  return { isInjected: made.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER, ms };
+}
+
+/** The API server's own span of a call of our webhook: the review goes out, `Request completed`, `Patch applied`. */
+function isCall({ name, attributes }: Span): boolean {
+  return name === 'Call mutating webhook' && attributes['webhook'] === 'inject.fleetreload.dev';
+}
+
+/** Of both replicas: the API server asks any of them. */
+async function byWebhook({ webhooks }: Operator): Promise<Histogram> {
+  const pages = webhooks().map(async ({ status }) => await (await fetch(`http://${status?.podIP}:9090/metrics`)).text());
+  return added((await Promise.all(pages)).map((page) => histogramIn(page, 'injection_duration_seconds')));
+}
+
+function findings(all: readonly Round[], spans: readonly Span[]): Findings {
+  const rounds = all.map((round) => ({ ...round, calls: callsOf(round, spans) }));
+  const ms = (value: number) => value.toFixed(1);
+  const clock = (created: readonly Created[], of: (values: readonly number[]) => number) => ms(of(created.map((each) => each.ms)));
+  return {
+    tables: [
+      {
+        title: 'Injection by the webhook',
+        says: `Dry-run creates, one after another, in turn with as many of the same pod that does not ask for the sidecar; a row a round, times in ms. A small pod has one volume, a large one 30 containers, 40 volumes and 3,000 variables (330 kB). Answered: by the API server's own spans, from the review that it sends to the answer that it has read; then it applies the patch. By the webhook: its own histogram, of both replicas. Promised: an answer within ${PROMISED_MS} ms (p99).`,
+        columns: [
+          'pod',
+          'calls',
+          'answered: p50',
+          'p99',
+          'max',
+          'with the patch: p50',
+          'p99',
+          'by the webhook: mean',
+          'p99',
+          'creating it: median',
+          'p99',
+          'without webhook: median',
+          'p99',
+        ],
+        rows: rounds.map(({ name, asking, others, calls, byWebhook }) => {
+          const answered = calls.map(({ startMs, endMs, events }) => (events['Request completed'] ?? endMs) - startMs);
+          const patched = calls.map(({ startMs, endMs }) => endMs - startMs);
+          return [
+            name,
+            calls.length,
+            ms(median(answered)),
+            ms(p99(answered)),
+            ms(Math.max(...answered)),
+            ms(median(patched)),
+            ms(p99(patched)),
+            meanMs(byWebhook).toFixed(2),
+            boundMs(byWebhook, 0.99),
+            clock(asking, median),
+            clock(asking, p99),
+            clock(others, median),
+            clock(others, p99),
+          ];
+        }),
+      },
+    ],
+    broken: rounds.flatMap(({ name, asking, others, calls }) => [
+      ...(asking.every(({ isInjected }) => isInjected) ? [] : [`a ${name} pod that asked for the sidecar came without it`]),
+      ...(others.some(({ isInjected }) => isInjected) ? [`a ${name} pod that did not ask for the sidecar has it`] : []),
+      ...(calls.length === asking.length ? [] : [`the webhook was called ${calls.length} times for ${asking.length} ${name} pods`]),
+    ]),
+  };
+}
+
+/** They come seconds later, but say when they were. */
+function callsOf(round: Round, spans: readonly Span[]): readonly Span[] {
+  return spans.filter(({ startMs }) => startMs >= round.startMs && startMs < round.endMs);
+}
+
+async function makePolicies({ kube }: Cluster): Promise<void> {
+  await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
+  await kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
+  for (const app of ['small', 'large'])
+    await kube.create(`/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`, {
+      apiVersion: 'fleetreload.dev/v1alpha1',
+      kind: 'ReloadPolicy',
+      metadata: { name: app },
+      spec: {
+        sources: Array.from({ length: 16 }, (_, i) => ({ configMap: { name: `config-${i}` } })),
+        targets: { selector: { matchLabels: { app } } },
+        handle: { signal: { container: 'app-0', process: 'nginx' } },
+      },
+    });
+}

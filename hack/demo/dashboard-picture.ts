@@ -1,0 +1,33 @@
+/** The screenshots of `kubectl reload dashboard` in docs/pictures, as Chromium shows it. The shops are made up, and the page is the real one. */
+
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { openDashboard } from '../../cli/dashboard/dashboard.ts';
+import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
+import { openBrowser, openTab } from '../../test/support/browser.ts';
+
+/** `last`: the part of the page that is there last. */
+const PICTURES = [
+  { path: 'docs/pictures/dashboard.png', shop: () => aBakingShop(14), colorScheme: 'light', last: '.chart' },
+  { path: 'docs/pictures/dashboard-failed.png', shop: () => aFailedShop(3000), colorScheme: 'dark', last: '.legend .failed' },
+] as const;
+
+const browser = await openBrowser();
+const ended = new AbortController();
+try {
+  for (const { path, shop, colorScheme, last } of PICTURES) {
+    const { url } = await openDashboard(shop(), 'shop', { port: 0, canAct: true, signal: ended.signal });
+    const { page } = await openTab(browser, url, { colorScheme, reducedMotion: 'reduce' });
+    // The colours of 3,000 pods take a minute: their logs are read in turns.
+    page.setDefaultTimeout(300_000);
+    for (const part of ['.deeds', '.diff', last]) await page.locator(part).waitFor();
+    await page.locator('.legend .unknown').waitFor({ state: 'detached' });
+    // With 256 colours the file has a third of the size.
+    writeFileSync(path, execFileSync('pngquant', ['--nofs', '--strip', '-'], { input: await page.screenshot({ fullPage: true }) }));
+    await page.close();
+    console.log(path);
+  }
+} finally {
+  ended.abort();
+  await browser.close();
+}

@@ -1,0 +1,47 @@
+/** The host of the models' files, on this machine: pods reach it over HTTPS. */
+
+import { createHash } from 'node:crypto';
+import { createServer } from 'node:https';
+import { testCa } from '../../../sidecar/test/certificate.ts';
+import { tritonFiles } from '../../../test/models/servers.ts';
+
+/** What each version answers, as the body of a Python function; null: its code is broken. */
+export const VERSIONS: Readonly<Record<string, string | null>> = {
+  1: 'return 1',
+  2: 'return 1.05',
+  3: null,
+  4: 'return 5',
+  5: 'time.sleep(90); return 1',
+};
+
+export type Host = {
+  readonly ca: string;
+  /** Of `model.json`. */
+  readonly pointer: (version: string) => string;
+};
+
+export async function openHost(address: string, signal: AbortSignal): Promise<Host> {
+  const { ca, issue } = await testCa();
+  const files = new Map<string, string>(
+    Object.entries(VERSIONS).flatMap(([version, body]) =>
+      Object.entries(tritonFiles(body)).map(([path, text]) => [`/${version}/${path}`, text] as const),
+    ),
+  );
+  const server = createServer(await issue([address]), ({ url = '' }, response) => {
+    const text = files.get(url);
+    response.writeHead(text === undefined ? 404 : 200).end(text);
+  });
+  await new Promise<void>((resolve) => server.listen(0, address, resolve));
+  signal.addEventListener('abort', () => server.close());
+  const { port } = server.address() as { readonly port: number };
+  const pointer = (version: string) => {
+    const own = [...files].filter(([at]) => at.startsWith(`/${version}/`));
+    const listed = own.map(([at, text]) => ({
+      path: at.slice(version.length + 2),
+      uri: `https://${address}:${port}${at}`,
+      sha256: createHash('sha256').update(text).digest('hex'),
+    }));
+    return JSON.stringify({ name: 'fraud', version, files: listed });
+  };
+  return { ca, pointer };
+}

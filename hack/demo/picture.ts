@@ -1,0 +1,62 @@
+/**
+ * The terminal in README.md: the bad edit of docs/quickstart.md, with what a test on a real cluster saw (test/disruptive/docs.test.ts). `make generate` draws it.
+ */
+
+import { writeFileSync } from 'node:fs';
+import { blocksOf } from '../../test/support/pages.ts';
+
+const PAGE = 'docs/quickstart.md';
+const PICTURE = 'docs/pictures/bad-edit.svg';
+const MISTAKE = 'keepalive_timeot';
+const COLUMNS = 100;
+const [CHARACTER, LINE, MARGIN] = [7.83, 19, 18];
+
+type Line = { readonly kind: 'typed' | 'printed' | 'mistake'; readonly text: string };
+
+export function picture(): string {
+  const blocks = blocksOf(PAGE);
+  const at = blocks.findIndex(({ text }) => text.includes(MISTAKE));
+  const typed = commandsIn(blocks[at]?.text ?? '');
+  const printed = (blocks[at + 1]?.text ?? '').trimEnd().split('\n');
+  if (typed.length !== printed.length) throw new Error(`${PAGE}: each command of the bad edit has to print one line`);
+  const lines = typed.flatMap((command, i) => {
+    // It prints nothing that a reader needs.
+    if (command.startsWith('kubectl wait')) return [];
+    const rows = `$ ${command}`.split('\n').flatMap(wrapped);
+    return [
+      ...rows.map((text): Line => ({ kind: text.includes(MISTAKE) ? 'mistake' : 'typed', text })),
+      ...wrapped(printed[i] ?? '').map((text): Line => ({ kind: 'printed', text })),
+    ];
+  });
+  return drawn(lines);
+}
+
+/** A command goes on to the end of its heredoc. */
+function commandsIn(text: string): readonly string[] {
+  return text.match(/^.*<<'YAML'\n[\s\S]*?^YAML$|^.+$/gm) ?? [];
+}
+
+/** At blanks. */
+function wrapped(text: string): readonly string[] {
+  if (text.length <= COLUMNS) return [text];
+  const at = text.lastIndexOf(' ', COLUMNS);
+  return [text.slice(0, at), ...wrapped(`  ${text.slice(at + 1)}`)];
+}
+
+function drawn(lines: readonly Line[]): string {
+  const [width, height] = [Math.ceil(COLUMNS * CHARACTER + 2 * MARGIN), lines.length * LINE + 2 * MARGIN];
+  const rows = lines.map(
+    ({ kind, text }, i) => `  <text class="${kind}" x="${MARGIN}" y="${MARGIN + 14 + i * LINE}">${escaped(text)}</text>\n`,
+  );
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="ui-monospace, Menlo, Consolas, 'DejaVu Sans Mono', monospace" font-size="13" xml:space="preserve">
+  <style>text { white-space: pre } .typed { fill: #f0f6fc } .printed { fill: #7ee787 } .mistake { fill: #ff7b72 }</style>
+  <rect width="${width}" height="${height}" rx="8" fill="#161b22"/>
+${rows.join('')}</svg>
+`;
+}
+
+function escaped(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+}
+
+if (import.meta.main) writeFileSync(PICTURE, picture());

@@ -1,0 +1,99 @@
+/** `docs/pictures/trace.svg`: the trace of a rollout, as stores of traces show it. The fleet is made up; the rollout and its spans are the operator's own. `make generate` draws it. */
+
+import { writeFileSync } from 'node:fs';
+import type { Span } from '../../operator/report/traces/span.ts';
+import { aFleet, aPolicy, change } from '../../test/fleet/index.ts';
+import { trace } from '../../test/fleet/trace.ts';
+
+const PICTURE = 'docs/pictures/trace.svg';
+/** In seconds. */
+const APPROVED = 15;
+const REFUSAL = 'unknown key "timeot"';
+const [WIDTH, NAMES, ROW, MARGIN] = [820, 250, 24, 16];
+
+export function tracePicture(): string {
+  return drawn(rowsOf(spansOfRollout(), null, 0));
+}
+
+/** Wave 2 needs an approval. Then a pod refuses the edit. */
+function spansOfRollout(): readonly Span[] {
+  const wave = { bakeMs: 6_000, approval: false, spread: null };
+  const waves = [
+    { ...wave, upTo: 1 },
+    { ...wave, upTo: '100%', approval: true },
+  ] as const;
+  const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'errors' }] as never }));
+  fleet.reconcile();
+  for (const { name } of fleet.members.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
+  fleet.reconcile();
+  fleet.source = { kind: 'present', revision: 'r2' };
+  return trace(fleet, 40, {
+    answer: ({ name, asked }, second) => {
+      const isRefusal = name === 'pod-3' && second >= APPROVED && asked?.revision === 'r2';
+      const stepsMs = { assign: 40, swap: 5, fire: 30, verify: 125 + 90 * Number(name.at(-1)), ...(isRefusal && { back: 150 }) };
+      return { tookMs: Object.values(stepsMs).reduce((sum, ms) => sum + ms), stepsMs, ...(isRefusal && { refusal: REFUSAL }) };
+    },
+    happen: (second) => {
+      const approve = second < APPROVED ? null : { by: 'alice', reason: null, wave: 2 };
+      fleet.verbs = { abort: null, pause: null, promote: null, approve };
+    },
+  });
+}
+
+type Row = { readonly span: Span; readonly depth: number };
+
+/** As in a store of traces, not all rows are unfolded: the steps show for the canary, and for the pod that refused. */
+function rowsOf(spans: readonly Span[], above: string | null, depth: number): readonly Row[] {
+  return spans
+    .filter(({ parentId }) => parentId === above)
+    .toSorted((a, b) => a.start - b.start || b.end - a.end)
+    .flatMap((span) => {
+      const isFolded = span.name === 'reload' && span.error === null && span !== spans.find(({ name }) => name === 'reload');
+      return [{ span, depth }, ...(isFolded ? [] : rowsOf(spans, span.spanId, depth + 1))];
+    });
+}
+
+function drawn(rows: readonly Row[]): string {
+  const [root] = rows;
+  if (root === undefined) throw new Error('there is no trace');
+  const { start, end } = root.span;
+  const scale = (WIDTH - NAMES - 2 * MARGIN - 70) / (end - start);
+  const height = rows.length * ROW + 2 * MARGIN;
+  const lines = rows.map(({ span, depth }, i) => {
+    const [x, y, width] = [NAMES + MARGIN + (span.start - start) * scale, MARGIN + i * ROW, Math.max(2, (span.end - span.start) * scale)];
+    const kind = span.error === null ? 'good' : 'bad';
+    const pod = span.fields['k8s.pod.name'];
+    const says = [lasted(span.end - span.start), ...(pod === undefined ? [] : [pod, ...(span.error === null ? [] : [span.error])])].join(
+      ', ',
+    );
+    // Where there is no room behind a bar, its words stand before it.
+    const [at, anchor] = x + width > WIDTH - 200 && x > NAMES + 200 ? [x - 6, 'end'] : [x + width + 6, 'start'];
+    return `  <text class="text" x="${MARGIN + depth * 16}" y="${y + 16}">${span.name}</text>
+  <rect class="${kind}" x="${round(x)}" y="${y + 5}" width="${round(width)}" height="14" rx="2"/>
+  <text class="soft" x="${round(at)}" y="${y + 16}" text-anchor="${anchor}" font-size="12">${escaped(says)}</text>
+`;
+  });
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" role="img" aria-labelledby="title" font-family="system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif" font-size="13">
+  <title id="title">The trace of a rollout: two waves with their pods and gates, the wait for an approval, and a pod that refused</title>
+  <style>
+    .page { fill: #ffffff; stroke: #d0d7de } .text { fill: #1f2328 } .soft { fill: #59636e } .good { fill: #1a7f37 } .bad { fill: #cf222e }
+    @media (prefers-color-scheme: dark) { .page { fill: #0d1117; stroke: #3d444d } .text { fill: #f0f6fc } .soft { fill: #9198a1 } .good { fill: #3fb950 } .bad { fill: #f85149 } }
+  </style>
+  <rect class="page" x="0.5" y="0.5" width="${WIDTH - 1}" height="${height - 1}" rx="8"/>
+${lines.join('')}</svg>
+`;
+}
+
+function escaped(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+}
+
+function round(value: number): number {
+  return Math.round(value * 10) / 10;
+}
+
+function lasted(ms: number): string {
+  return ms < 1000 ? `${ms} ms` : `${round(ms / 1000)} s`;
+}
+
+if (import.meta.main) writeFileSync(PICTURE, tracePicture());

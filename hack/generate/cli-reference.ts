@@ -1,0 +1,21 @@
+import { commands } from '../../cli/command-table.ts';
+import type { Help } from '../../cli/commands/command.ts';
+
+/** What docs/kubectl-reload.md says of each command, made of its help. */
+export function reference(): string {
+  return commands.map(({ help }) => section(help)).join('\n');
+}
+
+function section({ usage, says, example, options = [], exitCodes }: Help): string {
+  const rows = options.map(({ flags, description, argChoices, defaultValue }) => {
+    const choices = argChoices ? `: ${argChoices.join(', ')}` : '';
+    const preset = defaultValue === undefined ? '' : `; default ${String(defaultValue)}`;
+    return `| \`${flags}\` | ${description}${choices}${preset} |\n`;
+  });
+  return [
+    `### \`${usage}\`\n\n${says[0]?.toUpperCase()}${says.slice(1)}.\n`,
+    `\n\`\`\`sh\n${example}\n\`\`\`\n`,
+    ...(rows.length > 0 ? [`\n| option | what it does |\n|---|---|\n${rows.join('')}`] : []),
+    ...(exitCodes ? [`\nExit codes: ${exitCodes}\n`] : []),
+  ].join('');
+}

@@ -1,0 +1,58 @@
+/** The CustomResourceDefinitions and their reference pages. `node hack/generate/crds.ts` writes them; twice gives the same bytes. */
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { stringify } from 'yaml';
+import { GATES } from '../../crds/gates/gates.ts';
+import { HANDLES } from '../../crds/handles/handle.ts';
+import { definition } from '../../crds/definition.ts';
+import { externalConfigKind } from '../../crds/external-config.ts';
+import { GROUP, type Kind } from '../../crds/kind.ts';
+import { reference } from './api-reference.ts';
+import { reloadKind } from '../../crds/reload.ts';
+import { reloadPolicyKind } from '../../crds/reload-policy.ts';
+
+export type Generated = { readonly path: URL; readonly text: string };
+
+export const KINDS: readonly Kind[] = [reloadPolicyKind, reloadKind, externalConfigKind];
+
+export function generated(): readonly Generated[] {
+  return [...KINDS.flatMap(filesOf), guide()];
+}
+
+function filesOf(kind: Kind): readonly Generated[] {
+  const name = `${GROUP}_${kind.plural}.yaml`;
+  const text = `${MADE_BY}${stringify(definition(kind), { lineWidth: 0 })}`;
+  return [
+    { path: fromRoot(`crds/${name}`), text },
+    { path: fromRoot(`charts/fleet-reload/definitions/${name}`), text },
+    { path: fromRoot(`docs/reference/${kind.singular}.md`), text: reference(kind) },
+  ];
+}
+
+/** The page on when to use which field is written by hand, but for what the kinds say of themselves. */
+function guide(): Generated {
+  const path = fromRoot('docs/reloadpolicy.md');
+  const rows = Object.entries(HANDLES).map(
+    ([name, { docs }]) => `| [\`${name}\`](reference/reloadpolicy.md#spec.handle.${name}) | ${docs.when} | ${docs.needs} |`,
+  );
+  const handles = ['| field | when | what the pod needs |', '|---|---|---|', ...rows];
+  const gates = Object.entries(GATES).map(
+    ([name, { docs }]) => `- [\`gates.${name}\`](reference/reloadpolicy.md#spec.gates.${name}): ${docs}`,
+  );
+  return { path, text: within(within(readFileSync(path, 'utf8'), 'handles', handles), 'gates', gates) };
+}
+
+/** The page with these lines between its comments `<!-- what: … -->` and `<!-- end -->`. */
+function within(page: string, what: string, lines: readonly string[]): string {
+  const [start = '', ...rest] = page.split(new RegExp(`(<!-- ${what}: .* -->\\n)`));
+  const [comment = '', after = ''] = rest;
+  return `${start}${comment}\n${lines.join('\n')}\n\n${after.slice(after.indexOf('<!-- end -->'))}`;
+}
+
+const MADE_BY = '# Made by hack/generate/crds.ts from the zod types in crds/: change those.\n';
+
+function fromRoot(path: string): URL {
+  return new URL(`../../${path}`, import.meta.url);
+}
+
+if (import.meta.main) for (const { path, text } of generated()) writeFileSync(path, text);

@@ -1,0 +1,58 @@
+/** The programs that have images: their source files, their paths in the image, and how node runs them there. */
+
+import { join } from 'node:path';
+import type { Base, Image } from './archive.ts';
+import { type Bundle, bundled } from './bundle.ts';
+import { OPERATOR_ENV, OPERATOR_FLAGS } from './operator-process.ts';
+import { SIDECAR_ENV, SIDECAR_FLAGS } from './sidecar-process.ts';
+
+export type Program = {
+  /** By their paths in the image. */
+  readonly files: Readonly<Record<string, () => Promise<Bundle>>>;
+  /** The file that is run. */
+  readonly path: string;
+  readonly flags: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+};
+
+const source = (path: string) => join(import.meta.dirname, '../..', path);
+
+export const PROGRAMS = {
+  /** As ESM: 117 MB of RSS beside a cluster of ten members, 119 MB as CommonJS. */
+  operator: {
+    files: {
+      'app/operator.mjs': () => bundled(source('operator/main.ts'), 'esm'),
+      'app/schema-program.mjs': () => bundled(source('lib/preflight/schema-program.ts'), 'esm'),
+      'app/webhook.mjs': () => bundled(source('operator/webhook-main.ts'), 'esm'),
+      'app/external.mjs': () => bundled(source('external/main.ts'), 'esm'),
+      'app/broker-thread.mjs': () => bundled(source('external/events/broker-thread.ts'), 'esm'),
+    },
+    path: 'app/operator.mjs',
+    flags: OPERATOR_FLAGS,
+    env: OPERATOR_ENV,
+  },
+  sidecar: {
+    files: { 'app/sidecar.cjs': () => bundled(source('sidecar/program.ts'), 'cjs') },
+    path: 'app/sidecar.cjs',
+    flags: SIDECAR_FLAGS,
+    env: SIDECAR_ENV,
+  },
+} as const satisfies Readonly<Record<string, Program>>;
+
+/** What the image has beside its base. */
+export async function bundledFiles({ files }: Program): Promise<readonly (Bundle & { readonly path: string })[]> {
+  return await Promise.all(Object.entries(files).map(async ([path, made]) => ({ path, ...(await made()) })));
+}
+
+export function imageOf({ path, flags, env }: Program, files: Image['files'], ref: string, base: Base): Image {
+  return {
+    ref,
+    base,
+    files,
+    // SIGUSR1 would open node's inspector, and who reaches that runs what they like.
+    entrypoint: ['/usr/bin/node', '--disable-sigusr1', ...flags, `/${path}`],
+    env: Object.entries(env).map(([key, value]) => `${key}=${value}`),
+    user: '65532',
+    dir: '/app',
+  };
+}

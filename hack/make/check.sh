@@ -1,0 +1,17 @@
+#!/bin/bash
+# check.sh: all that CI runs: the static checks, and `make test`. No keyboard, a fresh clone, root.
+. "$(dirname "$0")/lib.sh"
+needs cluster; packages
+cd "$ROOT"
+step() { echo "── $*"; "$@"; }
+step node hack/generate/crds.ts
+step node hack/generate/chart-readme.ts
+step node hack/generate/metrics-reference.ts
+step node hack/generate/conditions-reference.ts
+step git diff --exit-code -- crds docs/reference charts || { echo 'The generated files are not those of the sources: commit what `make generate` wrote.' >&2; exit 1; }
+step tsc --noEmit
+step oxlint --type-aware
+step biome format
+step node hack/release/audit.ts
+echo "── static: $(passed $SECONDS)"
+exec hack/make/test.sh

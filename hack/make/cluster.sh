@@ -1,0 +1,44 @@
+# cluster.sh: a real one-node Kubernetes with our images in it. Sourced. The verbs are those of test/cluster.
+
+# cluster_up NAME...: clusters with our images, side by side, and nothing of ours installed. Exports KUBECONFIG, KUBECTL, HELM, CLUSTER of the first.
+cluster_up() {
+  binaries; images
+  progress "starting Kubernetes ($*)" cluster_start "$@"
+  cluster_env "$1"
+}
+cluster_start() {
+  local name logs failed=''; logs=$(mktemp -d); declare -A started
+  for name; do
+    { "$ROOT/test/cluster/up.sh" --name "$name" && "$ROOT/test/cluster/images.sh" --name "$name" node nginx "$ROOT"/dist/images/*.tar; } >"$logs/$name" 2>&1 &
+    started[$name]=$!
+  done
+  for name; do wait "${started[$name]}" || failed+=" $name"; done
+  for name in $failed; do echo "cluster $name:"; cat "$logs/$name"; done
+  rm -rf "$logs"; [ -z "$failed" ]
+}
+
+# cluster_fresh NAME...: the same, from nothing; what a killed run left is cleared. They end with this script unless KEEP=1.
+cluster_fresh() {
+  local name; for name; do cluster_down "$name"; done
+  for name; do [[ $AT_EXIT == *"cluster_end $name;"* ]] || on_exit "cluster_end $name"; done
+  cluster_up "$@"
+}
+
+cluster_end() {
+  if [ -n "${KEEP:-}" ]; then echo "Kept: export KUBECONFIG=$(kubeconfig "$1"); end it with test/cluster/down.sh --name $1"; else cluster_down "$1"; fi
+}
+cluster_down() { "$ROOT/test/cluster/down.sh" --name "$1"; }
+
+cluster_env() {
+  export CLUSTER=$1 KUBECONFIG KUBECTL HELM
+  KUBECONFIG=$(kubeconfig "$1")
+  KUBECTL=$BIN/kubectl HELM=$BIN/helm
+}
+
+kubeconfig() { echo "${XDG_STATE_HOME:-${HOME:-/root}/.local/state}/fleet-reload/$1/kubeconfig"; }
+
+# images [--whole]: the operator's and the sidecar's, made where their code changed.
+images() {
+  progress 'the base image' "$ROOT/test/cluster/images.sh" --make node
+  progress 'our images' node "$ROOT/hack/images/build.ts" "$@"
+}

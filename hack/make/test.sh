@@ -1,0 +1,24 @@
+#!/bin/bash
+# test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. It ends after the first tier that fails.
+# test.sh --all: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the last cluster, which is named test.
+. "$(dirname "$0")/lib.sh"
+all=''; [ "${1:-}" != --all ] || all=1
+if [ -n "$all" ]; then needs go; export HYGIENE=1; else needs cluster; fi
+alone test; packages
+cd "$ROOT"; . hack/make/tiers.sh; begin_tests
+
+tier units
+tier simulations
+cluster_fresh test
+tier api
+progress 'installing the operator' node test/support/install-shared.ts
+tier promises
+[ -n "$all" ] || { tier new_operator; exit; }
+
+for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
+failed=0
+for name in e2e hygiene slow; do tier $name || failed=1; done
+# Tests that change or kill the operator or the API server get a cluster of their own.
+cluster_fresh test
+for name in integration disruptive hygiene; do tier $name || failed=1; done
+exit $failed

@@ -1,0 +1,59 @@
+# tiers.sh: the tiers of tests, each as a call of `node --test`. Sourced, in the project's root. CONTRIBUTING.md says what belongs into which tier.
+
+# begin_tests: from now on the script ends with the failures and the counts of all tiers.
+begin_tests() {
+  mkdir -p dist; export TEST_RESULTS=$ROOT/dist/test-results.jsonl; : >"$TEST_RESULTS"
+  on_exit 'node test/reporter.ts || exit 1'
+}
+
+# tier NAME: runs the function NAME, and says how long it took.
+tier() {
+  local began=$SECONDS failed=0
+  echo; echo "── $1"
+  "$1" || failed=1
+  echo "── $1: $(passed $((SECONDS - began)))"
+  return $failed
+}
+
+# node_test MINUTES ARG...: one run of `node --test`. A run that hangs is ended after MINUTES, and Node then names the tests that still ran.
+node_test() {
+  local minutes=$1 status=0; shift
+  timeout --foreground --kill-after=10 "${minutes}m" node --test --test-force-exit --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
+  [ $status != 124 ] || echo "This run of the tests was ended after $minutes minutes: $*" >&2
+  return $status
+}
+
+PROGRAMS_WITH_TESTS='{crds,lib,operator,sidecar,external,cli,hack}'
+
+# Most unit tests take less time than a process needs to start, so many files share a process. Many tests wait, so each core gets two processes.
+units() {
+  local shards=$((2 * $(nproc))) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
+  for shard in $(seq $shards); do
+    node_test 10 --import=./test/fixed-seed.ts --test-isolation=none --test-shard="$shard/$shards" \
+      "$PROGRAMS_WITH_TESTS/**/$name" "test/$name" "test/{fleet,old-sidecars,outages,scenarios,support}/**/$name" &
+    pids+=($!)
+  done
+  for shard in "${pids[@]}"; do wait "$shard" || failed=1; done
+  return $failed
+}
+# These keep a core busy, or measure memory: each file has a process of its own.
+simulations() { node_test 10 --test-concurrency="$(nproc)" 'test/{simulation,fuzz}/*.test.ts' "$PROGRAMS_WITH_TESTS/**/*.memory.test.ts"; }
+slow() { node_test 15 --import=./test/fixed-seed.ts --test-concurrency="$(nproc)" '{sidecar,test}/*.slow.test.ts'; }
+
+# The tiers below need a cluster. `api` needs one without our chart.
+SIDE_BY_SIDE=--test-concurrency=$((2 * $(nproc)))
+api() { node_test 10 $SIDE_BY_SIDE 'test/api/*.test.ts'; }
+# These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
+promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/*.test.ts'; }
+e2e() { OPERATOR=shared node_test 40 $SIDE_BY_SIDE 'test/e2e/*.test.ts'; }
+# `account` installs the chart's admission policies for all namespaces, so it runs alone.
+integration() {
+  local failed=0
+  node_test 15 $SIDE_BY_SIDE 'test/integration/!(account).test.ts' || failed=1
+  node_test 5 test/integration/account.test.ts && return $failed
+}
+disruptive() { node_test 60 --test-concurrency=1 'test/disruptive/*.test.ts'; }
+# Promise I7 is about a new operator, so its one story cannot run beside others.
+new_operator() { OPERATOR=shared node_test 5 test/disruptive/new-operator.test.ts; }
+# These look through all that the stories before them have left on the cluster.
+hygiene() { node_test 10 --test-concurrency=1 'test/hygiene/*.test.ts'; }

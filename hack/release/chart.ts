@@ -1,0 +1,30 @@
+/** The chart as `helm package` would make it, with the digests of the images that it was released with: who installs it names a registry, and no tag. */
+
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { parseDocument } from 'yaml';
+import { type Entry, tar } from '../images/tar.ts';
+
+const CHARTS = join(import.meta.dirname, '../../charts');
+
+export function packagedChart(digests: { readonly operator: string; readonly sidecar: string }): Buffer {
+  const paths = globSync('fleet-reload/**/*.*', { cwd: CHARTS }).toSorted();
+  // Helm wants to read Chart.yaml first.
+  const entries = paths
+    .toSorted((a, b) => Number(b.endsWith('/Chart.yaml')) - Number(a.endsWith('/Chart.yaml')))
+    .map((path): Entry => {
+      const bytes = readFileSync(join(CHARTS, path));
+      return { path, bytes: path === 'fleet-reload/values.yaml' ? Buffer.from(released(bytes.toString(), digests)) : bytes };
+    });
+  return gzipSync(tar(entries));
+}
+
+function released(values: string, { operator, sidecar }: Parameters<typeof packagedChart>[0]): string {
+  const document = parseDocument(values);
+  for (const [path, digest] of [[['image'], operator] as const, [['sidecar', 'image'], sidecar] as const]) {
+    document.setIn([...path, 'tag'], '');
+    document.setIn([...path, 'digest'], digest);
+  }
+  return document.toString({ lineWidth: 0 });
+}

@@ -1,0 +1,135 @@
+/**
+ * Writes a release into dist/release: images, chart and plugin, each with what is in it and what it was made of. `make release` runs it.
+ * Nothing is pushed or signed. docs/publishing.md says how to do that.
+ */
+
+import { execFile, execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { gzip as gzipWith } from 'node:zlib';
+import { COMPLETE, wholePlugin } from './build-plugin.ts';
+import { archiveOfAll, type Base, digestOf } from '../images/archive.ts';
+import { bundledFiles, imageOf, PROGRAMS } from '../images/programs.ts';
+import { tar } from '../images/tar.ts';
+import { packagedChart } from './chart.ts';
+import { krewManifest } from './krew.ts';
+import { type Component, fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const OUT = join(ROOT, 'dist/release');
+const gzip = promisify(gzipWith);
+const run = promisify(execFile);
+const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
+const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim();
+
+const { version } = JSON.parse(read('package.json')) as { version: string };
+const notes = notesOf(read('CHANGELOG.md'), version);
+if (git('status', '--porcelain') !== '') throw new Error('there are changes that are in no commit: a release is made of one');
+const commit = git('rev-parse', 'HEAD');
+const npm = await npmComponents();
+
+rmSync(OUT, { recursive: true, force: true });
+mkdirSync(OUT, { recursive: true });
+const work = mkdtempSync(join(ROOT, 'dist/.release-'));
+try {
+  const digests = await images();
+  write(`fleet-reload-${version}.tgz`, packagedChart(digests), [], []);
+  await plugins();
+  writeFileSync(join(OUT, 'NOTES.md'), notes);
+  writeFileSync(
+    join(OUT, 'SHA256SUMS'),
+    readdirSync(OUT)
+      .toSorted()
+      .map((name) => `${sha256Of(readFileSync(join(OUT, name)))}  ${name}\n`)
+      .join(''),
+  );
+} finally {
+  rmSync(work, { recursive: true, force: true });
+}
+
+/** The digests by which a registry will know them. */
+async function images(): Promise<{ readonly operator: string; readonly sidecar: string }> {
+  const { packages } = JSON.parse(read('package-lock.json')) as { packages: Record<string, { version: string }> };
+  const node = packages['node_modules/node']?.version ?? '';
+  const bases: { readonly bytes: Buffer; readonly fetched: readonly Component[]; readonly base: Base }[] = [];
+  for (const architecture of ['amd64', 'arm64']) {
+    const folder = join(work, architecture);
+    await step(`the base for ${architecture}`, 'hack/release/base.sh', architecture, node, folder);
+    const layer = readFileSync(join(folder, 'layer.tar'));
+    const bytes = await gzip(layer);
+    const env = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'NODE_ENV=production'];
+    const fetched = rows(folder).map(([name = '', its = '', sha256 = '']) => fetchedComponent(name, its, sha256, architecture));
+    bases.push({ bytes, fetched, base: { digest: digestOf(bytes), unzipped: digestOf(layer), size: bytes.length, architecture, env } });
+  }
+  const fetched = bases.flatMap((base) => base.fetched);
+  const image = async (name: keyof typeof PROGRAMS) => {
+    const files = await bundledFiles(PROGRAMS[name]);
+    const ref = `fleet-reload-${name}:${version}`;
+    const made = archiveOfAll(bases.map(({ base, bytes }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]));
+    const inside = npm(files.flatMap(({ packages: its }) => its));
+    write(`fleet-reload-${name}-${version}.oci.tar`, made.bytes, [...fetched, ...inside], fetched, made.digest);
+    return made.digest;
+  };
+  return { operator: await image('operator'), sidecar: await image('sidecar') };
+}
+
+async function plugins(): Promise<void> {
+  const { bytes: source, packages } = await wholePlugin();
+  const file = join(work, 'plugin.mjs');
+  writeFileSync(file, source);
+  const folder = join(work, 'plugin');
+  await step('the plugin', 'hack/release/plugin.sh', file, folder);
+  const platforms = [];
+  for (const [platform = '', name = '', its = '', sha256 = ''] of rows(folder)) {
+    const program = { path: 'kubectl-reload', bytes: readFileSync(join(folder, platform)), runs: true };
+    const bytes = await gzip(tar([program, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), runs: true }]));
+    const fetched = [fetchedComponent(name, its, sha256, platform)];
+    const archive = `kubectl-reload-${version}-${platform}.tar.gz`;
+    platforms.push({ platform, archive, sha256: write(archive, bytes, [...fetched, ...npm(packages)], fetched) });
+  }
+  writeFileSync(join(OUT, 'reload.yaml'), krewManifest(version, platforms));
+}
+
+/** The file, and its papers beside it. An image's are of the digest that a registry gives it, and not of the archive's. */
+function write(name: string, bytes: Buffer, inside: readonly Component[], fetched: readonly Component[], digest?: string): string {
+  const sha256 = sha256Of(bytes);
+  const subject = { name: digest === undefined ? name : name.replace(/-[^-]*$/, ''), sha256: digest?.replace('sha256:', '') ?? sha256 };
+  writeFileSync(join(OUT, name), bytes);
+  writeFileSync(join(OUT, `${name}.sbom.json`), `${JSON.stringify(sbom(subject, version, inside), null, 2)}\n`);
+  writeFileSync(join(OUT, `${name}.provenance.json`), `${JSON.stringify(provenance(subject, version, commit, fetched), null, 2)}\n`);
+  console.log(name);
+  return sha256;
+}
+
+function sha256Of(bytes: Buffer): string {
+  return createHash('sha256').update(bytes).digest('hex');
+}
+
+/** What npm says of the packages with these names and versions. */
+async function npmComponents(): Promise<(packages: readonly string[]) => readonly Component[]> {
+  const { stdout } = await run('npm', ['sbom', '--omit=dev', '--package-lock-only', '--sbom-format=cyclonedx'], {
+    cwd: ROOT,
+    maxBuffer: 1 << 26,
+  });
+  const { components } = JSON.parse(stdout) as { components: readonly Component[] };
+  const known = new Map(components.map((component) => [component['bom-ref'], component]));
+  return (packages) =>
+    packages.map((name) => known.get(name) ?? failed(`${name} is in a bundle, and no dependency of package.json has it`));
+}
+
+/** What it prints is how far we are. */
+async function step(what: string, program: string, ...args: readonly string[]): Promise<void> {
+  console.log(what);
+  await run(join(ROOT, program), args, { cwd: ROOT });
+}
+
+function rows(folder: string): readonly (readonly string[])[] {
+  const lines = readFileSync(join(folder, 'packages.tsv'), 'utf8').trim().split('\n');
+  return lines.map((line) => line.split('\t'));
+}
+
+function failed(because: string): never {
+  throw new Error(because);
+}

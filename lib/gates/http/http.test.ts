@@ -1,0 +1,265 @@
+import assert from 'node:assert/strict';
+import type http from 'node:http';
+import { test, type TestContext } from 'node:test';
+import { issue, makeAuthority } from '../../pki/certificates.ts';
+import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
+import { slots } from '../../limits/concurrency.ts';
+import { openAsk } from '../../http/ask.ts';
+import { openShares } from '../../../operator/gates/shares.ts';
+import type { Edge } from '../gate.ts';
+import { type Expression, expressionOf, httpGate } from './http.ts';
+import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
+
+const answers: readonly [string, object, string, string | null][] = [
+  ['2xx is enough where nothing must match', {}, '204 ', null],
+  ['an error has its first line', {}, '500 out of memory\nat line 7', 'web-1:8080/health answered 500: out of memory'],
+  ['an error may be silent', {}, '503 ', 'web-1:8080/health answered 503'],
+  ['a redirect is not right', {}, '301 moved', 'web-1:8080/health answered 301: redirects are not followed'],
+  ['what an app says is escaped', {}, '500 \u001b[31mred', 'web-1:8080/health answered 500: \\u001b[31mred'],
+  ['what an app says is cut', {}, `500 ${'x'.repeat(500)}`, `web-1:8080/health answered 500: ${'x'.repeat(126)}…`],
+  ['the body matches, trimmed', { expect: { matches: '^ok$' } }, '200  ok\n', null],
+  ['the body does not match', { expect: { matches: '^ok$' } }, '200 warming', 'web-1:8080/health answered "warming", which does not match'],
+  [
+    'the value at a path matches',
+    { expect: { jsonPath: "$.checks[0]['config state']", matches: '^ok$' } },
+    '200 {"checks":[{"config state":"ok"}]}',
+    null,
+  ],
+  ['a value that is no text matches as JSON has it', { expect: { jsonPath: '$.ready', matches: '^true$' } }, '200 {"ready":true}', null],
+  [
+    'nothing is at the path',
+    { expect: { jsonPath: '$.state', matches: 'ok' } },
+    '200 {"status":"ok"}',
+    'web-1:8080/health answered 200, and there is nothing at $.state',
+  ],
+  [
+    'what an object inherits is not in it',
+    { expect: { jsonPath: '$.constructor', matches: '.' } },
+    '200 {}',
+    'web-1:8080/health answered 200, and there is nothing at $.constructor',
+  ],
+  [
+    'what is no JSON has no value',
+    { expect: { jsonPath: '$.state', matches: 'ok' } },
+    '200 ok',
+    'web-1:8080/health answered 200, and there is nothing at $.state',
+  ],
+  [
+    'a large expression looks at no large answer',
+    { expect: { matches: '(a[ab]{900}c|b[ab]{900}c)' } },
+    `200 ${'ab'.repeat(2000)}`,
+    'web-1:8080/health answered 4000 characters, too many for this expression: use jsonPath, or a shorter one',
+  ],
+];
+for (const [title, spec, answer, expected] of answers) {
+  test(title, async (t) => {
+    const { outcome } = await measured(t, spec, (_, response) => {
+      response.writeHead(Number(answer.slice(0, 3))).end(answer.slice(4));
+    });
+    assert.equal(outcome.kind === 'answers' && outcome.asked.join(), 'uid-1');
+    assert.deepEqual(wrongOf(outcome), expected === null ? [] : [expected]);
+  });
+}
+
+test('words of an app with a Secret are not repeated', async (t) => {
+  const secret = { sources: [{ secret: { name: 'tls' } }] };
+  const failing = await measured(t, {}, (_, response) => response.writeHead(500).end('bad password hunter2'), secret);
+  assert.deepEqual(wrongOf(failing.outcome), ['web-1:8080/health answered 500']);
+  const other = await measured(t, { expect: { matches: '^ok$' } }, (_, response) => response.end('hunter2'), secret);
+  assert.deepEqual(wrongOf(other.outcome), ['web-1:8080/health answered what does not match']);
+});
+
+test('words of an app with a Secret that no policy names are not repeated either', async (t) => {
+  const server = await aServer(t, (_, response) => response.writeHead(500).end('bad password hunter2'));
+  const podOf = (uid: string) => ({ name: uid, ip: '127.0.0.1', ...(uid === 'a' && { refersTo: ['Secret/db'] }) });
+  const outcome = await gateOn(server.port, {}, podOf).measure(aBake({ measure: { canary: ['a', 'b'] } }), never);
+  assert.deepEqual(wrongOf(outcome), [`a:8080/health answered 500`, `b:8080/health answered 500: bad password hunter2`]);
+});
+
+test('a long path leaves room for what was answered', async (t) => {
+  const { outcome } = await measured(t, { path: `/${'deep/'.repeat(40)}` }, (_, response) => response.writeHead(500).end('out of memory'));
+  assert.match(wrongOf(outcome)[0] ?? '', /^web-1:8080\/deep\/.{20,40}… answered 500: out of memory$/);
+});
+
+test('every member is asked for itself; one without an address is not asked', async (t) => {
+  const server = await aServer(t, (_, response) => response.end('ok'));
+  const podOf = (uid: string) => ({ name: uid, ip: { a: '127.0.0.1', b: '127.0.0.2' }[uid] ?? null });
+  const outcome = await gateOn(server.port, {}, podOf).measure(aBake({ measure: { canary: ['a', 'b', 'new'] } }), never);
+  assert.equal(outcome.kind === 'answers' && outcome.asked.join(), 'a,b');
+  assert.deepEqual(wrongOf(outcome), ['b:8080/health does not answer: ECONNREFUSED']);
+});
+
+test('the first 256 members that can be asked speak for a large canary', async () => {
+  const canary = Array.from({ length: 300 }, (_, index) => `uid-${index}`);
+  const pods = podsAt('127.0.0.1');
+  const podOf = (uid: string) => (uid === 'uid-0' ? { name: 'web-0', ip: null } : pods(uid));
+  const outcome = await gateOn(1, {}, podOf, async () => ({ kind: 'answer', status: 200, body: '' })).measure(
+    aBake({ measure: { canary } }),
+    never,
+  );
+  assert.deepEqual(outcome, { kind: 'answers', asked: canary.slice(1, 257), wrong: [] });
+});
+
+test('an IPv6 address is asked', async (t) => {
+  const server = await aServer(t, (_, response) => response.end('ok'), { host: '::1' });
+  const outcome = await gateOn(server.port, {}, podsAt('::1')).measure(aBake(), never);
+  assert.deepEqual(wrongOf(outcome), []);
+});
+
+test('a certificate of whatever name is taken', async (t) => {
+  const tls = await issue(await makeAuthority(Date.now()), ['web.shop.svc'], Date.now());
+  const server = await aServer(t, (_, response) => response.end('ok'), { tls });
+  assert.deepEqual(wrongOf(await gateOn(server.port, { scheme: 'HTTPS' }).measure(aBake(), never)), []);
+  assert.deepEqual(wrongOf(await gateOn(server.port, {}).measure(aBake(), never)).length, 2);
+});
+
+test('nobody to ask is unknown', async () => {
+  const outcome = await gateOn(1, {}).measure(aBake({ measure: { canary: [] } }), never);
+  assert.deepEqual(outcome, { kind: 'unknown', because: 'there is no member to ask', mistake: false });
+});
+
+const AUTH = { type: 'Basic', secret: { name: 'login' } };
+
+test('where a login is needed, the sidecar of each member asks, and the operator looks at no Secret', async () => {
+  const asked: object[] = [];
+  const askMember: Edge['askMember'] = async (uid, question) => {
+    asked.push(question);
+    return uid === 'uid-2' ? 'GET 127.0.0.1:9090/health answered 500' : null;
+  };
+  const outcome = await gateOn(9090, { auth: AUTH, expect: { matches: '^ok$' } }, undefined, undefined, { askMember }).measure(
+    aBake(),
+    never,
+  );
+  const wrong = [{ member: 'web-2', because: 'web-2: GET 127.0.0.1:9090/health answered 500' }];
+  assert.deepEqual(outcome, { kind: 'answers', asked: ['uid-1', 'uid-2'], wrong });
+  const access = {
+    scheme: 'HTTP',
+    ca: null,
+    auth: { type: 'Basic', secret: 'login' },
+    expect: { status: null, jsonPath: null, matches: '^ok$' },
+  };
+  assert.deepEqual(asked[0], { port: 9090, path: '/health', access, timeoutMs: 5000 });
+});
+
+test('of pods that restart, which have no sidecar, the operator reads the login and the CA, and repeats nothing that the app says', async (t) => {
+  const authority = await makeAuthority(Date.now());
+  const tls = await issue(authority, ['web.shop.svc'], Date.now());
+  const server = await aServer(t, (_, response) => response.writeHead(500).end('hunter2'), { tls });
+  const spec = { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } }, auth: AUTH };
+  const kube = aKube({ 'secrets/login': { username: 'demo', password: 'hunter2' }, 'configmaps/own-ca': { 'ca.crt': authority.cert } });
+  const outcome = await gateOn(server.port, spec, undefined, undefined, { kube }).measure(restarting(), never);
+  assert.deepEqual(wrongOf(outcome), ['web-1:8080/health answered 500']);
+  assert.equal(server.asked[0]?.headers.authorization, `Basic ${Buffer.from('demo:hunter2').toString('base64')}`);
+});
+
+test('a CA is read once for all pods, in the turn of its namespace, and one of more than 256 KiB is a mistake', async (t) => {
+  const [authority, other] = [await makeAuthority(Date.now()), await makeAuthority(Date.now())];
+  const server = await aServer(t, (_, response) => response.end(), { tls: await issue(authority, ['web.shop.svc'], Date.now()) });
+  const inTurn = t.mock.fn(slots(1));
+  const measure = (ca: string) => {
+    const edge = { kube: aKube({ 'configmaps/own-ca': { 'ca.crt': ca } }), inTurn: inTurn as Edge['inTurn'] };
+    const gate = gateOn(server.port, { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } } }, undefined, undefined, edge);
+    return gate.measure(restarting(), never);
+  };
+  assert.deepEqual(wrongOf(await measure(authority.cert)), []);
+  assert.equal(inTurn.mock.callCount(), 1);
+  assert.match(wrongOf(await measure(other.cert)).join(), /does not answer: .*certificate/);
+  const because = "ca has more than 256 KiB: give only the CAs that sign the server's certificate";
+  assert.deepEqual(await measure(authority.cert.repeat(1_000)), { kind: 'unknown', because, mistake: true });
+});
+
+test('a login that is not there is a mistake, and nobody is asked', async (t) => {
+  const server = await aServer(t, (_, response) => response.end());
+  const outcome = await gateOn(server.port, { auth: { ...AUTH, type: 'Bearer' } }).measure(restarting(), never);
+  assert.deepEqual(outcome, { kind: 'unknown', because: 'Secret login is not there: make it, with the key token', mistake: true });
+  assert.deepEqual(server.asked, []);
+});
+
+function restarting() {
+  const bake = aBake({ measure: { canary: ['uid-1'] } });
+  const { spec } = bake.policy;
+  return { ...bake, policy: { ...bake.policy, spec: { ...spec, handle: { restart: { timeout: '5m' } } } } };
+}
+
+const never = new AbortController().signal;
+
+/** A namespace with these ConfigMaps and Secrets. */
+function aKube(objects: Readonly<Record<string, Readonly<Record<string, string>>>>): Parameters<typeof httpGate>[1]['kube'] {
+  const other = () => Promise.reject(new Error('not asked for'));
+  const get = async <T>(path: string) => {
+    const name = path.replace('/api/v1/namespaces/shop/', '');
+    const data = Object.entries(objects[name] ?? {}).map(([key, text]) => [
+      key,
+      name.startsWith('secrets/') ? Buffer.from(text).toString('base64') : text,
+    ]);
+    return data.length === 0 ? null : ({ metadata: {}, data: Object.fromEntries(data) } as T);
+  };
+  return { get, list: other, create: other, remove: other };
+}
+
+async function measured(t: TestContext, spec: object, answer: http.RequestListener, given: Parameters<typeof aBake>[0] = {}) {
+  const server = await aServer(t, answer);
+  const outcome = await gateOn(server.port, spec).measure(aBake({ measure: { canary: ['uid-1'] }, ...given }), never);
+  return { outcome, server };
+}
+
+function gateOn(
+  port: number,
+  spec: object,
+  podOf: Parameters<typeof httpGate>[1]['podOf'] = podsAt('127.0.0.1'),
+  ask = openAsk(turnedClock(), () => true),
+  more: Partial<Parameters<typeof httpGate>[1]> = {},
+) {
+  const { policy } = aBake({ gates: { http: [{ name: 'health', port, path: '/health', ...spec }] } });
+  const [parsed] = policy.spec.gates.http ?? [];
+  assert.ok(parsed);
+  const askMember = () => Promise.reject(new Error('no sidecar is asked'));
+  return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: slots(1), askMember, ...more });
+}
+
+/** As if the server were at port 8080. */
+function wrongOf(outcome: Awaited<ReturnType<ReturnType<typeof httpGate>['measure']>>): readonly string[] {
+  assert.equal(outcome.kind, 'answers');
+  return outcome.kind === 'answers' ? outcome.wrong.map(({ because }) => because.replace(/:[0-9]+\//, ':8080/')) : [];
+}
+
+const looks: readonly [string, string, string, string][] = [
+  ['^(ok|warm)$', 'warm', 'matches', 'as a whole'],
+  ['state: ok', 'a\nstate: ok\nb', 'matches', 'anywhere in the text'],
+  ['^ok$', 'nok', 'differs', 'not where it does not'],
+  ['config_ok 1', 'x'.repeat(65_536), 'differs', 'a plain one in all that a body can be'],
+  ['(a+)+$', `${'a'.repeat(40_000)}b`, 'differs', 'what hangs other engines takes no time'],
+  ['(a[ab]{900}c|b[ab]{900}c)', 'ab'.repeat(2_000), 'too long', 'one that would take seconds is not tried'],
+];
+for (const [text, value, expected, title] of looks) {
+  test(`an expression is found: ${title}`, async () => {
+    assert.equal(await parsed(text).look(value), expected);
+  });
+}
+
+test('what is no expression says so', () => {
+  const because = expressionOf('(?=ahead)', slots(1));
+  assert.match(typeof because === 'string' ? because : '', /^matches is no expression: /);
+});
+
+test('between two looks the operator does its other work', async () => {
+  const order: string[] = [];
+  const expression = parsed('ok');
+  const looking = [1, 2, 3].map(() => expression.look('ok').then(() => order.push('look')));
+  const work = (left: number): void => {
+    order.push('work');
+    if (left > 1) setImmediate(work, left - 1);
+  };
+  setImmediate(work, 3);
+  await Promise.all(looking);
+  assert.deepEqual(
+    order.filter((it, index) => it === order[index - 1]),
+    [],
+  );
+});
+
+function parsed(text: string): Expression {
+  const expression = expressionOf(text, openShares(openAsk(turnedClock()), turnedClock())('shop').inTurn);
+  if (typeof expression === 'string') throw new Error(expression);
+  return expression;
+}

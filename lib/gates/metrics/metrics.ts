@@ -1,0 +1,160 @@
+import type { MetricsSpec } from '../../../crds/gates/metrics.ts';
+import { millis } from '../../../crds/duration.ts';
+import type { Measure } from '../../../operator/plan/situation.ts';
+import { type Edge, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
+import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
+import { trustIn } from '../../http/trust.ts';
+import { cut } from '../../text/cut.ts';
+import type { Answer } from '../../http/ask.ts';
+import { firstLine } from '../../text/one-line.ts';
+
+const TIMEOUT_MS = 10_000;
+const BODY_BYTES = 1024 * 1024;
+/** Names of each side in the query: more make it slow, and a sample says as much. */
+const NAMES = 100;
+/** With them: 400 times {{canary}} would be 10 MB. */
+const QUERY_MAX = 256 * 1024;
+/** No pod is called so. An empty expression would not do: it matches what has no such label at all. */
+const NOBODY = '-';
+/** What a header can carry. */
+const TOKEN = /^[\x21-\x7e]+$/;
+
+/** In a query: the names of members on stable, to compare with. */
+const CONTROL = '{{control}}';
+
+export const metrics: GateRunner<MetricsSpec> = {
+  plan: ({ name, prometheus, min = null, max = null, failures, noData, dryRun }) => {
+    const comparesControl = prometheus.query.includes(CONTROL);
+    return { kind: 'values', name, min, max, failures, noData, dryRun, comparesControl };
+  },
+  measure: metricsGate,
+};
+
+/** Asks Prometheus, of the canary and the control at the same time. First after an interval: before that it has nothing of the bake. */
+export function metricsGate(
+  spec: MetricsSpec,
+  { kube, ask, inTurn, fewAtOnce, podOf }: Pick<Edge, 'kube' | 'ask' | 'inTurn' | 'fewAtOnce' | 'podOf'>,
+): Gate {
+  const { address, query, token, ca } = spec.prometheus;
+  const base = new URL(address);
+  return {
+    name: spec.name,
+    spec,
+    firstMs: millis(spec.interval),
+    everyMs: millis(spec.interval),
+    measure: (bake, signal) => fewAtOnce(() => askPrometheus(bake, signal)),
+  };
+
+  async function askPrometheus({ policy, measure }: Parameters<Gate['measure']>[0], signal: AbortSignal): Promise<Outcome> {
+    signal.throwIfAborted();
+    const { namespace } = policy.metadata;
+    const [bearer, certificates] = await Promise.all([readSecretFor(base.origin, kube, namespace, token), readSecret(kube, namespace, ca)]);
+    if (typeof bearer === 'string') return mistake(bearer);
+    if (typeof certificates === 'string') return mistake(certificates);
+    const secureContext = certificates && (await trustIn(certificates.value, inTurn));
+    if (typeof secureContext === 'string') return mistake(secureContext);
+    if (bearer && !TOKEN.test(bearer.value)) return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
+    const asked = filledIn(query, measure, podOf);
+    if (asked.length > QUERY_MAX)
+      return mistake(`the query has ${asked.length} characters with the names of members in it: use {{canary}} and {{control}} less often`);
+    const answer = await ask(
+      {
+        origin: base.origin,
+        path: `${base.pathname.replace(/\/+$/, '')}/api/v1/query`,
+        method: 'POST',
+        headers: {
+          'content-type': 'application/x-www-form-urlencoded',
+          accept: 'application/json',
+          ...(bearer && { authorization: `Bearer ${bearer.value}` }),
+        },
+        body: new URLSearchParams({ query: asked, timeout: `${TIMEOUT_MS / 1000}s` }).toString(),
+        tls: secureContext ? { secureContext } : {},
+        timeoutMs: TIMEOUT_MS,
+        maxBytes: BODY_BYTES,
+      },
+      signal,
+    );
+    // The tenant may be the server, and its answer may take 90 ms to parse.
+    return await inTurn(async () => readAnswer(answer, base.origin, bearer === null));
+  }
+}
+
+/** `{{canary}}` becomes `(?:web-1|web-2[.]a)`: with `[.]`, which needs no escaping whatever quotes are around it. */
+export function filledIn(query: string, { canary, control }: Measure, podOf: PodOf): string {
+  const namesOf = (uids: readonly string[]) => {
+    const names = uids.flatMap((uid) => podOf(uid)?.name ?? []).slice(0, NAMES);
+    return names.length === 0 ? NOBODY : `(?:${names.map((name) => name.replaceAll('.', '[.]')).join('|')})`;
+  };
+  return query.replaceAll('{{canary}}', () => namesOf(canary)).replaceAll(CONTROL, () => namesOf(control));
+}
+
+const WORDS_MAX = 160;
+const ORIGIN_MAX = 60;
+/** Of more values only the least and the most are kept: no bound can lie between others. */
+const VALUES_MAX = 16;
+
+/**
+ * What an instant query to that origin brought. `isQuoted`: it was sent no token, which it could repeat. All that is not Prometheus is told in the same words:
+ * others would tell who writes policies which ports are open where only the operator is let in.
+ */
+export function readAnswer(answer: Answer, origin: string, isQuoted: boolean): Outcome {
+  const who = `Prometheus at ${cut(origin, ORIGIN_MAX)}`;
+  if (answer.kind === 'never asked') return mistake(`${who} ${answer.because}`);
+  const body = answer.kind === 'answer' ? parsed(answer.body) : null;
+  if (answer.kind !== 'answer' || !isOfPrometheus(body)) return unknown(`${who} gives no answer that can be read: ${TO_SEE}`);
+  return readBody(answer.status, body, who, isQuoted);
+}
+
+const TO_SEE = 'see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values';
+
+type Body = {
+  readonly status?: unknown;
+  readonly errorType?: unknown;
+  readonly error?: unknown;
+  readonly data?: { readonly resultType?: unknown; readonly result?: unknown };
+};
+
+function isOfPrometheus(body: Body | null): body is Body {
+  if (body?.status === 'success') return typeof body.data?.resultType === 'string';
+  return body?.status === 'error' && typeof body.errorType === 'string';
+}
+
+function readBody(status: number, body: Body, who: string, isQuoted: boolean): Outcome {
+  if (body.status === 'error') {
+    const said = isQuoted && typeof body.error === 'string' ? `: ${firstLine(body.error, WORDS_MAX)}` : '';
+    const isRefused = status === 400 || status === 422;
+    return isRefused ? mistake(`${who} refuses the query${said}`) : unknown(`${who} cannot answer now${said}`);
+  }
+  const { resultType, result } = body.data ?? {};
+  if (resultType === 'scalar') return valuesOf([{ value: result }]);
+  if (resultType === 'vector' && Array.isArray(result)) return valuesOf(result as readonly Sample[]);
+  return mistake(`the query answers a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`);
+}
+
+/** `[time, "0.5"]`; a native histogram has none. */
+type Sample = { readonly value?: unknown };
+
+function valuesOf(samples: readonly Sample[]): Outcome {
+  const values = samples.flatMap((sample) => {
+    const value: unknown = Array.isArray(sample?.value) ? sample.value[1] : undefined;
+    const number = typeof value === 'string' ? numberOf(value) : Number.NaN;
+    // 0/0: nothing was asked of the app, which is no data.
+    return Number.isNaN(number) ? [] : [number];
+  });
+  const kept = values.length <= VALUES_MAX ? values : [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
+  return { kind: 'values', values: kept };
+}
+
+function numberOf(text: string): number {
+  if (text === '+Inf') return Number.POSITIVE_INFINITY;
+  if (text === '-Inf') return Number.NEGATIVE_INFINITY;
+  return text === '' ? Number.NaN : Number(text);
+}
+
+function parsed(text: string): Body | null {
+  try {
+    return JSON.parse(text) as Body | null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict';
+import type http from 'node:http';
+import { test } from 'node:test';
+import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+import { isElsewhere, openAsk, type Question } from './ask.ts';
+import { aServer } from '../gates/testing/a-bake.ts';
+
+const never = new AbortController().signal;
+
+const misbehaving: readonly [string, http.RequestListener, RegExp][] = [
+  ['a redirect is an answer, and not followed', (_, to) => to.writeHead(301, { location: '/elsewhere' }).end('moved'), /^301 moved$/],
+  ['an error is an answer', (_, to) => to.writeHead(500).end('out of memory'), /^500 out of memory$/],
+  ['a body that is too large is not read on', (_, to) => flood(to), /^answered 200 with more than 64 KiB$/],
+  ['a reset is no answer', (from) => from.socket.resetAndDestroy(), /^does not answer: ECONNRESET$/],
+  ['a reset in the body is no answer', (from, to) => void to.write('half', () => from.socket.resetAndDestroy()), /^does not answer: ./],
+  [
+    'a body that ends too early is no answer',
+    (from, to) => void to.writeHead(200, { 'content-length': 9 }).write('half', () => from.socket.end()),
+    /^does not answer: .*content-length/,
+  ],
+  ['what is no HTTP is no answer', (from) => void from.socket.end('hello\r\n\r\n'), /^does not answer: .*HTTP/],
+];
+for (const [title, answer, expected] of misbehaving) {
+  test(title, async (t) => {
+    const server = await aServer(t, answer);
+    assert.match(told(await openAsk(turnedClock(), () => true)(to(server.port), never)), expected);
+    assert.equal(server.asked.length, 1);
+  });
+}
+
+const hanging: readonly [string, http.RequestListener][] = [
+  ['who hangs has five seconds', () => {}],
+  ['who drips has five seconds, up to the last byte', (_, to) => drip(to)],
+];
+for (const [title, answer] of hanging) {
+  test(title, async (t) => {
+    const clock = turnedClock();
+    const server = await aServer(t, answer);
+    const asking = openAsk(clock, () => true)(to(server.port), never);
+    await server.next();
+    clock.turn(5_000);
+    assert.equal(told(await asking), 'does not answer within 5s');
+  });
+}
+
+test('who is not there does not answer', async (t) => {
+  const { port } = await aServer(t, () => {}, { host: '127.0.0.2' });
+  assert.equal(told(await openAsk(turnedClock(), () => true)(to(port), never)), 'does not answer: ECONNREFUSED');
+});
+
+test('of many questions, 32 are under way at once, and all are answered', async (t) => {
+  const { port } = await aServer(t, (_, response) => response.end('ok'));
+  const clock = turnedClock();
+  let begun = 0;
+  // The deadline is set when a question has its turn.
+  const after = (ms: number, run: () => void) => {
+    begun += 1;
+    return clock.after(ms, run);
+  };
+  const ask = openAsk({ ...clock, after }, () => true);
+  const answers = Promise.all(Array.from({ length: 40 }, () => ask(to(port), never)));
+  await Promise.resolve();
+  assert.equal(begun, 32);
+  assert.deepEqual(new Set((await answers).map(told)), new Set(['200 ok']));
+  assert.equal(begun, 40);
+});
+
+test('a bake that ends cuts its questions off', async (t) => {
+  const server = await aServer(t, () => {});
+  const ending = new AbortController();
+  const asking = openAsk(turnedClock(), () => true)(to(server.port), ending.signal);
+  await server.next();
+  ending.abort(new Error('over'));
+  await assert.rejects(asking, /over/);
+});
+
+function to(port: number): Question {
+  return { origin: `http://127.0.0.1:${port}`, path: '/health', method: 'GET', tls: {}, timeoutMs: 5_000, maxBytes: 64 * 1024 };
+}
+
+function told(answer: Awaited<ReturnType<ReturnType<typeof openAsk>>>): string {
+  return answer.kind === 'answer' ? `${answer.status} ${answer.body}` : answer.because;
+}
+
+function flood(response: http.ServerResponse): void {
+  while (response.write(Buffer.alloc(16 * 1024))) continue;
+  response.once('drain', () => flood(response));
+}
+
+function drip(response: http.ServerResponse): void {
+  if (response.destroyed) return;
+  response.write('.', () => setImmediate(drip, response));
+}
+
+for (const [address, expected] of [
+  ['127.0.0.1', false],
+  ['127.8.8.8', false],
+  ['0.0.0.0', false],
+  ['169.254.169.254', false],
+  ['::1', false],
+  ['::', false],
+  ['fe80::1', false],
+  ['fe80::1%eth0', false],
+  ['::ffff:127.0.0.1', false],
+  ['::ffff:a9fe:a9fe', false],
+  ['::127.0.0.1', false],
+  ['64:ff9b::7f00:1', false],
+  ['100.100.100.200', false],
+  ['168.63.129.16', false],
+  ['::ffff:168.63.129.16', false],
+  ['64:ff9b::a83f:8110', false],
+  ['fd00:ec2::254', false],
+  ['fd20:ce::254', false],
+  ['fd00:c1::a9fe:a9fe', false],
+  ['10.0.0.7', true],
+  ['::ffff:10.0.0.7', true],
+  ['fd00::7', true],
+  ['64:ff9b::a00:7', true],
+] as const)
+  test(`a gate ${expected ? 'may' : 'may not'} ask at ${address}`, () => assert.equal(isElsewhere(address), expected));
+
+test("nobody at the operator's own addresses is asked, however they are written, and it is not told who listens there", async (t) => {
+  const { port, asked } = await aServer(t, (_, response) => response.end('ok'));
+  const ask = openAsk(turnedClock());
+  for (const host of ['127.0.0.1', 'localhost', '2130706433', '0x7f.1', '[::1]', '[::ffff:127.0.0.1]', '0'])
+    for (const at of [port, 1]) {
+      const { origin } = new URL(`http://${host}:${at}`);
+      const question = { origin, path: '/', method: 'GET', tls: {}, timeoutMs: 5_000, maxBytes: 1024 } as const;
+      const answer = await ask(question, new AbortController().signal);
+      assert.match(answer.kind === 'never asked' ? answer.because : answer.kind, /^is never asked: /, `${host}:${at}`);
+    }
+  assert.equal(asked.length, 0);
+});
+
+test('a server that sends 64 KB around each byte of its body is cut off', async (t) => {
+  const chunk = `1;a=${'x'.repeat(65_000)}\r\nX\r\n`;
+  const server = await aServer(t, ({ socket }) =>
+    socket.end(`HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${chunk.repeat(200)}0\r\n\r\n`),
+  );
+  assert.match(told(await openAsk(turnedClock(), () => true)(to(server.port), never)), /far more bytes than its body has/);
+});

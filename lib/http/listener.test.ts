@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import type { Socket } from 'node:net';
+import { test } from 'node:test';
+import { ENTRANCE, openEntrance } from './listener.ts';
+import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+
+/** A connection, and whether it was cut. */
+function aSocket(remoteAddress: string, remotePort: number) {
+  const socket = Object.assign(new EventEmitter(), { remoteAddress, remotePort, cut: false, destroy: () => void (socket.cut = true) });
+  return socket as unknown as Socket & { readonly cut: boolean };
+}
+
+test('a handshake under way is not cut to make room: only one that had a second for it is', () => {
+  const clock = turnedClock();
+  const gate = openEntrance(clock, { ...ENTRANCE, atOnce: 3 });
+  const entered: string[] = [];
+  const many = [1, 2, 3].map((port) => aSocket('10.0.0.1', port));
+  for (const socket of many) gate.admit(socket, () => entered.push('one of many'));
+  gate.admit(aSocket('10.0.0.2', 1), () => entered.push('another'));
+  clock.turn(980);
+  assert.deepEqual([entered.length, many.map(({ cut }) => cut)], [3, [false, false, false]]);
+  clock.turn(20);
+  assert.deepEqual([entered.at(-1), many.map(({ cut }) => cut)], ['another', [true, false, false]]);
+});
+
+test('who has a place already waits for one that is slow, and no longer', () => {
+  const clock = turnedClock();
+  const gate = openEntrance(clock, { ...ENTRANCE, atOnce: 4 });
+  const enter = (address: string, port: number) => {
+    let isIn = false;
+    gate.admit(aSocket(address, port), () => (isIn = true));
+    return () => isIn;
+  };
+  enter('10.0.0.2', 1);
+  clock.turn(900);
+  for (const port of [1, 2, 3]) enter('10.0.0.1', port);
+  const second = enter('10.0.0.2', 2);
+  clock.turn(980);
+  assert.equal(second(), false);
+  clock.turn(40);
+  assert.equal(second(), true);
+});

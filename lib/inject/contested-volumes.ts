@@ -1,0 +1,111 @@
+import { targetOf } from '../../crds/handles/handle.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Source, sourcesOf } from '../../crds/source.ts';
+import type { SourcePath } from '../protocol/protocol.ts';
+import { isSidecar } from '../kube/pod-marks.ts';
+import { pathOf, shownBy } from './filled-volumes.ts';
+import { foundIn } from './filled-volumes.ts';
+import { appsOf } from './identity.ts';
+import { allContainers, type Pod, type Volume } from './pod-spec.ts';
+import { wordFor } from './source-readers.ts';
+
+/** Volumes that show sources of this policy and belong to another one: the volume's name, and the other policy's. */
+export type Contested = ReadonlyMap<string, string>;
+
+/** By volume: the sources in it, such as `configmaps/web`. The volume shows them itself, or one of our sidecars writes them there. */
+type ShownIn = ReadonlyMap<string, readonly SourcePath[]>;
+
+/**
+ * Two policies may have the same source, such as a certificate. Each policy owns the volumes that only its own app mounts. Other volumes belong to the oldest
+ * policy. `policies`: all that select the pod, the oldest first. A pod may have thousands of volumes and mounts, so each is looked at once.
+ */
+export function contestedIn(pod: Pod, policies: readonly ReloadPolicy[]): (policy: ReloadPolicy) => Contested {
+  if (policies.length < 2) return () => new Map();
+  const users = usersIn(pod);
+  const sources = policies.map((policy) => ({ policy, paths: new Set(sourcesOf(policy.spec.sources).map(pathOf)) }));
+  const volumes = [...shownIn(pod)].map(([volume, paths]) => ({
+    volume,
+    apps: users.get(volume) ?? new Set<string>(),
+    claimants: sources.flatMap(({ policy, paths: wanted }) => (paths.some((path) => wanted.has(path)) ? policy : [])),
+  }));
+  /** A policy's app is the container that its handle names. Else it is the containers that mount a volume which no other policy claims. */
+  const appsFor = new Map(
+    policies.map((policy) => {
+      const container = targetOf(policy.spec.handle)?.container;
+      const alone = volumes.filter(({ claimants }) => claimants.length === 1 && claimants[0] === policy);
+      return [policy, new Set(container === undefined ? alone.flatMap(({ apps }) => [...apps]) : [container])];
+    }),
+  );
+  const owners = volumes.flatMap(({ volume, apps, claimants }) => {
+    const [oldest] = claimants;
+    if (oldest === undefined || claimants.length < 2) return [];
+    const near = claimants.filter((policy) => apps.size > 0 && apps.isSubsetOf(appsFor.get(policy) ?? new Set()));
+    return [{ volume, claimants, owner: near.length === 1 && near[0] ? near[0] : oldest }];
+  });
+  return (policy) =>
+    new Map(
+      owners.flatMap(({ volume, claimants, owner }) =>
+        owner !== policy && claimants.includes(policy) ? [[volume, owner.metadata.name] as const] : [],
+      ),
+    );
+}
+
+/** A pod has one for each policy. One that is said to have thousands keeps nobody waiting. */
+const MOST_SIDECARS = 64;
+
+/** By volume: the containers of the app that mount it. */
+function usersIn(pod: Pod): ReadonlyMap<string, ReadonlySet<string>> {
+  const users = new Map<string, Set<string>>();
+  for (const app of appsOf(pod)) {
+    for (const { name } of app.volumeMounts ?? []) {
+      const containers = users.get(name) ?? new Set();
+      users.set(name, containers.add(app.name));
+    }
+  }
+  return users;
+}
+
+/** Why the policy cannot have one of its sources: another policy owns all volumes that show it. Null where it can have them all. */
+export function lostIn(pod: Pod, sources: readonly Source[], contested: Contested): string | null {
+  if (contested.size === 0) return null;
+  const shown = shownIn(pod);
+  for (const source of sources) {
+    const volumes = [...shown].flatMap(([volume, paths]) => (paths.includes(pathOf(source)) ? volume : []));
+    const [lost] = volumes;
+    if (lost === undefined || !volumes.every((volume) => contested.has(volume))) continue;
+    return `volume ${lost} shows ${wordFor(source)}, which belongs to policy ${contested.get(lost)} in this pod: give each app a volume of its own for it, or let one policy have the sources of both`;
+  }
+  return null;
+}
+
+/** The pod with these volumes emptied, and a function that fills them again. */
+export function withoutVolumes(pod: Pod, contested: Contested): { readonly pod: Pod; readonly restore: (pod: Pod) => Pod } {
+  if (contested.size === 0) return { pod, restore: (same) => same };
+  const hidden = new Map(
+    (pod.spec.volumes ?? []).flatMap((volume) => (contested.has(volume.name) ? [[volume.name, volume] as const] : [])),
+  );
+  const withVolumes = (before: Pod, volumeOf: (volume: Volume) => Volume): Pod => ({
+    ...before,
+    spec: { ...before.spec, volumes: (before.spec.volumes ?? []).map(volumeOf) },
+  });
+  return {
+    pod: withVolumes(pod, (volume) => (hidden.has(volume.name) ? { name: volume.name } : volume)),
+    restore: (changed) => withVolumes(changed, (volume) => hidden.get(volume.name) ?? volume),
+  };
+}
+
+function shownIn(pod: Pod): ShownIn {
+  const shown = new Map<string, SourcePath[]>();
+  const add = (volume: string, path: SourcePath) => {
+    const paths = shown.get(volume);
+    if (paths === undefined) shown.set(volume, [path]);
+    else paths.push(path);
+  };
+  for (const volume of pod.spec.volumes ?? []) for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOf(it));
+  const sidecars = new Set(allContainers(pod).flatMap(({ name }) => (isSidecar(name) ? name : [])));
+  for (const name of [...sidecars].slice(0, MOST_SIDECARS)) {
+    const found = foundIn(pod, name);
+    if (found.kind === 'injected') for (const volume of found.filled) for (const { source } of volume.sources) add(volume.name, source);
+  }
+  return shown;
+}

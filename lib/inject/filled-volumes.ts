@@ -1,0 +1,207 @@
+import { posix } from 'node:path';
+import type { Source } from '../../crds/source.ts';
+import type { SourcePath } from '../protocol/protocol.ts';
+import { isSidecar } from '../kube/pod-marks.ts';
+import { allContainers, type Container, type Item, type KeysOf, type Mount, type Pod, type Volume } from './pod-spec.ts';
+
+/** The sidecar's environment variable with the volumes that it fills, as JSON. */
+export const FILLED = 'FLEETRELOAD_VOLUMES';
+
+/** Linux starts no program with a variable of 128 KiB or more, its name included. */
+export const FILLED_KIB = 127;
+
+/** A volume of the app that the sidecar fills. */
+export type FilledVolume = {
+  readonly name: string;
+  /** A projected volume may show several sources. A later source's file replaces an earlier one's of the same path. */
+  readonly sources: readonly ShownSource[];
+  /** Folders that the sidecar makes, since the pod mounts something there. */
+  readonly mountPoints?: readonly string[];
+  /** Paths that a container mounts by subPath: their files are written in place. */
+  readonly alone?: readonly string[];
+};
+
+type ShownSource = {
+  readonly source: SourcePath;
+  /** The pod may start without the source, and without any of its items. */
+  readonly optional: boolean;
+  readonly mode: number;
+  readonly items?: readonly Item[];
+};
+
+/** A ConfigMap or Secret that a volume shows, with the keys that it shows. */
+export type Shown = KeysOf & { readonly kind: Source['kind']; readonly name: string };
+
+/** The ConfigMaps and Secrets that a volume shows, in order. Null stands for anything else in a projected volume, such as a token. */
+export function shownBy({ configMap, secret, projected }: Volume): readonly (Shown | null)[] {
+  if (configMap) return [{ ...configMap, kind: 'ConfigMap', name: configMap.name ?? '' }];
+  if (secret) return [{ ...secret, kind: 'Secret', name: secret.secretName ?? '' }];
+  return (projected?.sources ?? []).map((each) => {
+    if (each.configMap) return { ...each.configMap, kind: 'ConfigMap', name: each.configMap.name ?? '' };
+    return each.secret ? { ...each.secret, kind: 'Secret', name: each.secret.name ?? '' } : null;
+  });
+}
+
+export function sourceIn(sources: readonly Source[], shown: { readonly kind: string; readonly name: string } | null): Source | undefined {
+  return sources.find(({ kind, name }) => kind === shown?.kind && name === shown.name);
+}
+
+/** The volumes that show sources, which the sidecar is going to fill. `owner`: the user that the sidecar runs as. Files are that user's. */
+export function filledBy(sources: readonly Source[], pod: Pod, owner?: number): readonly FilledVolume[] {
+  const isReadByOwnerAlone = readByOwnerAlone(pod, owner);
+  return (pod.spec.volumes ?? []).flatMap((volume) => {
+    const shown = shownBy(volume).filter((each) => each !== null && sourceIn(sources, each) !== undefined) as readonly Shown[];
+    if (shown.length === 0) return [];
+    const modeOf = modeFor(pod.spec.securityContext?.fsGroup, isReadByOwnerAlone(volume.name));
+    const mode = modeOf((volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? 0o644);
+    return [
+      {
+        name: volume.name,
+        sources: shown.map((each) => ({ source: pathOf(each), optional: each.optional ?? false, mode, ...itemsOf(each, modeOf) })),
+      },
+    ];
+  });
+}
+
+export function pathOf({ kind, name }: Pick<Source, 'kind' | 'name'>): SourcePath {
+  return `${kind === 'Secret' ? 'secrets' : 'configmaps'}/${name}`;
+}
+
+function itemsOf({ items = [] }: Shown, modeOf: (mode: number) => number): { readonly items?: readonly Item[] } {
+  if (items.length === 0) return {};
+  return { items: items.map(({ key, path, mode }) => ({ key, path, ...(typeof mode === 'number' && { mode: modeOf(mode) }) })) };
+}
+
+/**
+ * With an fsGroup the kubelet makes files of read-only volumes readable to their owner and group, whatever their mode says. The kubelet's files are root's. PostgreSQL,
+ * libpq and OpenSSH take a key of root's that its group may read (0640), but a key of their own user only if nobody else may read it (0600). So a file that is not for
+ * everybody loses its group's rights where its owner is the only reader.
+ */
+function modeFor(fsGroup: number | undefined, isReadByOwnerAlone: boolean): (mode: number) => number {
+  return (mode) => {
+    const kubelets = typeof fsGroup === 'number' ? mode | 0o440 : mode;
+    return isReadByOwnerAlone && (kubelets & 0o007) === 0 ? (kubelets & 0o700) | 0o400 : kubelets;
+  };
+}
+
+/** Of the containers that mount a volume, each runs as the owner of its files. Root is left out: its files are as the kubelet's. */
+function readByOwnerAlone(pod: Pod, owner: number | undefined): (volume: string) => boolean {
+  if (owner === undefined || owner === 0) return () => false;
+  // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
+  const isOnly = allContainers(pod).filter(({ name }) => !isSidecar(name)).length === 1;
+  const others = allContainers(pod).filter(({ securityContext }) => {
+    const user = securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
+    return user === undefined ? !isOnly : user !== owner;
+  });
+  const readByOthers = new Set(others.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
+  return (volume) => !readByOthers.has(volume);
+}
+
+/** The container that has the name of the policy's sidecar in a new pod. */
+export type Found =
+  | { readonly kind: 'nothing' }
+  /** We injected it before. `filled`: the volumes that it fills. */
+  | { readonly kind: 'injected'; readonly sidecar: Container; readonly filled: readonly FilledVolume[] }
+  /** Somebody wrote our sidecar into the manifest: we change nothing of it. */
+  | { readonly kind: 'byHand' }
+  | { readonly kind: 'stranger' };
+
+export function foundIn(pod: Pod, container: string): Found {
+  const sidecar = allContainers(pod).find(({ name }) => name === container);
+  if (!sidecar) return { kind: 'nothing' };
+  const text = sidecar.env?.find(({ name }) => name === FILLED)?.value;
+  if (text === undefined)
+    return { kind: sidecar.volumeMounts?.some(({ mountPath }) => mountPath === '/fleet/state') ? 'byHand' : 'stranger' };
+  const filled = filledVolumesIn(text);
+  return filled !== null && pod.spec.initContainers?.includes(sidecar) ? { kind: 'injected', sidecar, filled } : { kind: 'stranger' };
+}
+
+/** The volumes in a sidecar's variable; null where the text is no such list. */
+export function filledVolumesIn(text: string): readonly FilledVolume[] | null {
+  // We write no longer one. The limit on the weight of a review does not see JSON inside a text.
+  if (text.length > FILLED_KIB * 1024) return null;
+  try {
+    const filled: unknown = JSON.parse(text);
+    return Array.isArray(filled) && filled.every(isFilled) ? filled : null;
+  } catch {
+    return null;
+  }
+}
+
+function isFilled({ name, sources }: { readonly name?: unknown; readonly sources?: unknown }): boolean {
+  return typeof name === 'string' && Array.isArray(sources) && sources.every(hasPaths);
+}
+
+function hasPaths({ items = [] }: { readonly items?: unknown }): boolean {
+  return Array.isArray(items) && items.every(({ path }) => typeof path === 'string');
+}
+
+/** The subPaths by which an app mounts a filled volume: the folder with all files, or one path, whose files are written in place. */
+export const WHOLE = 'files';
+const ALONE = 'alone/';
+
+/** The one path of a volume that is mounted; null where all files are. `isFilled`: a sidecar fills the volume already, so the subPath has our folder. */
+export function aloneIn({ subPath }: Mount, isFilled: boolean): string | null {
+  if (!subPath || (isFilled && subPath === WHOLE)) return null;
+  return posix.normalize(isFilled && subPath.startsWith(ALONE) ? subPath.slice(ALONE.length) : subPath);
+}
+
+/** Adds to each volume the paths that containers mount alone. `filled`: names of the volumes that a sidecar fills already. */
+export function withAlone(volumes: readonly FilledVolume[], pod: Pod, filled: ReadonlySet<string>): readonly FilledVolume[] {
+  const alone = Map.groupBy(
+    allContainers(pod).flatMap(({ volumeMounts = [] }) =>
+      volumeMounts.flatMap((mount) => ({ volume: mount.name, path: aloneIn(mount, filled.has(mount.name)) })),
+    ),
+    ({ volume }) => volume,
+  );
+  return volumes.map((volume) => {
+    const paths = new Set((alone.get(volume.name) ?? []).flatMap(({ path }) => path ?? []));
+    return paths.size === 0 ? volume : { ...volume, alone: [...paths].toSorted() };
+  });
+}
+
+/** Makes mounts of filled volumes read-only, since only the sidecar writes there. */
+export function reading(container: Container, volumes: ReadonlySet<string>, filled: ReadonlySet<string>): Container {
+  const read = (mount: Mount): Mount => {
+    if (!volumes.has(mount.name)) return mount;
+    const alone = aloneIn(mount, filled.has(mount.name));
+    const subPath = alone === null ? WHOLE : ALONE + alone;
+    if (mount.readOnly === true && mount.subPath === subPath) return mount;
+    return { ...mount, readOnly: true, subPath };
+  };
+  const volumeMounts = container.volumeMounts?.map(read);
+  return (volumeMounts?.every((mount, i) => mount === container.volumeMounts?.[i]) ?? true) ? container : { ...container, volumeMounts };
+}
+
+/**
+ * Adds to each volume the paths where the pod mounts something inside it, such as `tls`: /etc/app/tls is inside a volume at /etc/app.
+ * The kubelet cannot make folders in a read-only volume, so the sidecar makes them.
+ */
+export function withMountPoints(volumes: readonly FilledVolume[], pod: Pod): readonly FilledVolume[] {
+  const inside = mountPointsIn(pod);
+  return volumes.map((volume) => {
+    const mountPoints = inside.get(volume.name);
+    return mountPoints === undefined ? volume : { ...volume, mountPoints: [...mountPoints].toSorted() };
+  });
+}
+
+/** By volume: the paths inside it where the pod mounts something. */
+function mountPointsIn(pod: Pod): ReadonlyMap<string, ReadonlySet<string>> {
+  const inside = new Map<string, Set<string>>();
+  for (const container of allContainers(pod))
+    for (const [volume, path] of nestedIn(container)) inside.set(volume, (inside.get(volume) ?? new Set()).add(path));
+  return inside;
+}
+
+/** Each mount that is inside another one, with the volume of the innermost mount around it. */
+function* nestedIn({ volumeMounts = [] }: Container): Generator<readonly [volume: string, path: string]> {
+  // Sorted paths have a folder before its content: /etc/app/, /etc/app/tls/, /etc/app/tls/keys/, /srv/. So the last of `around` is the innermost mount.
+  const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [`${posix.resolve('/', mountPath)}/`, name]));
+  const around: { readonly path: string; readonly volume: string }[] = [];
+  for (const path of [...mounts.keys()].toSorted()) {
+    while (around.length > 0 && !path.startsWith(around.at(-1)?.path ?? '')) around.pop();
+    const outer = around.at(-1);
+    if (outer !== undefined) yield [outer.volume, path.slice(outer.path.length, -1)];
+    around.push({ path, volume: mounts.get(path) ?? '' });
+  }
+}

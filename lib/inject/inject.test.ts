@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parse, parseAllDocuments } from 'yaml';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { hasSidecarOf, inject, type Pod } from './inject.ts';
+import { aPolicy, OPTIONS, type Shape, shapes } from './testing/shapes.ts';
+import { openPinning } from '../../operator/webhook/pinning.ts';
+import { openPlaces } from '../../operator/webhook/slots/slots.ts';
+import { referencesIn, type Referring } from '../kube/references.ts';
+
+for (const { name, why, policy, pod, answer } of shapes()) {
+  test(`${name}: ${why}`, () => {
+    const before = structuredClone(pod);
+    const injection = inject(pod, [policy], OPTIONS);
+    assert.deepEqual(pod, before, 'the pod that was given stays as it is');
+    assert.deepEqual(injection, answer);
+    if (injection.kind !== 'injected') return;
+    const again = inject(injection.pod, [policy], { ...OPTIONS, image: 'localhost/another:1' });
+    assert.deepEqual(again, injection, 'injected again, nothing changes');
+  });
+}
+
+test('of many small files each takes a page of memory: a pod gets room for as many as its policy has', () => {
+  const roomAt = (status: ReloadPolicyStatus) => {
+    const { policy, pod } = nginxShape();
+    const injection = inject(pod, [{ ...policy, status }], OPTIONS);
+    assert.equal(injection.kind, 'injected');
+    const { volumes = [], initContainers = [] } = injection.pod.spec;
+    const limits = ['web-config', 'fleet-state'].map((name) => volumes.find((volume) => volume.name === name)?.emptyDir?.sizeLimit);
+    return [...limits, initContainers[0]?.resources?.limits?.memory];
+  };
+  const roomWith = (files: number) => roomAt({ observedGeneration: 1, stableRevision: '0123456789abcdef', files });
+  assert.deepEqual(roomWith(350), ['24Mi', '8Mi', '104Mi']);
+  assert.deepEqual(roomWith(5_000), ['122Mi', '29Mi', '202Mi']);
+  assert.deepEqual(roomAt({ observedGeneration: 0 }), roomWith(5_000), 'nobody has looked at the policy yet');
+  const reasons = [{ reason: 'SourceMissing', text: 'ConfigMap web-config is not there' }];
+  assert.deepEqual(roomAt({ observedGeneration: 1, reasons }), roomWith(5_000), 'the operator saw the policy before its source');
+});
+
+test('a pod whose sources are no revision starts on the live objects; with a stable one it starts on that', () => {
+  const { policy, pod } = nginxShape();
+  const reasons = [
+    {
+      reason: 'SourceTooLarge',
+      text: 'ConfigMap web-config has more than 5000 keys, the limit for all sources of a policy together: remove keys',
+    },
+  ];
+  const because =
+    'it starts on the live objects, since no revision can be made of them: ConfigMap web-config has more than 5000 keys, the limit for all sources of a policy together: remove keys';
+  assert.deepEqual(inject(pod, [{ ...policy, status: { reasons } }], OPTIONS), { kind: 'refused', policy: 'web', because });
+  const noRoom = reasons.map((it) => ({ ...it, reason: 'RevisionsTooLarge' }));
+  assert.equal(inject(pod, [{ ...policy, status: { reasons: noRoom } }], OPTIONS).kind, 'refused');
+  assert.equal(inject(pod, [{ ...policy, status: { reasons, stableRevision: 'r1' } }], OPTIONS).kind, 'injected');
+});
+
+test('the pod of examples/nginx comes out as it stands there with a sidecar by hand, but for what injection says itself', () => {
+  const [deployment] = parseAllDocuments(readFileSync('examples/nginx/4-web.yaml', 'utf8'), { merge: true });
+  const byHand = deployment?.toJS().spec.template.spec;
+  const nginx = shapes().find(({ name }) => name === 'nginx')?.answer;
+  assert.equal(nginx?.kind, 'injected');
+  const { containers, volumes, initContainers = [], ...spec } = nginx.pod.spec;
+  const [ours] = initContainers;
+  assert.ok(ours);
+
+  const sidecar = structuredClone(byHand.initContainers[0]);
+  sidecar.env.push(ours.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES'));
+  sidecar.volumeMounts[0].mountPath = '/fleet/volumes/web-config';
+  sidecar.securityContext = { ...byHand.securityContext, ...sidecar.securityContext };
+  delete sidecar.securityContext.fsGroup; // the pod's alone
+  assert.deepEqual(ours, sidecar);
+
+  const room = byHand.volumes.find(({ name }: { name: string }) => name === 'web-config').emptyDir;
+  room.sizeLimit = '24Mi'; // by hand, for what one knows of the config; here for the largest revision there may be
+  assert.deepEqual(byName(volumes ?? []), byName(byHand.volumes));
+  assert.deepEqual(containers[0]?.volumeMounts, byHand.containers[0].volumeMounts);
+  assert.deepEqual(spec, { ...spec, shareProcessNamespace: true, securityContext: byHand.securityContext });
+});
+
+function nginxShape(): Shape {
+  const shape = shapes().find(({ name }) => name === 'nginx');
+  assert.ok(shape);
+  return shape;
+}
+
+function byName<T extends { readonly name: string }>(all: readonly T[]): readonly T[] {
+  return all.toSorted((a, b) => a.name.localeCompare(b.name));
+}
+
+/** A pod whose sidecar fills its files, and whose variables are pinned: both are of the revision that its place allows. */
+
+const POD = `
+metadata: { labels: { app: web } }
+spec:
+  securityContext: { runAsUser: 101 }
+  containers:
+    - name: app
+      env: [{ name: LEVEL, valueFrom: { configMapKeyRef: { name: web, key: level } } }]
+      volumeMounts: [{ name: conf, mountPath: /etc/app }]
+  volumes: [{ name: conf, configMap: { name: web } }]
+`;
+const policyOf = (restartOn: object) =>
+  aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 80, path: '/' }, restartOn } });
+const refsIn = ({ spec }: Pod) => referencesIn(spec as Referring).filter((ref) => ref !== 'ConfigMap/fleetreload-ca');
+const PINNED = 'ConfigMap/web-aaaaaaaaaaaaaaaa';
+
+async function made(pod: Pod, restartOn: object): Promise<Pod> {
+  const policy = policyOf(restartOn);
+  const injection = inject(pod, [policy], OPTIONS);
+  assert.equal(injection.kind, 'injected', JSON.stringify(injection));
+  if (injection.kind !== 'injected') return pod;
+  assert.ok(hasSidecarOf(policy, injection.pod));
+  const places = openPlaces({ now: () => 0, newPlace: () => 'p-1' });
+  const stable = { revision: 'r1', sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const] };
+  places.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
+  const pin = openPinning({ askPlace: () => places.take('web'), newPlace: () => 'p-1' });
+  const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
+  assert.equal(pinning.kind, 'pinned', JSON.stringify(pinning));
+  return pinning.kind === 'pinned' ? pinning.pod : pod;
+}
+
+test('its variables, and what its sidecar starts on, are of one revision', async () => {
+  const pod = await made(parse(POD), { variables: true });
+  assert.deepEqual(refsIn(pod), [PINNED]);
+  assert.equal(pod.spec.containers[0]?.env?.[0]?.valueFrom?.configMapKeyRef?.name, 'web-aaaaaaaaaaaaaaaa');
+});
+
+test('the webhook may be asked again', async () => {
+  const pod = await made(parse(POD), { variables: true });
+  assert.deepEqual(await made(pod, { variables: true }), pod);
+});
+
+test('a variable of a source is refused, unless the policy restarts pods for it', () => {
+  const injection = inject(parse(POD), [policyOf({ keys: ['listen.conf'] })], OPTIONS);
+  assert.match(injection.kind === 'refused' ? injection.because : '', /variables never change .*, or set handle.restartOn.variables$/);
+});
+
+test('a variable of a key that the policy does not take stays as it is', async () => {
+  const policy = aPolicy({
+    sources: [{ configMap: { name: 'web', keys: ['listen.conf'] } }],
+    handle: { http: { port: 80, path: '/' }, restartOn: { keys: ['listen.conf'] } },
+  });
+  const volumes = [{ name: 'conf', configMap: { name: 'web', items: [{ key: 'listen.conf', path: 'listen.conf' }] } }];
+  const pod: Pod = parse(POD);
+  const injection = inject({ ...pod, spec: { ...pod.spec, volumes } }, [policy], OPTIONS);
+  assert.ok(injection.kind === 'injected');
+  const places = openPlaces({ now: () => 0, newPlace: () => 'p-1' });
+  const stable = { revision: 'r1', sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const] };
+  places.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
+  const pin = openPinning({ askPlace: () => places.take('web'), newPlace: () => 'p-1' });
+  const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
+  assert.deepEqual(pinning.kind === 'pinned' && refsIn(pinning.pod), ['ConfigMap/web', PINNED]);
+});
+
+test('pods of a template whose first one did not start with the sidecar come without it, and say why', () => {
+  const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 8080, path: '/' } } });
+  const answerTo = (template: string, verdict: 'Trying' | 'Proved' | 'Cleared') => {
+    const exemption = {
+      template: 'web-1a',
+      handle: 'h1',
+      at: '2026-11-24T22:41:07Z',
+      verdict,
+      cause: 'NotStarted' as const,
+      because: 'the pod did not start',
+    };
+    const ownerReferences = [{ kind: 'ReplicaSet', name: template, controller: true }];
+    const pod: Pod = {
+      metadata: { labels: { app: 'web' }, ownerReferences },
+      spec: {
+        containers: [{ name: 'app', volumeMounts: [{ name: 'conf', mountPath: '/etc/app' }] }],
+        volumes: [{ name: 'conf', configMap: { name: 'web' } }],
+      },
+    };
+    return inject(pod, [{ ...policy, status: { exemptions: [exemption] } }], OPTIONS);
+  };
+  const refused = answerTo('web-1a', 'Trying');
+  assert.match(refused.kind === 'refused' ? refused.because : refused.kind, /^with the sidecar the pod did not start/);
+  assert.equal(answerTo('web-1a', 'Proved').kind, 'refused');
+  assert.equal(answerTo('web-1a', 'Cleared').kind, 'injected');
+  assert.equal(answerTo('web-2b', 'Proved').kind, 'injected');
+});

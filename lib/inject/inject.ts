@@ -1,0 +1,187 @@
+import { mountedFor, targetOf, writtenFor } from '../../crds/handles/handle.ts';
+import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
+import { sourcesOf } from '../../crds/source.ts';
+import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
+import { isJob } from '../kube/pods.ts';
+import { referencesIn, type Referring } from '../kube/references.ts';
+import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
+import { claimsOf, isReplacing, sidecarOf, type SidecarOf, startsOn as stableOf } from './claim.ts';
+import { type Contested, contestedIn, lostIn, withoutVolumes } from './contested-volumes.ts';
+import { filledBy, type Found, foundIn, reading, withAlone, withMountPoints } from './filled-volumes.ts';
+import { identityOf, unsharedIn, userSeen } from './identity.ts';
+import { inMemory, type Own, ownVolumes, type StartsOn } from './own-volumes.ts';
+import { allContainers, type Container, type Pod, type User } from './pod-spec.ts';
+import { refusalOf } from './eligibility.ts';
+import { exemptedBy } from './exempted.ts';
+import { fillingToo, type InjectOptions, sidecarFor } from './sidecar-container.ts';
+import { gatesIn } from '../../crds/gates/gates.ts';
+
+export type { Pod } from './pod-spec.ts';
+export type { InjectOptions } from './sidecar-container.ts';
+
+export type Injection =
+  /** The pod stays as it is, and that is as it should be. */
+  | { readonly kind: 'none'; readonly because: string }
+  /** A policy reloads the pod, but the sidecar cannot own its files. */
+  | { readonly kind: 'refused'; readonly policy: string; readonly because: string }
+  | { readonly kind: 'injected'; readonly policy: string; readonly pod: Pod };
+
+/** A pod has at most so many, for the oldest policies that reload it. */
+const MOST_SIDECARS = 8;
+
+const JOB =
+  'the pod has restartPolicy Never or OnFailure, like a Job pod: it reads its ConfigMaps and Secrets directly, and is never reloaded';
+
+/**
+ * Gives a new pod a sidecar for each policy that reloads it, and lets the sidecars fill the volumes that show sources.
+ * A second call changes nothing, but takes up volumes that others have added since. `policies`: all of the pod's namespace.
+ * There is an answer for each policy that reloads the pod, the oldest first. The pod of the last 'injected' answer has all sidecars.
+ */
+export function injectEach(pod: Pod, policies: readonly ReloadPolicy[], options: InjectOptions): readonly [Injection, ...Injection[]] {
+  const labels = pod.metadata?.labels ?? {};
+  if (labels[INJECT_LABEL] === 'false') return [{ kind: 'none', because: `the label ${INJECT_LABEL} is "false"` }];
+  const claims = claimsOf(labels, policies);
+  const replacing = claims.find(isReplacing);
+  const [oldest, ...others] = claims.filter((policy) => !isReplacing(policy)).slice(0, MOST_SIDECARS);
+  if (claims.length === 0) return [{ kind: 'none', because: 'no ReloadPolicy selects the pod' }];
+  if (oldest === undefined) return [{ kind: 'none', because: `policy ${replacing?.metadata.name} restarts pods: they need no sidecar` }];
+
+  if (isJob(pod.spec)) return [{ kind: 'none', because: JOB }];
+
+  const contestedFor = contestedIn(
+    pod,
+    claims.filter((policy) => policy === replacing || policy === oldest || others.includes(policy)),
+  );
+  let injected = pod;
+  const injectNext = (policy: ReloadPolicy): Injection => {
+    const injection = injectFor(
+      {
+        policy,
+        contested: contestedFor(policy),
+        startsOn: stableOf(policy, policies),
+        isAlone: others.length === 0,
+        options,
+      },
+      injected,
+    );
+    if (injection.kind === 'injected') injected = injection.pod;
+    return injection;
+  };
+  return [injectNext(oldest), ...others.map(injectNext)];
+}
+
+/** The same in one answer: the pod with all its sidecars, or why it gets none. */
+export function inject(pod: Pod, policies: readonly ReloadPolicy[], options: InjectOptions): Injection {
+  const each = injectEach(pod, policies, options);
+  return each.findLast(({ kind }) => kind === 'injected') ?? each.find(({ kind }) => kind === 'refused') ?? each[0];
+}
+
+type Claim = {
+  readonly policy: ReloadPolicy;
+  readonly contested: Contested;
+  readonly startsOn: StartsOn;
+  /** No other policy reloads the pod. */
+  readonly isAlone: boolean;
+  readonly options: InjectOptions;
+};
+
+function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod: Pod): Injection {
+  const { handle } = policy.spec;
+  const { name } = policy.metadata;
+  const container = sidecarOf(policy)(sidecarsOf(pod)) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
+  const found = foundIn(pod, container);
+  if (found.kind === 'byHand') return { kind: 'none', because: `the manifest has the container ${container} already, written by hand` };
+
+  const sources = sourcesOf(policy.spec.sources);
+  const refused = (because: string): Injection => ({ kind: 'refused', policy: name, because });
+  const lost =
+    lostIn(pod, sources, contested) ?? (found.kind === 'injected' ? null : (tooLargeFor(policy) ?? exemptedBy(policy, pod, 'sidecar')));
+  if (lost !== null) return refused(lost);
+  const { pod: ownPart, restore } = withoutVolumes(pod, contested);
+  const own = {
+    container,
+    sources,
+    files: filesOf(policy),
+    bounds: policy.status?.containerBounds ?? {},
+    startsOn,
+    logins: loginsFor(policy.spec),
+    writes: writtenFor(handle),
+  };
+  const because = refusalOf({ ...own, pod: ownPart, handle, found, operator: options.operator });
+  if (because !== null) return refused(because);
+  const identity = identityOf(ownPart, handle, (each) => userSeen(policy, pod, each));
+  if (identity.kind === 'refused') return refused(identity.because);
+  const unshared = unsharedIn(ownPart, handle);
+  if (unshared !== null) return refused(unshared);
+  const signals = targetOf(handle) !== null;
+  return { kind: 'injected', policy: name, pod: restore(withSidecar({ pod: ownPart, own, found, user: identity.user, signals, options })) };
+}
+
+export function hasSidecarOf(policy: ReloadPolicy, pod: Pod): boolean {
+  return sidecarOf(policy)(sidecarsOf(pod)) !== null;
+}
+
+/** How many files the largest revision has. Until the policy has a stable revision, this number is unknown. A volume never grows, so assume the maximum. */
+function filesOf({ status }: ReloadPolicy): number {
+  if (status === undefined) return 0;
+  return status.stableRevision === undefined ? MAX_REVISION_FILES : (status.files ?? 0);
+}
+
+/** Why the sources are too large for a revision. Without a stable revision, the sidecar would keep the pod from its start. */
+function tooLargeFor({ status }: ReloadPolicy): string | null {
+  if (status?.stableRevision !== undefined) return null;
+  const why = status?.reasons?.find(({ reason }) => reason === 'SourceTooLarge' || reason === 'RevisionsTooLarge');
+  return why === undefined ? null : `it starts on the live objects, since no revision can be made of them: ${why.text}`;
+}
+
+/** The pod's sidecars, as the operator will see them once the pod exists. */
+function sidecarsOf({ spec }: Pod): Parameters<SidecarOf>[0] {
+  const names = allContainers({ spec }).flatMap(({ name }) => (isSidecar(name) ? name : []));
+  return {
+    managed: names.includes(SIDECAR_CONTAINER),
+    sidecars: names.filter((name) => name !== SIDECAR_CONTAINER),
+    refersTo: referencesIn(spec as Referring),
+  };
+}
+
+type Injected = {
+  readonly pod: Pod;
+  readonly own: Own;
+  readonly found: Found;
+  readonly user: User;
+  readonly signals: boolean;
+  readonly options: InjectOptions;
+};
+
+function withSidecar({ pod, own, found, user, signals, options }: Injected): Pod {
+  const { spec } = pod;
+  const filled = filledBy(own.sources, pod, user.runAsUser);
+  const before = found.kind === 'injected' ? found.filled : [];
+  const ours = new Set(before.map(({ name }) => name));
+  const all = withAlone(withMountPoints([...before, ...filled], pod), pod, ours);
+  const sidecar = found.kind === 'injected' ? fillingToo(found, all) : sidecarFor({ own, pod, filled: all, user, signals, options });
+  const names = new Set(all.map(({ name }) => name));
+  const newNames = new Set(filled.map(({ name }) => name));
+  const present = new Set((spec.volumes ?? []).map(({ name }) => name));
+  const mayRead = (container: Container) => reading(container, names, ours);
+  return {
+    ...pod,
+    spec: {
+      ...spec,
+      ...(signals && { shareProcessNamespace: true }),
+      // The sidecar comes first, so that all other containers find their files.
+      initContainers: [sidecar, ...(spec.initContainers ?? []).filter(({ name }) => name !== own.container).map(mayRead)],
+      containers: spec.containers.map(mayRead),
+      volumes: [
+        ...(spec.volumes ?? []).map((volume) => (newNames.has(volume.name) ? inMemory(volume, own.files) : volume)),
+        ...(found.kind === 'injected' ? [] : ownVolumes(own).filter(({ name }) => !present.has(name))),
+      ],
+    },
+  };
+}
+
+/** Keys of logins and certificates with which the sidecar asks the app, each once. */
+export function loginsFor({ handle, gates }: Pick<ReloadPolicySpec, 'handle' | 'gates'>): readonly MountedKey[] {
+  const keys = [...mountedFor(handle), ...gatesIn(gates, (kind, entry) => kind.mounts?.(entry) ?? []).flat()];
+  return keys.filter(({ source, key }, i) => keys.findIndex((each) => each.source === source && each.key === key) === i);
+}

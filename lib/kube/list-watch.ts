@@ -1,0 +1,187 @@
+import { type Cache, type Change, keyOf } from './cache.ts';
+import type { Kube, Query } from './client.ts';
+import { KubeError } from './errors.ts';
+import { listInPages } from './list-in-pages.ts';
+import type { Log } from '../process/process.ts';
+import { eventsOf, type KubeObject, MAX_LINE_BYTES, type WatchEvent } from './watch-events.ts';
+
+export type ReflectOptions<R, T> = {
+  readonly kube: Pick<Kube, 'list' | 'watch'>;
+  /** A collection, such as `/api/v1/namespaces/shop/pods`. */
+  readonly path: string;
+  /** `labelSelector`, `fieldSelector`. */
+  readonly query?: Query;
+  /** PartialObjectMetadata in place of whole objects. */
+  readonly metadataOnly?: boolean;
+  /** Returns the part of an object that is kept. `before`: what was kept of the same object. */
+  readonly strip: (object: R, before?: T) => T;
+  /** Called in the order of the server. Its errors are logged and counted. */
+  readonly onChange: (change: Change<T>) => void;
+  /** The reflector begins when this has resolved. */
+  readonly after?: Promise<unknown>;
+  /** The API server has never let us list the collection. The reflector goes on trying. */
+  readonly onRefused?: () => void;
+  /** Ends the reflector for good. */
+  readonly signal: AbortSignal;
+  readonly log: Log;
+  readonly tuning?: Partial<Tuning>;
+};
+
+export type Tuning = {
+  /** A connection that is silent for so long counts as dead. Watches are asked to end sooner. */
+  readonly stallMs: number;
+  /** The least time between the starts of two tries. */
+  readonly paceMs: number;
+  readonly baseBackoffMs: number;
+  readonly maxBackoffMs: number;
+  readonly random: () => number;
+};
+
+/** The state of one reflector. */
+export type State = {
+  /** The resourceVersion of the copy; null: a list is due. */
+  version: string | null;
+  /** Tries in a row that failed. */
+  failures: number;
+  lastHeardAt: number | null;
+  failing: string | null;
+  readonly counts: { lists: number; reconnects: number; stalls: number; garbled: number; handlerErrors: number };
+};
+
+export type Run<R extends KubeObject, T> = ReflectOptions<R, T> & {
+  readonly tuning: Tuning;
+  readonly cache: Cache<R, T>;
+  readonly state: State;
+  /** Called after each list. */
+  readonly onWhole: () => void;
+};
+
+const PAGE = 500;
+/** Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has the whole list in memory. */
+const WATCH_LIST = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan' };
+
+/** Lists in pages. Objects are known as their page comes. Deleted objects are known at the end. */
+export async function listPages<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
+  const { kube, path, query, metadataOnly, signal, tuning } = run;
+  const seen = new Set<string>();
+  let version = '';
+  for await (const page of listInPages<R>(kube, path, PAGE, { query, metadataOnly, signal, timeoutMs: tuning.stallMs })) {
+    for (const object of page.items) put(run, object, seen);
+    version = page.metadata.resourceVersion;
+  }
+  whole(run, seen, version);
+}
+
+/** Watches until the stream ends, from the version that we have. Without a version, the same stream lists first. */
+export async function watchOnce<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
+  const { state, path } = run;
+  const startedAt = performance.now();
+  const watchdog = openWatchdog(run.tuning.stallMs, run.signal);
+  const seen = state.version === null ? new Set<string>() : null;
+  try {
+    const start = state.version === null ? WATCH_LIST : { resourceVersion: state.version };
+    const query = { ...run.query, ...start, allowWatchBookmarks: true, timeoutSeconds: timeoutSeconds(run.tuning) };
+    const body = await run.kube.watch(path, { query, metadataOnly: run.metadataOnly, signal: watchdog.signal });
+    for await (const event of eventsOf<R>(`WATCH ${path}`, body, run.metadataOnly)) {
+      watchdog.heard();
+      state.lastHeardAt = Date.now();
+      state.failing = null;
+      if (event.kind === 'too long') skip(run);
+      else take(run, event, state.version === null ? seen : null);
+    }
+  } catch (error) {
+    if (watchdog.barked()) throw interrupted(path, 'Stalled', `silent for ${run.tuning.stallMs} ms`);
+    throw error;
+  } finally {
+    watchdog.end();
+  }
+  if (state.version === null) throw interrupted(path, 'Closed', 'ended before its list was whole');
+  if (performance.now() - startedAt < run.tuning.paceMs) throw interrupted(path, 'Closed', 'closed at once');
+  state.failures = 0;
+}
+
+/**
+ * The server ends a watch after this time, which is shorter than `stallMs`. So a quiet collection does not look like a dead connection. The server also sends a
+ * bookmark before the end, so that our version does not become too old.
+ */
+function timeoutSeconds({ stallMs, random }: Tuning): number {
+  return Math.max(1, Math.floor((stallMs / 1000) * (0.75 + random() / 6)));
+}
+
+/** `seen` collects the keys of a list under way. */
+function take<R extends KubeObject, T>(run: Run<R, T>, event: WatchEvent<R>, seen: Set<string> | null): void {
+  switch (event.kind) {
+    case 'put':
+      put(run, event.object, seen);
+      break;
+    case 'drop':
+      seen?.delete(keyOf(event.object));
+      run.cache.drop(event.object);
+      break;
+    case 'bookmark':
+      if (seen && event.whole) whole(run, seen, event.version);
+      break;
+  }
+  if (seen) return;
+  run.state.version = event.version;
+  run.state.failures = 0;
+}
+
+function skip<R extends KubeObject, T>({ state, log, path }: Run<R, T>): void {
+  state.counts.garbled += 1;
+  log.error({ path, mostBytes: MAX_LINE_BYTES }, 'an object is too large to read; the watch goes on without it');
+}
+
+function put<R extends KubeObject, T>({ cache, state, log, path }: Run<R, T>, object: R, seen: Set<string> | null): void {
+  const key = keyOf(object);
+  seen?.add(key);
+  try {
+    cache.put(object);
+  } catch (error) {
+    state.counts.handlerErrors += 1;
+    log.error({ path, key, err: error }, 'an object could not be stripped; its last state is kept');
+  }
+}
+
+function whole<R extends KubeObject, T>({ cache, state, onWhole }: Run<R, T>, seen: ReadonlySet<string>, version: string): void {
+  cache.keepOnly(seen);
+  state.version = version;
+  state.lastHeardAt = Date.now();
+  state.failing = null;
+  state.counts.lists += 1;
+  onWhole();
+}
+
+function interrupted(path: string, reason: string, because: string): KubeError {
+  return new KubeError(`WATCH ${path}: ${because}`, { status: null, reason });
+}
+
+/** Aborts its signal when nothing was heard for `ms`, or when `outer` aborts. */
+export type Watchdog = {
+  readonly signal: AbortSignal;
+  readonly heard: () => void;
+  /** The silence was the reason, and not `outer`. */
+  readonly barked: () => boolean;
+  readonly end: () => void;
+};
+
+export function openWatchdog(ms: number, outer: AbortSignal): Watchdog {
+  const controller = new AbortController();
+  let barked = false;
+  const timer = setTimeout(() => {
+    barked = true;
+    controller.abort(new Error(`nothing was heard for ${ms} ms`));
+  }, ms);
+  const onOuter = () => controller.abort(outer.reason);
+  if (outer.aborted) onOuter();
+  outer.addEventListener('abort', onOuter, { once: true });
+  return {
+    signal: controller.signal,
+    heard: () => void timer.refresh(),
+    barked: () => barked,
+    end: () => {
+      clearTimeout(timer);
+      outer.removeEventListener('abort', onOuter);
+    },
+  };
+}

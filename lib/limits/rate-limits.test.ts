@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { openAllowance, ALLOWED, openBucket, openBuckets, openExpiring } from './rate-limits.ts';
+import type { Pod } from '../../operator/link/authenticate.ts';
+import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
+
+const pod = (n: number, namespace = 'shop'): Pod => ({ uid: `${namespace}-${n}`, namespace, name: `web-${n}` });
+
+test('a pod that talks and talks is over its own bounds, and nobody else is', () => {
+  const { hear } = openAllowance(turnedClock());
+  const answers = Array.from({ length: 1_000_000 }, () => hear(pod(1), 100));
+  assert.equal(answers.filter((answer) => answer === null).length, 100);
+  assert.equal(answers.at(-1), 'too_many_frames');
+  assert.equal(hear(pod(2), 100), null);
+  assert.equal(hear(pod(3, 'bank'), 100), null);
+});
+
+test('few large frames are too many bytes', () => {
+  const clock = turnedClock();
+  const { hear } = openAllowance(clock);
+  const large = Array.from({ length: 9 }, () => hear(pod(1), 64 * 1024));
+  assert.deepEqual(large.slice(-2), [null, 'too_many_bytes']);
+  clock.turn(2_000);
+  assert.equal(hear(pod(1), 64 * 1024), null);
+});
+
+test('a namespace whose pods all shout leaves the others what they need', () => {
+  const { hear, mayDial } = openAllowance(turnedClock());
+  let heard = 0;
+  for (let n = 0; n < 2_000; n++) for (let i = 0; i < 100; i++) if (hear(pod(n), 100) === null) heard += 1;
+  assert.equal(heard, ALLOWED.namespace.frames.burst);
+  let dialled = 0;
+  for (let n = 0; n < 2_000; n++) if (mayDial(pod(n))) dialled += 1;
+  assert.equal(dialled, ALLOWED.namespace.dials.burst);
+  assert.equal(hear(pod(1, 'bank'), 100), null);
+  assert.equal(mayDial(pod(1, 'bank')), true);
+});
+
+test('a fleet of 20,000 may say hello, ask for files and answer at once', () => {
+  const { hear } = openAllowance(turnedClock());
+  for (let n = 0; n < 20_000; n++) for (const bytes of [1_000, 600, 1_200]) assert.equal(hear(pod(n), bytes), null);
+});
+
+test('a bucket gives its burst at once, then its rate, and never more than the burst', () => {
+  const clock = turnedClock();
+  const take = openBucket({ perSecond: 2, burst: 3 }, clock);
+  const taken = () => Array.from({ length: 10 }, () => take()).filter(Boolean).length;
+  assert.equal(taken(), 3);
+  clock.turn(1_000);
+  assert.equal(taken(), 2);
+  clock.turn(3_600_000);
+  assert.equal(taken(), 3);
+});
+
+test('each has its own bucket, which is full again when it was left alone for so long', () => {
+  const clock = turnedClock();
+  const take = openBuckets({ perSecond: 1, burst: 3 }, clock);
+  const taken = (whose: string) => Array.from({ length: 10 }, () => take(whose)).filter(Boolean).length;
+  assert.deepEqual([taken('a'), taken('b'), taken('a')], [3, 3, 0]);
+  clock.turn(1_000);
+  assert.equal(taken('a'), 1);
+  clock.turn(3_000);
+  assert.equal(taken('a'), 3);
+});
+
+test('what is extended lives on, and keeps nobody behind it', () => {
+  const clock = turnedClock();
+  const kept = openExpiring<string>(3, clock.now);
+  for (const key of ['a', 'b', 'c']) kept.set(key, key, clock.now() + 1_000);
+  kept.extend('a', clock.now() + 5_000);
+  kept.extend('nobody', clock.now() + 5_000);
+  clock.turn(2_000);
+  kept.set('d', 'd', clock.now() + 1_000);
+  assert.deepEqual([kept.get('a'), kept.get('b'), kept.get('c'), kept.get('d'), kept.size], ['a', undefined, undefined, 'd', 2]);
+  // Over the bound somebody has to go, extended or not.
+  for (const key of ['e', 'f', 'g', 'h']) {
+    kept.set(key, key, clock.now() + 1_000);
+    kept.extend(key, clock.now() + 2_000);
+  }
+  assert.equal(kept.size, 3);
+  assert.equal(kept.get('h'), 'h');
+});
+
+test('a clock that is set back empties no bucket and fills none', () => {
+  const clock = turnedClock();
+  const take = openBucket({ perSecond: 1, burst: 1 }, clock);
+  take();
+  clock.turn(-5_000);
+  assert.equal(take(), false);
+  clock.turn(1_000);
+  assert.equal(take(), true);
+});
+
+test('what expires is not found, and over the bound the oldest goes', () => {
+  const clock = turnedClock();
+  const kept = openExpiring<number>(2, clock.now);
+  kept.set('a', 1, clock.now() + 1_000);
+  kept.set('b', 2, clock.now() + 5_000);
+  kept.set('c', 3, clock.now() + 5_000);
+  assert.deepEqual([kept.get('a'), kept.get('b'), kept.get('c')], [undefined, 2, 3]);
+  clock.turn(5_000);
+  assert.equal(kept.get('c'), undefined);
+  kept.set('d', 4, clock.now() + 5_000);
+  assert.equal(kept.size, 1);
+});

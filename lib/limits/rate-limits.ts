@@ -1,0 +1,130 @@
+import type { Clock } from '../process/process.ts';
+
+const KIB = 1024;
+
+type Bounds = { readonly dials: Rate; readonly frames: Rate; readonly bytes: Rate };
+
+/**
+ * Limits for one pod, and for all pods of a namespace together.
+ * A sidecar sends at most four frames for an assignment, each of at most 64 KiB, and waits at least a second before it dials again.
+ * A namespace may have a fleet of 20,000 that answers at once.
+ */
+export const ALLOWED: { readonly pod: Bounds; readonly namespace: Bounds } = {
+  pod: {
+    dials: { perSecond: 1, burst: 10 },
+    frames: { perSecond: 10, burst: 100 },
+    bytes: { perSecond: 32 * KIB, burst: 512 * KIB },
+  },
+  namespace: {
+    dials: { perSecond: 400, burst: 800 },
+    frames: { perSecond: 4_000, burst: 80_000 },
+    bytes: { perSecond: 4_096 * KIB, burst: 65_536 * KIB },
+  },
+};
+
+type Sender = { readonly uid: string; readonly namespace: string };
+
+export type Allowance = {
+  /** Whether the pod may have a stream now. */
+  readonly mayDial: (pod: Sender) => boolean;
+  /** What the pod has sent too much of, or null. All its streams count together, so that dialling again gives it no more. */
+  readonly hear: (pod: Sender, bytes: number) => 'too_many_frames' | 'too_many_bytes' | null;
+};
+
+/** A pod that is over its own limit uses up nothing of its namespace's. */
+export function openAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED): Allowance {
+  const of = ({ dials, frames, bytes }: Bounds) => ({
+    dials: openBuckets(dials, clock),
+    frames: openBuckets(frames, clock),
+    bytes: openBuckets(bytes, clock),
+  });
+  const [pods, namespaces] = [of(allowed.pod), of(allowed.namespace)];
+  return {
+    mayDial: ({ uid, namespace }) => pods.dials(uid) && namespaces.dials(namespace),
+    hear: ({ uid, namespace }, bytes) => {
+      if (!pods.frames(uid) || !namespaces.frames(namespace)) return 'too_many_frames';
+      return pods.bytes(uid, bytes) && namespaces.bytes(namespace, bytes) ? null : 'too_many_bytes';
+    },
+  };
+}
+
+/** So many a second, after a first burst of so many. */
+export type Rate = { readonly perSecond: number; readonly burst: number };
+
+/** A token bucket. `take(3)` is false, and takes nothing, where three would be over the rate. */
+export function openBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now'>): (many?: number) => boolean {
+  let level = burst;
+  let at = clock.now();
+  return (many = 1) => {
+    const now = clock.now();
+    // A wall clock that was set back changes nothing.
+    level = Math.min(burst, level + (Math.max(0, now - at) / 1000) * perSecond);
+    at = now;
+    if (level < many) return false;
+    level -= many;
+    return true;
+  };
+}
+
+const MAX_BUCKETS = 100_000;
+
+/** A token bucket for each key. A bucket that has become full again is forgotten. */
+export function openBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (whose: string, many?: number) => boolean {
+  const known = openExpiring<(many?: number) => boolean>(MAX_BUCKETS, clock.now);
+  return (whose, many) => {
+    const until = clock.now() + (rate.burst / rate.perSecond) * 1000;
+    const bucket = known.get(whose);
+    if (bucket !== undefined) {
+      known.extend(whose, until);
+      return bucket(many);
+    }
+    const take = openBucket(rate, clock);
+    known.set(whose, take, until);
+    return take(many);
+  };
+}
+
+/** Remembers each value until its time is over. Over `max` the oldest are forgotten, so that strangers cannot fill our memory. */
+export type Expiring<T> = {
+  readonly get: (key: string) => T | undefined;
+  readonly set: (key: string, value: T, until: number) => void;
+  /** Moves the end of a value that is there. This costs a tenth of setting it again. */
+  readonly extend: (key: string, until: number) => void;
+  readonly size: number;
+};
+
+export function openExpiring<T>(max: number, now: () => number): Expiring<T> {
+  const kept = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
+
+  /** Deletes expired entries. Most live equally long, so expired ones are in front. An extended entry is moved to the end first. */
+  const tidy = () => {
+    for (const [key, entry] of kept) {
+      const hasExpired = entry.until <= now();
+      if (!hasExpired && !entry.isExtended && kept.size <= max) return;
+      kept.delete(key);
+      if (hasExpired || !entry.isExtended) continue;
+      entry.isExtended = false;
+      kept.set(key, entry);
+    }
+  };
+  return {
+    get: (key) => {
+      const found = kept.get(key);
+      return found && found.until > now() ? found.value : undefined;
+    },
+    set: (key, value, until) => {
+      kept.delete(key);
+      kept.set(key, { value, until, isExtended: false });
+      tidy();
+    },
+    extend: (key, until) => {
+      const found = kept.get(key);
+      if (found === undefined) return;
+      found.until = until;
+      found.isExtended = true;
+    },
+    get size() {
+      return kept.size;
+    },
+  };
+}

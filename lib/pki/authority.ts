@@ -1,0 +1,192 @@
+import { isKube, isRefused } from '../kube/errors.ts';
+import { alive, bundleOf, CA_KEY, CA_SECRET, type CaSecret, type Kept, LABELS, nextStep, read, successionOf, write } from './ca-secret.ts';
+import { type Authority, faultOf, issue, makeAuthority, type Serving, SERVING_MS } from './certificates.ts';
+import type { Clock, Log } from '../process/process.ts';
+
+/** The verbs that are needed here, of `lib/kube/client.ts`. */
+export type Kube = {
+  readonly get: <T>(path: string) => Promise<T | null>;
+  readonly create: <T>(path: string, body: object) => Promise<T>;
+  readonly replace: <T>(path: string, body: object) => Promise<T>;
+};
+
+/** The CA that signs, and the PEMs that members are told to trust: more than one while a CA is changed. */
+export type Trusted = { readonly authority: Authority; readonly bundle: string };
+
+export const CA_CONFIG_MAP = 'fleetreload-ca';
+
+export type Succeeding = {
+  /** Since when this leader has told members of the present bundle. Null: we do not lead, and change nothing. */
+  readonly toldSince: number | null;
+  /** The life of a new CA. Default: ten years. */
+  readonly lifeMs?: number | undefined;
+};
+
+/**
+ * Reads the CA from the operator's own namespace, or makes it where there is none. If two replicas make one at once, both take the first.
+ * The leader replaces the CA before it expires. Members are told of the next CA first. The next CA signs when the overlap is over. The old CA is trusted
+ * until it expires.
+ */
+export async function keepAuthority(
+  kube: Kube,
+  namespace: string,
+  now: number,
+  { toldSince, lifeMs }: Succeeding = { toldSince: null },
+): Promise<Trusted> {
+  const path = `/api/v1/namespaces/${namespace}/secrets`;
+  let secret = await kube.get<CaSecret>(`${path}/${CA_SECRET}`);
+  secret ??= await create(kube, namespace, await makeAuthority(now, lifeMs));
+  for (;;) {
+    const kept = read(secret);
+    const after = toldSince === null || !kept.ours ? null : await succeeded(kept, toldSince, now, lifeMs);
+    if (after === null) return trustedOf(kept, namespace, now);
+    // The write has the Secret's resourceVersion: of two leaders only one takes the step.
+    secret = await kube.replace<CaSecret>(`${path}/${CA_SECRET}`, write(after, namespace, secret));
+  }
+}
+
+/** The CA after the step that is due; null where no step is due. */
+async function succeeded(kept: Kept, toldSince: number, now: number, lifeMs: number | undefined): Promise<Kept | null> {
+  const { authority, next, others } = kept;
+  switch (nextStep(successionOf(kept), toldSince, now)) {
+    case 'nothing':
+      return null;
+    case 'make the next':
+      return { ...kept, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
+    case 'sign with the next':
+      if (next === null) return null;
+      // Somebody damaged the next CA: another one is made.
+      if (faultOf(next, now) !== null) return { ...kept, next: null };
+      return { ...kept, authority: { cert: next.cert, key: next.key }, next: null, others: alive([authority.cert, ...others], now) };
+    case 'forget the expired':
+      return { ...kept, others: alive(others, now) };
+  }
+}
+
+async function create(kube: Kube, namespace: string, authority: Authority): Promise<CaSecret> {
+  const path = `/api/v1/namespaces/${namespace}/secrets`;
+  try {
+    return await kube.create<CaSecret>(path, write({ authority, next: null, others: [] }, namespace));
+  } catch (error) {
+    if (!isKube(error, 'AlreadyExists')) throw error;
+    const first = await kube.get<CaSecret>(`${path}/${CA_SECRET}`);
+    if (!first) throw error;
+    return first;
+  }
+}
+
+function trustedOf(kept: Kept, namespace: string, now: number): Trusted {
+  const fault = faultOf(kept.authority, now);
+  if (fault)
+    throw new Error(
+      `Secret ${namespace}/${CA_SECRET}: ${fault}. Put a CA there, or delete it: then a new one is made, and members dial again once they have it`,
+    );
+  return { authority: kept.authority, bundle: bundleOf(kept, now) };
+}
+
+/** Writes the bundle to the ConfigMap that a namespace's pods mount, where it differs. The answer is null, or why the API server refuses the write. */
+export async function publishCa(kube: Kube, namespace: string, bundle: string): Promise<string | null> {
+  try {
+    await writeCa(kube, namespace, bundle);
+    return null;
+  } catch (error) {
+    if (isRefused(error)) return `ConfigMap ${CA_CONFIG_MAP} could not be written: ${error.message}`;
+    throw error;
+  }
+}
+
+async function writeCa(kube: Kube, namespace: string, bundle: string): Promise<void> {
+  const path = `/api/v1/namespaces/${namespace}/configmaps`;
+  const found = await kube.get<ConfigMap>(`${path}/${CA_CONFIG_MAP}`);
+  if (found?.data?.[CA_KEY] === bundle) return;
+  const body = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: CA_CONFIG_MAP, namespace, labels: LABELS },
+    data: { [CA_KEY]: bundle },
+  };
+  try {
+    if (!found) await kube.create(path, body);
+    // The write has the ConfigMap's resourceVersion: if somebody wrote in between, the next pass tries again.
+    else
+      await kube.replace(`${path}/${CA_CONFIG_MAP}`, {
+        ...body,
+        metadata: { ...found.metadata, labels: { ...found.metadata.labels, ...LABELS } },
+      });
+  } catch (error) {
+    if (!isKube(error, 'AlreadyExists')) throw error;
+    await writeCa(kube, namespace, bundle);
+  }
+}
+
+type ConfigMap = Pick<CaSecret, 'metadata' | 'data'>;
+
+export type RenewOptions = {
+  /** Reads the CA again, since it may have changed. `saidSince`: when members were first told of the present bundle; null before that. */
+  readonly authority: (saidSince: number | null) => Promise<Trusted>;
+  /** DNS names, or IP addresses. */
+  readonly dnsNames: readonly string[];
+  readonly clock: Clock;
+  readonly log: Log;
+  /** The life of a serving certificate. Default: 30 days. */
+  readonly lifeMs?: number | undefined;
+  /** Called with each new certificate. */
+  readonly onServing: (serving: Serving) => void;
+  readonly onBundle: (bundle: string) => void;
+};
+
+export type Renewal = {
+  /** The first certificate. The next ones come by `onServing`. */
+  readonly serving: Serving;
+  /** The present CA and bundle. */
+  readonly trusted: Trusted;
+  /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws where that fails. */
+  readonly look: () => Promise<void>;
+  readonly stop: () => void;
+};
+
+const LOOK_MS = 3_600_000;
+
+/**
+ * Issues a serving certificate, and looks at it each hour, or more often where its life is short. It is renewed when a third of its life is left, or when
+ * the CA has changed.
+ */
+export async function keepServing(options: RenewOptions): Promise<Renewal> {
+  const { authority, dnsNames, clock, log, lifeMs = SERVING_MS, onServing, onBundle } = options;
+  let trusted = await authority(null);
+  let saidSince = clock.now();
+  let serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
+  let looking: Promise<void> = Promise.resolve();
+
+  const lookOnce = async () => {
+    const before = trusted;
+    trusted = await authority(saidSince);
+    if (trusted.bundle !== before.bundle) {
+      saidSince = clock.now();
+      log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'members are told to trust other CAs');
+      onBundle(trusted.bundle);
+    }
+    if (clock.now() < serving.renewAt && trusted.authority.cert === before.authority.cert) return;
+    serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
+    log.info({ renewAt: new Date(serving.renewAt).toISOString() }, 'serving certificate renewed');
+    onServing(serving);
+  };
+  /** Looks run one after another: each compares with what the last one saw. */
+  const look = () => {
+    const looked = looking.then(lookOnce);
+    looking = looked.catch(() => {});
+    return looked;
+  };
+  const stop = clock.every(Math.min(LOOK_MS, lifeMs / 12), () => {
+    // The present certificate is good for a third of its life more, so an outage only means another look.
+    look().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));
+  });
+  return {
+    serving,
+    get trusted() {
+      return trusted;
+    },
+    look,
+    stop,
+  };
+}

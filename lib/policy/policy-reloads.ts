@@ -1,0 +1,88 @@
+import type { Reload, ReloadStatus } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourcesOfPolicy } from '../../crds/source.ts';
+import type { Revision } from '../../operator/plan/situation.ts';
+import { revisionName } from '../sources/content.ts';
+import type { SourceRef } from '../sources/revisions.ts';
+
+/** A Reload whose number is further ahead of its policy was made up: followed, it would use the numbers up. */
+const AHEAD = 1_000;
+/** A policy that is made again knows nothing of its last life. */
+const AHEAD_OF_NONE = 1_000_000;
+
+/**
+ * The highest number of a Reload of that name; 0 where there is none. `rollout` is the policy's own last one. Also of a wish for another policy: one for
+ * `web` may be named `web-1-2`, and then rollout 2 of `web-1` would have no record.
+ */
+export function lastReloadOf(policy: ReloadPolicy, reloads: readonly Reload[], rollout: number | null): number {
+  const highest = rollout ? rollout + AHEAD : AHEAD_OF_NONE;
+  const { namespace, name } = policy.metadata;
+  const numbers = reloads.flatMap(({ metadata }) => (metadata.namespace === namespace ? (numberIn(metadata.name, name) ?? []) : []));
+  // Not by one call: it takes no more than some 100,000 arguments.
+  return numbers.reduce((last, number) => (number > last && number <= highest ? number : last), 0);
+}
+
+/** A pass looks at so many records and so many wishes of a policy: anybody may make Reloads, and there is no end to them. */
+export const MOST_RELOADS = 500;
+
+/**
+ * Of the policy: the records that we made, and the wishes of people. Where there are more than a pass looks at, the records of the last rollouts and the oldest
+ * wishes. The others come when these are answered and collected.
+ */
+export function reloadsOf({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): readonly Reload[] {
+  const own = reloads.filter((reload) => reload.metadata.namespace === metadata.namespace && reload.spec.policy === metadata.name);
+  if (own.length <= MOST_RELOADS) return own;
+  const last = status?.rollout ?? Number.POSITIVE_INFINITY;
+  const numbered = own.map((reload) => ({ reload, rollout: rolloutOf(reload) }));
+  const records = numbered.filter(({ rollout }) => rollout !== null && rollout <= last);
+  const wishes = numbered.filter(({ rollout }) => rollout === null);
+  return [
+    ...records.toSorted((a, b) => (b.rollout ?? 0) - (a.rollout ?? 0)).slice(0, MOST_RELOADS),
+    ...wishes.toSorted((a, b) => byAge(a.reload, b.reload)).slice(0, MOST_RELOADS),
+  ].map(({ reload }) => reload);
+}
+
+/** The oldest first. Names of one second are compared by their numbers. */
+export function byAge({ metadata: a }: Reload, { metadata: b }: Reload): number {
+  const [bornA, bornB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
+  if (bornA !== bornB) return bornA < bornB ? -1 : 1;
+  return byNumber.compare(a.name, b.name);
+}
+const byNumber = new Intl.Collator('en', { numeric: true });
+
+/** Of `<policy>-<n>`, which are ours, the n; null: a person made it. */
+export function rolloutOf({ metadata, spec }: Reload): number | null {
+  return numberIn(metadata.name, spec.policy);
+}
+
+function numberIn(name: string, policy: string): number | null {
+  const rest = name.slice(policy.length);
+  return name.startsWith(policy) && /^-[1-9][0-9]{0,8}$/.test(rest) ? Number(rest.slice(1)) : null;
+}
+
+type Sources = readonly SourceRef[];
+
+/**
+ * The revisions that the policy can go to, and what they are made of: stable, candidate, and those of the history.
+ * Whoever may make Reloads could make up a history, too: only what is made of the policy's own sources is taken, and never another Secret; and
+ * only under the name that these give it, so that what is in quarantine does not come back as another revision.
+ */
+export function keptRevisions(policy: ReloadPolicy, reloads: readonly Reload[]): ReadonlyMap<Revision, Sources> {
+  const recorded = reloadsOf(policy, reloads)
+    .filter((reload) => rolloutOf(reload) !== null)
+    .toSorted((a, b) => (rolloutOf(b) ?? 0) - (rolloutOf(a) ?? 0))
+    .flatMap(({ spec: { revision, sources, from, fromSources } }): (readonly [Revision, Sources])[] => [
+      ...(sources ? [[revision, sources] as const] : []),
+      ...(from && fromSources ? [[from, fromSources] as const] : []),
+    ]);
+  const own = new Set(sourcesOfPolicy(policy).map(({ kind, name }) => `${kind}/${name}`));
+  const isOwn = ({ kind, name }: SourceRef) => own.has(`${kind}/${name}`);
+  const alive = (policy.status?.revisions ?? []).map(({ name, sources }) => [name, sources] as const);
+  const isKept = (name: Revision, sources: Sources) => sources.length > 0 && sources.every(isOwn) && revisionName(sources) === name;
+  return new Map([...alive, ...recorded.filter(([name, sources]) => isKept(name, sources))]);
+}
+
+/** The status of a Reload as the watch reports it, and what the leader has written since. `told` is keyed by the Reload's uid. */
+export function knownStatus({ metadata, status }: Reload, { told }: { readonly told: ReadonlyMap<string, ReloadStatus> }): ReloadStatus {
+  return { ...status, ...told.get(metadata.uid) };
+}

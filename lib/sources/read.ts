@@ -1,0 +1,318 @@
+import { hash } from 'node:crypto';
+import type { Source } from '../../crds/source.ts';
+import { MAX_REVISION_BYTES, MAX_REVISION_FILES } from '../protocol/protocol.ts';
+import type { Kube } from '../kube/client.ts';
+import type { SourceFault } from '../../operator/plan/reasons.ts';
+import { KubeError } from '../kube/errors.ts';
+import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
+import { openShared } from './shared.ts';
+import { kinds, MOST_KEYS, type SourceData } from './source-kinds.ts';
+import { editorOf, isRenewed } from './writers.ts';
+import { pathOf } from '../kube/paths.ts';
+
+/** What the sources of a policy say now. `renewed`: what machines renew, where it is no part of the revision. */
+export type Reading = { readonly renewed?: readonly Renewed[] } & (
+  | {
+      readonly kind: 'present';
+      readonly revision: RevisionContent;
+      readonly observed: readonly Observed[];
+      readonly changedBy: string | null;
+      /** By `ConfigMap/web`: when the object was edited last. */
+      readonly editedAt: ReadonlyMap<string, number>;
+    }
+  | { readonly kind: 'unknown'; readonly because: string }
+  | { readonly kind: 'held'; readonly reason: SourceFault; readonly because: string; readonly observed: readonly Observed[] }
+);
+
+/** `source`: as pods refer to it, such as `Secret/app-tls`. */
+export type Renewed = { readonly source: string; readonly digest: string };
+
+export type Observed = { readonly kind: 'ConfigMap' | 'Secret'; readonly name: string; readonly resourceVersion: string };
+
+type HowToRead = {
+  /** What machines renew is no part of the revision. */
+  readonly isRenewedApart?: boolean;
+  /** Each object is read, also where the watch knows of no change: it may be late. */
+  readonly isFresh?: boolean;
+};
+
+/** By the key of a policy, `NAMESPACE/NAME`. */
+export type SourceReader = {
+  readonly read: (policy: string, sources: readonly Source[], how?: HowToRead) => Promise<Reading>;
+  /** The policy is gone: what it alone named is not kept any longer. */
+  readonly forget: (policy: string) => void;
+};
+
+/** One for each source; null where it is not there. */
+type Found = readonly (ReadObject | null)[];
+
+/** `versionOf` is the resourceVersion that the watch knows, or null where there is no such object: only what changed is read again. */
+export function sourceReader(
+  kube: Pick<Kube, 'get'>,
+  versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
+  digestKey: Buffer,
+): SourceReader {
+  const objects = openObjects(kube, versionOf);
+  /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
+  const revisions = openShared<RevisionContent>();
+
+  return {
+    forget: objects.forget,
+    read: async (policy, sources, { isRenewedApart = false, isFresh = false } = {}) => {
+      try {
+        const found = await objects.read(policy, sources, isFresh);
+        return await (isRenewedApart ? withoutRenewed : known)(namespaceOf(policy), sources, found);
+      } catch (error) {
+        // A read error is never a change.
+        if (error instanceof KubeError) return { kind: 'unknown', because: error.message };
+        throw error;
+      }
+    },
+  };
+
+  async function withoutRenewed(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
+    const isApart = (_: unknown, i: number) => found[i]?.isRenewed === true;
+    const isWritten = (_: unknown, i: number) => found[i]?.isRenewed !== true;
+    const renewed = await known(namespace, sources.filter(isApart), found.filter(isApart));
+    const written = await known(namespace, sources.filter(isWritten), found.filter(isWritten));
+    // Without a revision, such as of an object that is too large, nothing is known to be renewed.
+    if (written.kind === 'unknown' || renewed.kind !== 'present') return written;
+    const contents = renewed.revision.sources.map(({ kind, name, digest }) => ({ source: `${kind}/${name}`, digest: digest ?? '' }));
+    const observed = [...written.observed, ...renewed.observed];
+    if (written.kind === 'held') return { ...written, observed, renewed: contents };
+    return { ...written, observed, editedAt: new Map([...written.editedAt, ...renewed.editedAt]), renewed: contents };
+  }
+
+  /** The same objects are digested once, however many passes and policies look at them. */
+  function known(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
+    return readingOf(sources, found, () => {
+      const versions = found.map((object) => object?.resourceVersion);
+      return revisions(hash('sha256', JSON.stringify([namespace, sources, versions])), async () => digest(sources, found, digestKey));
+    });
+  }
+}
+
+async function readingOf(
+  sources: readonly Source[],
+  objects: Found,
+  makeRevision: () => Promise<RevisionContent | string>,
+): Promise<Reading> {
+  const found = sources.map((source, i) => ({ source, object: objects[i] ?? null }));
+  const observed = found.flatMap(({ source: { kind, name }, object }) =>
+    object === null ? [] : [{ kind, name, resourceVersion: object.resourceVersion }],
+  );
+  const missing = found
+    .filter(({ source, object }) => object === null && !source.optional)
+    .map(({ source }) => `${source.kind} ${source.name}`);
+  if (missing.length > 0)
+    return {
+      kind: 'held',
+      reason: 'SourceMissing',
+      because: `${missing.toSorted().join(', ')} is not there: the fleet stays on what it has`,
+      observed,
+    };
+
+  const leftOut = found.find(({ object }) => object?.isLeftOut)?.source;
+  if (leftOut !== undefined) {
+    const because = `there is no room for ${leftOut.kind} ${leftOut.name}: the sources of a namespace have at most ${MOST_NAMESPACE_BYTES} bytes together`;
+    return { kind: 'held', reason: 'SourceTooLarge', because, observed };
+  }
+  const crowded = found.find(({ object }) => object !== null && object.files.length > MOST_KEYS)?.source;
+  if (crowded !== undefined)
+    return {
+      kind: 'held',
+      reason: 'SourceTooLarge',
+      because: `${crowded.kind} ${crowded.name} has more than ${MOST_KEYS} keys, the limit for all sources of a policy together: remove keys`,
+      observed,
+    };
+
+  const revision = await makeRevision();
+  if (typeof revision === 'string') return { kind: 'held', reason: 'SourceTooLarge', because: revision, observed };
+  return { kind: 'present', revision, observed, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
+}
+
+/** The revision, or why it would be too large. The size is checked first: to digest 300,000 keys takes seconds. */
+function digest(sources: readonly Source[], objects: Found, digestKey: Buffer): RevisionContent | string {
+  const selected = sources.map(({ keys }, i) => selectFiles(objects[i]?.files ?? [], keys));
+  const size = selected.reduce((sum, files) => sum + sizeOfValues(files), 0);
+  if (size > MAX_REVISION_BYTES) return `the sources have ${size} bytes together, and a revision is at most ${MAX_REVISION_BYTES}`;
+  const keys = selected.reduce((sum, { length }) => sum + length, 0);
+  if (keys > MAX_REVISION_FILES) return `the sources have ${keys} keys together, and a revision is at most ${MAX_REVISION_FILES}`;
+  return revisionOf(
+    sources.map(({ kind, name }, i): SourceContent => {
+      const [object = null, files = []] = [objects[i], selected[i]];
+      return { kind, name, digest: object && digestOf(files, digestKey), files, ...(object?.isRenewed && { isRenewed: true }) };
+    }),
+  );
+}
+
+function selectFiles(files: readonly SourceFile[], keys: Source['keys']): readonly SourceFile[] {
+  if (keys === null) return files;
+  const wanted = new Set(keys);
+  return files.filter(({ key }) => wanted.has(key));
+}
+
+/** Null if the sources say something else: a person who goes to another revision has not changed the sources. */
+export function editorOfRevision(reading: Reading, revision: string | null): string | null {
+  return reading.kind === 'present' && reading.revision.name === revision ? reading.changedBy : null;
+}
+
+/** Who edited last, as the API server has it: `kubectl-client-side-apply`, `argocd-controller`. */
+function changedBy(objects: Found): string | null {
+  return lastOf(objects.flatMap((object) => object?.lastEdit ?? []))?.manager ?? null;
+}
+
+function editTimes(sources: readonly Source[], objects: Found): ReadonlyMap<string, number> {
+  return new Map(
+    sources.flatMap((source, i) => {
+      const time = objects[i]?.lastEdit?.time;
+      return time === undefined ? [] : [[placeOf(source), Date.parse(time)] as const];
+    }),
+  );
+}
+
+/** What is kept of a source's object: its text is in its files, and need not be kept twice. */
+export type ReadObject = {
+  readonly resourceVersion: string;
+  readonly files: readonly SourceFile[];
+  readonly lastEdit: Edit | null;
+  /** Its files were not kept: there was no room for them. */
+  readonly isLeftOut: boolean;
+  readonly isRenewed: boolean;
+};
+type Edit = { readonly manager?: string; readonly time?: string };
+
+type Objects = {
+  /** What the policy of that key, `NAMESPACE/NAME`, names now; null where it is not there. Each object is read once for each resourceVersion, if it need not be fresh. */
+  readonly read: (policy: string, sources: readonly Source[], isFresh: boolean) => Promise<readonly (ReadObject | null)[]>;
+  /** The policy is gone. */
+  readonly forget: (policy: string) => void;
+};
+
+/** Of all sources of a namespace, in memory: a revision has at most 4 MB, and what is stable or rolls out besides takes as much again. */
+export const MOST_NAMESPACE_BYTES = 64 * 1024 * 1024;
+
+/** Of a namespace. */
+type Home = {
+  /** By kind and name. */
+  readonly objects: Map<string, ReadObject>;
+  /** By policy: the sources that it names. */
+  readonly named: Map<string, readonly string[]>;
+  /** By kind and name: how many policies name the source. */
+  readonly readers: Map<string, number>;
+};
+
+/** ConfigMaps and Secrets that policies name: kept once however many name them, and no longer than one of them does. */
+export function openObjects(
+  kube: Pick<Kube, 'get'>,
+  versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
+): Objects {
+  const homes = new Map<string, Home>();
+  const reading = new Map<string, Promise<ReadObject | null>>();
+
+  return {
+    read: async (policy, sources, isFresh) => {
+      const namespace = namespaceOf(policy);
+      const home: Home = homes.get(namespace) ?? { objects: new Map(), named: new Map(), readers: new Map() };
+      homes.set(namespace, home);
+      const places = sources.map(placeOf);
+      const before = home.named.get(policy) ?? [];
+      home.named.set(policy, places);
+      countReaders(home, places, 1);
+      countReaders(home, before, -1);
+      if (before.some((place) => !places.includes(place))) tidy(home);
+      return await Promise.all(sources.map((source) => readOnce(namespace, home, source, isFresh)));
+    },
+    forget: (policy) => {
+      const namespace = namespaceOf(policy);
+      const home = homes.get(namespace);
+      const places = home?.named.get(policy);
+      if (home === undefined || places === undefined) return;
+      home.named.delete(policy);
+      countReaders(home, places, -1);
+      if (home.named.size === 0) homes.delete(namespace);
+      else tidy(home);
+    },
+  };
+
+  async function readOnce(namespace: string, home: Home, source: Source, isFresh: boolean): Promise<ReadObject | null> {
+    const place = placeOf(source);
+    const version = versionOf(source.kind, namespace, source.name);
+    const last = home.objects.get(place);
+    if (version === null) {
+      home.objects.delete(place);
+      return null;
+    }
+    if (isFresh) return await fetched(namespace, home, source);
+    if (last?.resourceVersion === version) return last;
+    // Many policies may name it, and a new leader looks at all of them at once.
+    const key = `${namespace}/${place} ${version}`;
+    const begun = reading.get(key) ?? fetched(namespace, home, source).finally(() => reading.delete(key));
+    reading.set(key, begun);
+    return await begun;
+  }
+
+  /** The watch tells of a change, with no content. */
+  async function fetched(namespace: string, { objects }: Home, { kind, name }: Source): Promise<ReadObject | null> {
+    const { plural, filesOf } = kinds[kind];
+    const raw = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name }));
+    if (raw === null) return null;
+    const { resourceVersion, managedFields = [] } = raw.metadata;
+    const place = placeOf({ kind, name });
+    objects.delete(place);
+    const files = filesOf(raw);
+    const isLeftOut = [...objects.values()].reduce((sum, object) => sum + bytesOf(object.files), bytesOf(files)) > MOST_NAMESPACE_BYTES;
+    const object = {
+      resourceVersion,
+      files: isLeftOut ? [] : files,
+      lastEdit: lastOf(
+        managedFields.map((edit) => (edit.manager === undefined ? edit : { ...edit, manager: editorOf(edit.manager, raw.metadata) })),
+      ),
+      isLeftOut,
+      isRenewed: isRenewed(raw.metadata),
+    };
+    objects.set(place, object);
+    return object;
+  }
+}
+
+function countReaders({ readers }: Home, places: readonly string[], change: 1 | -1): void {
+  for (const place of places) {
+    const count = (readers.get(place) ?? 0) + change;
+    if (count > 0) readers.set(place, count);
+    else readers.delete(place);
+  }
+}
+
+/** What no policy names any more goes, and what was left out has another chance. */
+function tidy({ objects, readers }: Home): void {
+  for (const [place, { isLeftOut }] of objects) if (isLeftOut || !readers.has(place)) objects.delete(place);
+}
+
+/** Who edited last, as the API server has it. */
+export function lastOf(edits: readonly Edit[]): Edit | null {
+  const [last] = edits.toSorted((a, b) => ((a.time ?? '') < (b.time ?? '') ? 1 : -1));
+  return last === undefined
+    ? null
+    : { ...(last.manager !== undefined && { manager: last.manager }), ...(last.time !== undefined && { time: last.time }) };
+}
+
+/** In memory. Many small values take less than what is kept of their keys. */
+function bytesOf(files: readonly SourceFile[]): number {
+  return Math.max(sizeOfValues(files), files.length * KEY_BYTES);
+}
+
+function sizeOfValues(files: readonly SourceFile[]): number {
+  return files.reduce((sum, { bytes }) => sum + bytes.length, 0);
+}
+
+/** The memory that a key takes besides its value. */
+export const KEY_BYTES = 512;
+
+function placeOf({ kind, name }: Pick<Source, 'kind' | 'name'>): string {
+  return `${kind}/${name}`;
+}
+
+function namespaceOf(policy: string): string {
+  return policy.slice(0, policy.indexOf('/'));
+}

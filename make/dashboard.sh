@@ -1,9 +1,0 @@
-#!/bin/bash
-# dashboard.sh: the page of `kubectl reload dashboard` in Chromium: on made-up fleets, then on a cluster of its own (KEEP=1 keeps it).
-. "$(dirname "$0")/lib.sh"
-needs cluster; alone dashboard; packages
-cd "$ROOT"
-make/chromium.sh
-node --test --test-timeout=300000 test/dashboard/page.test.ts
-cluster_fresh dash
-node --test --test-timeout=600000 test/dashboard/real-cluster.test.ts

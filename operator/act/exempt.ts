@@ -1,0 +1,91 @@
+import { createHash } from 'node:crypto';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { isShort, LOOK_AGAIN_MS } from '../../lib/kube/refusals.ts';
+import { templateName, type Workload } from '../../lib/kube/workloads.ts';
+import { newestTemplates } from '../observe/newest-templates.ts';
+import type { Observed } from '../observe/observe.ts';
+import { decideExemptions, type Exempting, type Starter, type Starting } from '../plan/exemptions.ts';
+import type { Plan } from '../plan/situation.ts';
+import { earliest } from '../plan/words.ts';
+import { tryTo } from './restart.ts';
+import type { World } from '../runtime/context.ts';
+
+const NOTHING: Exempting = { exemptions: [], remove: [], wakeAt: null };
+
+/** A refusal that no sidecar causes: something that the pod needs is missing, or another webhook does not answer. */
+const NOT_OURS = /error looking up|failed calling webhook/;
+/** A pin asks for nothing, and changes nothing that Pod Security looks at. */
+const NOT_THE_PIN = /exceeded quota|failed quota|violates PodSecurity/;
+
+/** Which templates' pods come without the sidecar, or the pin. */
+export function exemptionsOf(
+  { policy, templates, selected, situation, workloadOf }: Observed,
+  { progress }: Plan,
+  world: World,
+): Exempting {
+  const { now, source } = situation;
+  if (situation.isLeaving === true || situation.isObserving === true) return NOTHING;
+  const isPinning = isReplacing(policy);
+  const isLabelled = world.isLabelled(policy.metadata.namespace);
+  const present = selected.filter(
+    ({ phase, terminating, isJob, isHeld }) => phase !== 'ended' && !terminating && isJob !== true && isHeld !== true,
+  );
+  const looks: number[] = [];
+  const podsOf = Map.groupBy(present, ({ owner }) => owner);
+  const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly Starting[] => {
+    const label = labels[INJECT_LABEL];
+    if (owner === '' || !(label === 'true' || (isLabelled && label !== 'false'))) return [];
+    const own = podsOf.get(owner) ?? [];
+    // The sidecar depends on the template. A pin is the same for all.
+    const pods = isPinning ? own : own.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isReleased);
+    const workload = workloadOf(owner);
+    if (workload !== undefined && isShort(workload, own)) looks.push(now + LOOK_AGAIN_MS);
+    return [{ template, pods: pods.map((pod) => starterOf(pod, policy)), refused: refusalOf(workload, isPinning) }];
+  });
+  const exempting = decideExemptions({
+    before: (policy.status?.exemptions ?? []).map((it) => ({ ...it, at: Date.parse(it.at) })),
+    handle: createHash('sha256').update(JSON.stringify(policy.spec.handle)).digest('hex').slice(0, 8),
+    workloads,
+    isPinning,
+    progress,
+    source,
+    now,
+  });
+  return { ...exempting, wakeAt: earliest([exempting.wakeAt, ...looks]) };
+}
+
+function refusalOf(workload: Workload | undefined, isPinning: boolean): Starting['refused'] {
+  const { stuck = null, stuckSince = 0 } = workload ?? {};
+  if (stuck === null || NOT_OURS.test(stuck) || (isPinning && NOT_THE_PIN.test(stuck))) return null;
+  return { since: stuckSince, because: stuck };
+}
+
+function starterOf(pod: Pod, policy: ReloadPolicy): Starter {
+  const { uid, name, bornAt, containers, trouble, readySince = null, unreadySince, begunAt = null } = pod;
+  return {
+    uid,
+    name,
+    bornAt,
+    isManaged: ownedBy(policy)(pod),
+    readySince,
+    unreadySince,
+    begunAt,
+    starts: containers.map(({ starts }) => starts).toSorted((a, b) => b.length - a.length)[0] ?? [],
+    trouble: trouble === undefined || trouble.cause === 'outside' ? null : trouble.because,
+    noImage: trouble?.isSidecar === true ? trouble.because : null,
+  };
+}
+
+/** Deletes pods that do not start, so that their workload makes others. Status says by then whether these have the sidecar. */
+export async function removeFailed({ selected }: Observed, { remove }: Exempting, world: World): Promise<void> {
+  for (const { uid } of remove) {
+    const pod = selected.find((it) => it.uid === uid);
+    if (pod === undefined || !world.lead.holds()) continue;
+    const at = pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: pod.namespace, name: pod.name });
+    await tryTo('delete', pod, async () => void (await world.kube.remove(at, { preconditions: { uid } })), world);
+  }
+}

@@ -1,0 +1,148 @@
+import { isDeepStrictEqual } from 'node:util';
+import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isReplacing } from '../../lib/inject/claim.ts';
+import { usersOf } from '../../lib/inject/identity.ts';
+import { joinBounds } from '../../lib/kube/limit-ranges.ts';
+import { policiesAt } from '../../lib/kube/paths.ts';
+import type { Observed } from '../observe/observe.ts';
+import { mostFilesIn } from '../../lib/sources/content.ts';
+import { jobsIn, whyLeftOut } from '../observe/selected-pods.ts';
+import type { Exemption } from '../plan/exemptions.ts';
+import type { Millis, Plan } from '../plan/situation.ts';
+import { type Facts, statusOf } from '../../lib/policy/status.ts';
+import type { World } from '../runtime/context.ts';
+
+/** The policy as it stands after the record, and when counts that are not worth a write now should be. */
+export type Recorded = { readonly policy: ReloadPolicy; readonly lookAgainAt: Millis | null };
+
+type Answer = { readonly metadata: { readonly resourceVersion: string }; readonly status: unknown };
+
+/** Between rollouts, counts alone are written this seldom; during one, only along with a transition. */
+const COUNTS_MS: Millis = 10_000;
+
+/**
+ * Writes the plan's progress to status, where it is news. Never forced: where somebody else changed the spec or the status since it was read, the
+ * pass ends with a conflict and nothing is published.
+ */
+export async function record(
+  observed: Observed,
+  { progress, assignments, wakeAt, gates }: Plan,
+  exemptions: readonly Exemption[],
+  world: World,
+): Promise<Recorded> {
+  const { policy, situation, contents } = observed;
+  const before = policy.status;
+  // A newer leader wrote it, or the Lease is younger than the status. Only who holds the Lease can raise it, so this tells them apart.
+  if (before?.epoch !== undefined && before.epoch > world.lead.transitions()) await world.lead.raiseAbove(before.epoch);
+
+  const alive = [progress.stable, progress.candidate];
+  const facts: Facts = {
+    progress,
+    generation: policy.metadata.generation ?? 0,
+    epoch: world.lead.transitions(),
+    digestKey: world.revisions.digestKey,
+    // At once is no time to be told.
+    wakeAt: wakeAt !== null && wakeAt > situation.now ? wakeAt : null,
+    revisions: alive.flatMap((name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? []),
+    observed: observed.observedSources,
+    files: mostFilesIn(contents),
+    fleet: situation.fleet,
+    leftOut: { jobs: jobsIn(observed.selected), whyOf: (member) => whyLeftOut(member, observed) },
+    restless: observed.restless,
+    unseen: unseenSecrets(observed, world.sees),
+    otherWorkloads: observed.otherWorkloads,
+    users: usersOf(policy, observed.selected),
+    exemptions,
+    containerBounds: isReplacing(policy) ? {} : joinBounds(world.limitRanges.list(policy.metadata.namespace)),
+    assignments,
+    gates,
+    now: situation.now,
+  };
+  const status = statusOf(facts, before);
+  if (isNews(before, status)) return await write(status);
+  const countsOf = (its: ReloadPolicyStatus | undefined) => JSON.stringify([its?.members, its?.edits]);
+  if (progress.candidate !== null || countsOf(before) === countsOf(status)) return { policy, lookAgainAt: null };
+  const due = (world.recall.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_MS;
+  return situation.now >= due ? await write(status) : { policy, lookAgainAt: due };
+
+  async function write(next: ReloadPolicyStatus): Promise<Recorded> {
+    const { metadata } = policy;
+    const { namespace, name, uid, generation } = metadata;
+    const tests = Object.entries({ '/metadata/uid': uid, '/metadata/generation': generation, ...marksOf(observed.statusRead) }).map(
+      ([path, value]) => ({ op: 'test', path, value }),
+    );
+    const operations = [...tests, { op: 'add', path: '/status', value: next }];
+    const answer = await world.kube.patch<Answer>(policiesAt(namespace, name, 'status'), operations, 'json');
+    const { resourceVersion } = answer.metadata;
+    const written = { ...policy, metadata: { ...metadata, resourceVersion }, status: ReloadPolicyStatus.parse(answer.status) };
+    world.recall.wrote(written, world.now());
+    return { policy: written, lookAgainAt: null };
+  }
+}
+
+/**
+ * By which a status is known again. Not by resourceVersion: somebody who writes annotations all the time would keep every status from being written. And not as a whole:
+ * another version of the operator may have written fields that we do not know.
+ */
+function marksOf(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
+  if (status === undefined) return { '/status': null };
+  const { epoch, observedGeneration, phase, because, stableRevision, candidateRevision, rollout, wave } = status;
+  const marks = { epoch, observedGeneration, phase, because, stableRevision, candidateRevision, rollout, wave };
+  return Object.fromEntries(Object.entries(marks).map(([field, value]) => [`/status/${field}`, value ?? null]));
+}
+
+/** A policy that names no sources leaves out Secrets that the operator may not see. */
+function unseenSecrets({ lookedAt, policy }: Observed, { secrets }: World['sees']): readonly string[] {
+  if (lookedAt === null || secrets(policy.metadata.namespace)) return [];
+  return [...lookedAt].flatMap((ref) => (ref.startsWith('Secret/') ? [ref.slice('Secret/'.length)] : [])).toSorted();
+}
+
+/** Counts, times to look again and the epoch are written only along with something else. */
+function isNews(before: ReloadPolicyStatus | undefined, after: ReloadPolicyStatus): boolean {
+  // As values: the order of keys is the API server's and ours.
+  return !isDeepStrictEqual(newsOf(before), newsOf(after));
+}
+
+function newsOf(status: ReloadPolicyStatus | undefined) {
+  if (status === undefined) return null;
+  const { phase, reasons, stableRevision, candidateRevision, rollout, outcome, wave, startedAt, bakeStartedAt, trialStartedAt } = status;
+  return [
+    [
+      status.observedGeneration,
+      phase,
+      reasons,
+      stableRevision,
+      candidateRevision,
+      rollout,
+      outcome,
+      wave,
+      startedAt,
+      bakeStartedAt,
+      trialStartedAt,
+    ],
+    [
+      status.startedBy,
+      status.failed,
+      status.forgiven,
+      status.heard,
+      status.undone,
+      status.templates,
+      status.releases,
+      // How many pods started on an edit is a count.
+      (status.edits ?? []).map(({ pods: _pods, ready: _ready, ...edit }) => edit),
+      status.renewed,
+      status.restless,
+      status.request,
+      status.digestKey,
+      status.otherWorkloads,
+    ],
+    status.users ?? [],
+    status.containerBounds ?? {},
+    (status.exemptions ?? []).map(({ template, handle, verdict }) => [template, handle, verdict]),
+    (status.waves ?? []).map(({ upTo, openedAt, passedAt }) => [upTo, openedAt, passedAt]),
+    (status.quarantined ?? []).map(({ revision }) => revision),
+    (status.observedSources ?? []).map(({ kind, name, resourceVersion }) => [kind, name, resourceVersion]),
+    (status.conditions ?? []).map(({ type, status: holds, message }) => [type, holds, message]),
+  ];
+}

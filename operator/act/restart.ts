@@ -1,0 +1,257 @@
+import { isKube, KubeError } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { wordsIn } from '../../lib/kube/jobs.ts';
+import type { Observed } from '../observe/observe.ts';
+import type { Millis, Plan, Replacement, Restarts } from '../plan/situation.ts';
+import { templateRule } from '../plan/pods/order.ts';
+import type { World } from '../runtime/context.ts';
+import { RELEASED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import { openQueue, type Time } from '../../lib/kube/queue.ts';
+import { isMember } from '../observe/selected-pods.ts';
+
+const PODS = { apiVersion: 'v1', plural: 'pods' };
+/** A pod whose successor serves ends after this time, also if the operator is gone and cannot evict it. */
+const GRACE_S = 600;
+/** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
+const TRY_AGAIN_MS: Millis = 5_000;
+
+type Acting = Pick<World, 'kube' | 'places' | 'lead' | 'log' | 'now' | 'recall'>;
+
+/** A new leader knows after some ms what the one before did. If it does not, new pods do not wait for that. */
+const CATCH_UP_MS: Millis = 1_000;
+
+function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situation']): boolean {
+  return !isCaughtUp && now < leaderSince + CATCH_UP_MS;
+}
+
+/** Tells what new pods start with. `room`: so many of them may start on the candidate. */
+export function offer(
+  { policy, contents, selected, lookedAt, situation, templates }: Observed,
+  { progress }: Pick<Plan, 'progress'>,
+  room: number,
+  world: Pick<Acting, 'places'>,
+): void {
+  const contentOf = (name: string | null) => {
+    const content = contents.find((it) => it.name === name);
+    return content === undefined ? null : { revision: content.name, sources: content.sources };
+  };
+  const { uid } = policy.metadata;
+  const ruleFor = templateRule({ ...situation, progress });
+  world.places.offer(uid, {
+    stable: contentOf(progress.stable),
+    candidate: contentOf(progress.candidate),
+    ...(situation.renewed !== undefined && { renewed: situation.renewed }),
+    room,
+    ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
+    seen: new Set(selected.flatMap(({ place }) => place ?? [])),
+    known: lookedAt,
+    templates: new Map(templates.map((template) => [template.name, ruleFor(template)])),
+  });
+}
+
+/**
+ * Tells what new pods start with, and then replaces those that are to have another revision. What was done twice changes nothing. Answers when to look again, where
+ * a pod could not be replaced.
+ */
+export async function restart(
+  observed: Observed,
+  planned: Pick<Plan, 'progress'>,
+  { places, replace, leave }: Restarts,
+  world: Acting,
+): Promise<Millis | null> {
+  offer(observed, planned, places, world);
+  const { policy, selected } = observed;
+  const podOf = (uid: string) => selected.find((pod) => pod.uid === uid);
+  const steps = [
+    ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => replaced(pod, it, world) })),
+    ...leave.map((uid) => ({ uid, what: 'leave', run: (pod: Pod) => left(pod, world) })),
+  ];
+  const refused = new Map<string, string>();
+  let isDone = true;
+  for (const step of steps) {
+    const pod = podOf(step.uid);
+    if (!world.lead.holds()) return null;
+    if (pod === undefined) continue;
+    const tried = await tryTo(step.what, pod, () => step.run(pod), world);
+    if (tried.kind !== 'done') isDone = false;
+    if (tried.kind === 'refused') refused.set(step.uid, tried.because);
+  }
+  world.recall.unreplaced.set(policy.metadata.uid, refused);
+  return isDone ? null : world.now() + TRY_AGAIN_MS;
+}
+
+async function replaced(pod: Pod, { way }: Replacement, { kube }: Acting): Promise<void> {
+  switch (way) {
+    case 'release':
+      return await release(pod, kube);
+    case 'evict':
+      return await evicted(pod, kube);
+    case 'delete':
+      await kube.remove(pathOf(PODS, { namespace: pod.namespace, name: pod.name }), { preconditions: { uid: pod.uid } });
+  }
+}
+
+/**
+ * Changes the label by which the ReplicaSet knows the pod: it lets go of the pod, and makes another one. Services and budgets see the pod as before.
+ *
+ * The ReplicaSet removes its owner reference itself. It may be deleting this very pod, and it waits to see a pod of its own go.
+ * If the pod had another owner by then, the ReplicaSet would make and delete no pod for at least five minutes.
+ */
+export async function release({ namespace, name, uid, templateHash, saysEviction }: Pod, kube: Acting['kube']): Promise<void> {
+  const labels = { [TEMPLATE_HASH]: `${RELEASED}${templateHash}` };
+  const metadata = { uid, labels, ...(!saysEviction && { annotations: { [SAFE_TO_EVICT]: 'true' } }) };
+  await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
+}
+
+/** `kubectl drain` refuses a node with a pod that has no controller, and a cluster autoscaler keeps it. So the Deployment itself controls the pod now. */
+async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUid: string, kube: Acting['kube']): Promise<void> {
+  const deployment = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    name: owner?.replace('Deployment ', ''),
+    uid: ownerUid,
+    controller: true,
+  };
+  const patch = [
+    { op: 'test', path: '/metadata/uid', value: uid },
+    // It may have been given back meanwhile.
+    { op: 'test', path: `/metadata/labels/${TEMPLATE_HASH}`, value: `${RELEASED}${templateHash}` },
+    { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
+  ];
+  await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
+}
+
+/** Ends a pod whose successor serves. Its activeDeadlineSeconds ends it also if the eviction fails. */
+export async function left(pod: Pod, { kube, now }: Pick<Acting, 'kube' | 'now'>): Promise<void> {
+  const { namespace, name, uid, bornAt } = pod;
+  const activeDeadlineSeconds = Math.ceil((now() - bornAt) / 1000) + GRACE_S;
+  if (!pod.endsItself) await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { uid }, spec: { activeDeadlineSeconds } }, 'merge');
+  await evicted(pod, kube);
+}
+
+async function evicted({ namespace, name, uid }: Pod, kube: Acting['kube']): Promise<void> {
+  const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace }, deleteOptions: { preconditions: { uid } } };
+  await kube.create(pathOf(PODS, { namespace, name, subresource: 'eviction' }), body);
+}
+
+/** `not yet`: the pod is gone, another one has its name, or a PodDisruptionBudget forbids it now. `refused`: a person has to fix something. */
+type Tried = { readonly kind: 'done' | 'not yet' } | { readonly kind: 'refused'; readonly because: string };
+
+/** Throws where the API server does not answer. A refusal for one pod does not keep others from being replaced. */
+export async function tryTo(
+  what: string,
+  { namespace, name }: Pod,
+  run: () => Promise<void>,
+  { log }: Pick<Acting, 'log'>,
+): Promise<Tried> {
+  const fields = { namespace, member: name, what };
+  try {
+    await run();
+    if (what !== 'adopt') log.info(fields, what === 'start' ? 'pod waits no longer' : 'pod is being replaced');
+    return { kind: 'done' };
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.status === null) throw error;
+    const because = wordsIn(error);
+    log.info({ ...fields, because }, 'pod could not be replaced yet');
+    const isUsual = isKube(error, 'NotFound') || isKube(error, 'Conflict') || isKube(error, 'TooManyRequests');
+    return isUsual ? { kind: 'not yet' } : { kind: 'refused', because };
+  }
+}
+
+export type ReleasedWorld = Pick<World, 'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'>;
+
+export type Released = {
+  /** `namespace/name` of a released pod. */
+  readonly touch: (key: string) => void;
+  readonly stop: () => Promise<void>;
+};
+
+const EVERY_MS = 10_000;
+
+/**
+ * Looks at each released pod until it is gone, and gives it a controller. Usually the pod's policy ends it.
+ * This queue ends it if the policy was deleted, has another handle or selector, or is in conflict with an older policy.
+ */
+export function openReleased(world: ReleasedWorld, time?: Time): Released {
+  const { pods, log, lead } = world;
+  const queue = openQueue({
+    workers: 1,
+    // Anybody can make pods that look released: namespaces take turns.
+    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: 1 },
+    ...(time !== undefined && { time }),
+    work: async (key) => {
+      const pod = pods.get(key);
+      if (pod === undefined || !isWaiting(pod) || !lead.holds()) return;
+      const ownerUid = adopterOf(pod, world);
+      const adopted = ownerUid === undefined ? null : await tryTo('adopt', pod, () => adopt(pod, ownerUid, world.kube), world);
+      if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, world)) {
+        const next = await nextOf(pod, world);
+        if (next !== 'wait') await tryTo(next, pod, () => (next === 'leave' ? left(pod, world) : givenBack(pod, world)), world);
+      }
+      queue.addAfter(key, EVERY_MS);
+    },
+    onError: (pod, error, awayMs) =>
+      log.warn({ pod, because: String(error), retryInMs: Math.round(awayMs) }, 'a pod without its ReplicaSet could not be ended yet'),
+  });
+  const touch = (key: string) => queue.addAfter(key, adopterOf(pods.get(key), world) === undefined ? EVERY_MS : 0);
+  for (const pod of pods.list()) if (isWaiting(pod)) touch(`${pod.namespace}/${pod.name}`);
+  return { touch, stop: queue.stop };
+}
+
+/** The uid of the Deployment that is yet to become the pod's controller. */
+function adopterOf(pod: Pod | undefined, { workloadOf }: ReleasedWorld): string | undefined {
+  return pod?.isOrphan ? workloadOf(pod.namespace, pod.owner ?? '')?.uid : undefined;
+}
+
+function isWaiting({ isReleased, terminating, phase }: Pod): boolean {
+  return isReleased === true && !terminating && phase !== 'ended';
+}
+
+function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: ReleasedWorld): boolean {
+  const all = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  if (all.some((policy) => isLeaving(policy) && matches(policy.spec.targets.selector, labels))) return true;
+  const policy = replacingPolicy(labels, all);
+  const isInConflict = policy?.status?.reasons?.some(({ reason }) => reason === 'PolicyConflict') ?? false;
+  return policy !== null && !isInConflict;
+}
+
+/** The pod leaves when its Deployment has enough Ready pods without it, or is gone. */
+async function nextOf(
+  { namespace, owner, templateHash }: Pod,
+  { kube, pods, workloadOf, now }: ReleasedWorld,
+): Promise<'leave' | 'give back' | 'wait'> {
+  const workload = workloadOf(namespace, owner ?? '');
+  if (workload === undefined) {
+    // Without a right to see Deployments, this list is refused too, and the pod stays.
+    const fieldSelector = `metadata.name=${owner?.replace('Deployment ', '')}`;
+    const { items } = await kube.list(pathOf({ apiVersion: 'apps/v1', plural: 'deployments' }, { namespace }), {
+      query: { fieldSelector },
+    });
+    return items.length === 0 ? 'leave' : 'wait';
+  }
+  const others = pods.list(namespace).filter((pod) => pod.owner === owner && isMember(pod));
+  const ready = others.filter(({ readySince }) => readySince !== undefined && readySince + workload.minReadyMs <= now());
+  if (ready.length >= workload.wanted) return 'leave';
+  // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
+  const isOlder = others.length > 0 && others.every((pod) => pod.templateHash !== templateHash);
+  return isOlder ? 'wait' : 'give back';
+}
+
+/** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
+async function givenBack({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: ReleasedWorld): Promise<void> {
+  await kube.patch(
+    pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }),
+    {
+      metadata: {
+        uid,
+        labels: { [TEMPLATE_HASH]: templateHash },
+        ownerReferences: null,
+        ...(!saysEviction && { annotations: { [SAFE_TO_EVICT]: null } }),
+      },
+    },
+    'merge',
+  );
+}

@@ -1,0 +1,269 @@
+import type { WebSocket } from 'ws';
+import {
+  type Ack,
+  type Answer,
+  type Assign,
+  type Epoch,
+  type FileEntry,
+  type FromOperator,
+  type FromSidecar,
+  type Hello,
+  type Question,
+  type Want,
+} from '../../lib/protocol/protocol.ts';
+import type { Pod } from './authenticate.ts';
+import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
+import { type Counters, type Ending, ENDINGS } from './counters.ts';
+import { compareEpochs } from './seen-epochs.ts';
+import { type BytesOf, type FileList, frameOf, framesOf, type ListOf, piecesOf, transfer, type Turn } from './send-files.ts';
+import { parseFrame } from './sidecar-frames.ts';
+import { isSameTry } from './report.ts';
+
+/** One stream's conversation with the pod that its token is bound to. */
+export type Session = {
+  /** The member has said hello. Nothing is sent before. */
+  readonly isGreeted: () => boolean;
+  /** Sends an assignment. `since`: the epoch at which this try was stated first; an ack from then on counts. False: the stream has ended. */
+  readonly state: (assign: Assign, since: Epoch, bytesOf: BytesOf) => boolean;
+  /** The last assignment on this stream. */
+  readonly stated: () => Assign | null;
+  readonly trust: (pem: string) => void;
+  readonly ask: (question: Question) => void;
+  readonly end: (ending: Ending) => void;
+};
+
+/** There are thousands of streams, so functions that they can share are passed in. */
+export type Conversation = {
+  readonly pod: Pod;
+  readonly stream: WebSocket;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly counters: Counters;
+  /** Counts a frame against the limits. The answer is the limit that is reached, or null. */
+  readonly hear: (pod: Pod, bytes: number) => Ending | null;
+  /** Waits for a turn to send files: few members are sent files at once. */
+  readonly turn: Turn;
+  readonly listOf: ListOf;
+  readonly hello: (hello: Hello) => void;
+  /** Called with acks of the assignment in flight. Before there is one: of the try that the hello named. */
+  readonly ack: (ack: Ack) => void;
+  readonly answer: (answer: Answer) => void;
+  /** Called once, when the stream has ended. */
+  readonly left: () => void;
+};
+
+/** The member must say hello within this time. */
+export const HELLO_MS = 5_000;
+/** A stream that we end is cut after this time, also if the sidecar does not answer the close frame. */
+export const GOODBYE_MS = 1_000;
+/** Up to so many bytes of text wait for a slow sidecar. Over that its stream is cut, and the sidecar gets its assignment when it dials again. */
+export const MAX_WAITING_BYTES = 1024 * 1024;
+/** A sidecar says hello after it has dialled, and again when its app has booted. */
+const MAX_HELLOS = 5;
+/** A stream that has ended is read on, for the sidecar's close frame. After so many other frames, it is not. */
+const MAX_LATE_FRAMES = 1_000;
+
+type Stated = {
+  readonly assign: Assign;
+  readonly since: Epoch;
+  readonly bytesOf: BytesOf;
+  /** The list of files, where an assignment has no room for their names. */
+  readonly list: FileList | null;
+  listed: boolean;
+  wanted: boolean;
+  answered: boolean;
+};
+
+export function converse(conversation: Conversation): Session {
+  const { pod, stream, clock, log, counters } = conversation;
+  let hellos = 0;
+  let lateFrames = 0;
+  /** What the last hello says that the member is at. An earlier stream stated it. */
+  let trying: Hello['trying'] = null;
+  let inFlight: Stated | null = null;
+  let ended: Ending | 'closed' | 'error' | null = null;
+  let cancelHello: Cancel | null = clock.after(HELLO_MS, () => end('no_hello'));
+
+  function end(ending: Ending, says: string = ENDINGS[ending].says): void {
+    if (ended) return;
+    ended = ending;
+    if (ending === 'silent' || ending === 'slow' || ending === 'replaced') stream.terminate();
+    else {
+      stream.close(ENDINGS[ending].code, says);
+      // ws would wait for 30 s. A sidecar that reads nothing would keep its turn to be sent files for so long.
+      stream.once(
+        'close',
+        clock.after(GOODBYE_MS, () => stream.terminate()),
+      );
+    }
+    leave();
+  }
+
+  /** Counts the stream as ended at once, and not when the sidecar has answered. */
+  function leave(): void {
+    expectNoHello();
+    inFlight = null;
+    counters.ended(ended ?? 'closed');
+    conversation.left();
+  }
+
+  stream.on('error', (error) => {
+    if (ended) return;
+    // ws reports a broken or too long frame, and closes the stream itself.
+    log.warn({ namespace: pod.namespace, member: pod.name, error: error.message }, 'stream broke');
+    ended = 'error';
+    leave();
+  });
+  stream.on('close', () => {
+    if (ended) return;
+    ended = 'closed';
+    leave();
+  });
+
+  /** Counts a frame of any kind against the limits. False if the stream has ended. */
+  function count(data: Buffer): boolean {
+    if (ended) {
+      if (++lateFrames > MAX_LATE_FRAMES) stream.pause();
+      return false;
+    }
+    const over = conversation.hear(pod, data.length);
+    if (over !== null) end(over);
+    return over === null;
+  }
+
+  stream.on('ping', count).on('pong', count);
+  stream.on('message', (data: Buffer, isBinary: boolean) => {
+    if (!count(data)) return;
+    if (isBinary) return end('binary');
+    const heard = parseFrame(data);
+    switch (heard.kind) {
+      case 'unreadable':
+        return end('unreadable', heard.because);
+      case 'other version':
+        return end('other_version', `protocol ${heard.theirs} is not ours`.slice(0, 100));
+      case 'frame':
+        return hear(heard.frame);
+    }
+  });
+
+  function hear(frame: FromSidecar): void {
+    if (hellos === 0 && frame.type !== 'hello') return end('unreadable', `${frame.type} before hello`);
+    switch (frame.type) {
+      case 'hello':
+        expectNoHello();
+        hellos += 1;
+        trying = frame.trying;
+        if (hellos > MAX_HELLOS) return end('too_many_frames', `more than ${MAX_HELLOS} hellos`);
+        return conversation.hello(frame);
+      case 'want':
+        return want(frame);
+      case 'ack':
+        return ack(frame);
+      case 'answer':
+        return conversation.answer(frame);
+    }
+  }
+
+  /** The hello is there, or will not come. Else the timer would stay in memory for as long as the stream lives. */
+  function expectNoHello(): void {
+    cancelHello?.();
+    cancelHello = null;
+  }
+
+  function ack(frame: Ack): void {
+    const stated = inFlight;
+    // A policy that sends nothing now, such as one in a conflict, has to know what came of its last assignment.
+    if (!stated && trying && isSameTry(trying, frame) && !isOfEpoch(frame)) {
+      trying = null;
+      return conversation.ack(frame);
+    }
+    if (!stated || stated.answered || !isSameTry(stated.assign, frame) || !isWithin(frame.epoch, stated)) return counters.ignored('ack');
+    // A refusal of an epoch is about one statement. The assignment may have been stated again since.
+    if (isOfEpoch(frame) && compareEpochs(frame.epoch, stated.assign.epoch) !== 0) return counters.ignored('ack');
+    stated.answered = true;
+    conversation.ack(frame);
+  }
+
+  function want(frame: Want): void {
+    const stated = inFlight;
+    if (!stated || stated.answered || !isWithin(frame.epoch, stated)) return counters.ignored('want');
+    const { assign, list, bytesOf } = stated;
+    if (frame.files === 'list') {
+      if (list === null || stated.listed) return counters.ignored('want');
+      stated.listed = true;
+      return void send(stated, framesOf(list.bytes));
+    }
+    if (stated.wanted) return counters.ignored('want');
+    const files = list === null ? namedIn(assign.files, frame.files) : placedIn(list.files, frame.files);
+    if (!files) return end('not_its_file');
+    stated.wanted = true;
+    void send(stated, piecesOf(files, bytesOf, list !== null));
+  }
+
+  async function send(stated: Stated, pieces: Parameters<typeof transfer>[1]): Promise<void> {
+    // A newer assignment stops the files of the old one: after its `assign`, all binary frames are its own.
+    const isCurrent = () => stated === inFlight && stream.readyState === stream.OPEN;
+    const done = await conversation.turn(pod);
+    try {
+      if (isCurrent()) counters.sentBytes(await transfer(stream, pieces, clock, isCurrent, () => end('slow')));
+    } catch (error) {
+      if (!isCurrent()) return;
+      const { namespace, name: member } = pod;
+      log.error({ namespace, member, error: String(error), revision: stated.assign.revision }, 'files could not be sent');
+      end('no_files');
+    } finally {
+      done();
+    }
+  }
+
+  function say(frame: FromOperator): void {
+    if (stream.bufferedAmount > MAX_WAITING_BYTES) return end('slow');
+    stream.send(JSON.stringify(frame));
+  }
+
+  return {
+    isGreeted: () => hellos > 0 && !ended,
+    state: (assign, since, bytesOf) => {
+      if (ended) return false;
+      // The assignment is kept until the next one, without the bytes that it encloses.
+      const list = conversation.listOf(assign.files);
+      inFlight = { assign: { ...assign, enclosed: undefined }, since, bytesOf, list, listed: false, wanted: false, answered: false };
+      say(frameOf(assign, list));
+      return !ended;
+    },
+    stated: () => inFlight?.assign ?? null,
+    trust: (pem) => {
+      if (!ended) say({ type: 'ca', pem });
+    },
+    ask: (question) => {
+      if (!ended) say(question);
+    },
+    end,
+  };
+}
+
+type Wanted = Exclude<Want['files'], 'list'>;
+
+/** The wanted files, which must be in the assignment; null where one is not. */
+function namedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
+  const known = new Map(files.map((file) => [`${file.source}/${file.key}`, file]));
+  return allOf(wanted, (it) => (typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`)));
+}
+
+function placedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
+  return allOf(wanted, (it) => (typeof it === 'number' ? files[it] : undefined));
+}
+
+/** Null if a file is unknown, or is wanted twice: 5,000 times the largest file would be 5 GB. */
+function allOf(wanted: Wanted, find: (it: Wanted[number]) => FileEntry | undefined): readonly FileEntry[] | null {
+  const found = new Set(wanted.flatMap((it) => find(it) ?? []));
+  return found.size === wanted.length ? [...found] : null;
+}
+
+function isOfEpoch({ outcome }: Ack): boolean {
+  return outcome.kind === 'refused' && outcome.seen !== undefined;
+}
+
+function isWithin(epoch: Epoch, { since, assign }: Stated): boolean {
+  return compareEpochs(epoch, since) >= 0 && compareEpochs(epoch, assign.epoch) <= 0;
+}

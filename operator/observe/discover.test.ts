@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { openDiscovery } from './discover.ts';
+
+const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ uid, controller: true }] } });
+const CERTIFICATE = { type: 'kubernetes.io/tls', metadata: { annotations: { 'cert-manager.io/certificate-name': 'web' } } };
+
+for (const [ref, object, isSource, why] of [
+  ['ConfigMap/web', {}, true, 'it is config'],
+  ['ConfigMap/kube-root-ca.crt', {}, false, 'it is the cluster’s'],
+  ['ConfigMap/web', ownedBy('prometheus'), false, 'its controller makes the pods, too'],
+  ['Secret/db', ownedBy('external-secret'), true, 'a controller renews it for the pods'],
+  ['Secret/tls', CERTIFICATE, true, 'cert-manager renews it'],
+  [
+    'ConfigMap/web',
+    { metadata: { annotations: { 'control-plane.alpha.kubernetes.io/leader': '{}' } } },
+    false,
+    'it is the lock of a leader',
+  ],
+  ['ConfigMap/web', { metadata: { labels: { 'trust.cert-manager.io/bundle': 'ca' } } }, false, 'it is a bundle of certificates'],
+  ['Secret/db', { type: 'Opaque' }, true, 'an app reads it as it starts'],
+  ['Secret/db', { type: 'kubernetes.io/dockerconfigjson' }, false, 'it is a credential'],
+  ['Secret/tls', { type: 'kubernetes.io/tls' }, false, 'a certificate renews by itself in a volume'],
+  ['Secret/tls', { type: 'kubernetes.io/tls', isOnce: true }, true, 'the pod reads the certificate as it starts, and never again'],
+] as const)
+  test(`${ref} is ${isSource ? 'a' : 'no'} source of a policy that names none: ${why}`, async () => {
+    const { find } = aNamespace(object);
+    const pod = { refersTo: [ref], ...('isOnce' in object && { startsOn: [ref] }) };
+    assert.equal((await find(pod)).length, isSource ? 1 : 0);
+  });
+
+test('an object is asked for once, and again after a while: it may have been made anew as another one', async () => {
+  const state = aNamespace({ type: 'kubernetes.io/dockercfg' });
+  const find = () => state.find({ refersTo: ['Secret/db'] });
+  await find();
+  assert.deepEqual([await find(), state.asked], [[], 1]);
+  state.object = { type: 'Opaque' };
+  state.now += 600_000;
+  assert.deepEqual([(await find()).length, state.asked], [1, 2]);
+});
+
+test('a ConfigMap that is not there is a source where all pods start without it, so that it is an edit when it is made', async () => {
+  const { find } = aNamespace(null);
+  const optional = ['ConfigMap/web'];
+  assert.deepEqual(await find({ refersTo: optional, optional }), [{ kind: 'ConfigMap', name: 'web', keys: null, optional: true }]);
+  assert.deepEqual(await find({ refersTo: optional }), []);
+});
+
+test('the source behind a pin of an earlier policy is known by the copy that the pod refers to', async () => {
+  const copy = { labels: { 'fleetreload.dev/kept': 'revision' }, annotations: { 'fleetreload.dev/source': 'web' } };
+  const refersTo = ['ConfigMap/web-0123456789abcdef'];
+  const found = async (metadata: object) => {
+    const { find } = aNamespace({ metadata }, { 'configmaps/web': {} });
+    return (await find({ refersTo })).map(({ name }) => name);
+  };
+  assert.deepEqual(await found(copy), ['web']);
+  assert.deepEqual(
+    await found({ ...copy, annotations: { 'fleetreload.dev/source': 'other' } }),
+    [],
+    'its name is not that of a copy of it',
+  );
+  assert.deepEqual(await found({}), ['web-0123456789abcdef'], 'a person gave it that name');
+});
+
+/** `others`: objects besides, by the end of their paths. */
+function aNamespace(first: object | null, others: Readonly<Record<string, object>> = {}) {
+  const state = { object: first, asked: 0, now: 0, find };
+  const kube = {
+    get: async (path: string) => {
+      state.asked++;
+      const other = Object.entries(others).find(([end]) => path.endsWith(`/${end}`))?.[1];
+      return { metadata: {}, ...(other ?? state.object) };
+    },
+  } as unknown as Kube;
+  const discovery = openDiscovery(
+    kube,
+    () => (state.object === null ? null : '1'),
+    { secrets: () => true },
+    () => async () => {},
+    () => state.now,
+  );
+  return state;
+
+  function find(pod: Pick<Pod, 'refersTo' | 'startsOn' | 'optional'>) {
+    const policy = { metadata: { namespace: 'shop' }, spec: { sources: [] } } as unknown as ReloadPolicy;
+    return discovery.sourcesFor(policy, [pod as Pod], new Set(), new Set(['prometheus']));
+  }
+}

@@ -1,0 +1,156 @@
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { controllerUid, LONGEST_NAME } from '../../lib/kube/pod-marks.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { openExpiring } from '../../lib/limits/rate-limits.ts';
+import type { Sees } from './rights.ts';
+import { kinds } from '../../lib/sources/source-kinds.ts';
+import { pinPrefixOf } from '../../lib/sources/index-references.ts';
+import { absentIn, isPin, isPinOf, KEPT_LABEL, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
+import { isRenewed, type Marked } from '../../lib/sources/writers.ts';
+
+/** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
+export type Discovery = {
+  /** `expected`: references of pods that are being created. `makers`: the uids of the objects that make the pods. */
+  readonly sourcesFor: (
+    policy: ReloadPolicy,
+    pods: readonly Pod[],
+    expected: ReadonlySet<string>,
+    makers?: ReadonlySet<string>,
+  ) => Promise<readonly Source[]>;
+};
+
+/** `certificate`: a source only if an app reads it as it starts. Else the kubelet brings the next certificate to running pods. */
+type Nature = 'config' | 'certificate' | 'none of it';
+
+type Found = {
+  readonly type?: string;
+  readonly metadata: {
+    readonly labels?: Readonly<Record<string, string>>;
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly ownerReferences?: NonNullable<Marked['ownerReferences']>;
+  };
+};
+
+/** ConfigMaps that the cluster itself puts into every namespace. */
+const CLUSTERS = new Set(['kube-root-ca.crt', 'openshift-service-ca.crt', 'istio-ca-root-cert', 'fleetreload-ca']);
+const BUNDLE = 'trust.cert-manager.io/bundle';
+const LOCK = 'control-plane.alpha.kubernetes.io/leader';
+const TLS = 'kubernetes.io/tls';
+/** Secrets of these types are not config. */
+const CREDENTIALS = new Set([
+  'kubernetes.io/service-account-token',
+  'kubernetes.io/dockercfg',
+  'kubernetes.io/dockerconfigjson',
+  'bootstrap.kubernetes.io/token',
+  'helm.sh/release.v1',
+]);
+
+/** An object keeps its nature until it is made again. Only the nature is remembered, since annotations may have the whole content. */
+const KNOWN = { most: 10_000, forMs: 600_000 };
+
+export function openDiscovery(
+  kube: Pick<Kube, 'get'>,
+  versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
+  sees: Pick<Sees, 'secrets'>,
+  turns: () => () => Promise<void>,
+  now: () => number = Date.now,
+): Discovery {
+  /** By kind, namespace and name. */
+  const known = openExpiring<{ readonly nature: Nature; readonly controller: string | undefined }>(KNOWN.most, now);
+  /** The source of each copy; '' for an object that is none. */
+  const copies = openExpiring<string>(KNOWN.most, now);
+
+  return {
+    sourcesFor: async (policy, pods, expected, makers = new Set()) => {
+      const { namespace } = policy.metadata;
+      const before = sourcesOfPolicy(policy);
+      // A thousand pods may have 256 references each, so every loop lets other work go first.
+      const turn = turns();
+      const pinned = new Map(before.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
+      for (const references of [expected, ...new Set(pods.map(({ refersTo = [] }) => refersTo))]) {
+        await addPinnedEarlier(pinned, namespace, references);
+        await turn();
+      }
+      /** The source behind a reference: a pinned pod refers to a copy with another name. */
+      const sourceIn = (ref: string) => (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref;
+      const required = new Set([...expected].map(sourceIn));
+      const [refs, once] = [new Set(required), new Set<string>()];
+      for (const { refersTo = [], startsOn = [], optional = [] } of pods) {
+        for (const ref of refersTo) refs.add(sourceIn(ref));
+        for (const ref of startsOn) once.add(sourceIn(ref));
+        for (const ref of new Set(refersTo).difference(new Set(optional))) required.add(sourceIn(ref));
+        await turn();
+      }
+      // A workload that is scaled to zero keeps its sources.
+      if (pods.length === 0) for (const { kind, name } of before) refs.add(`${kind}/${name}`);
+      const sources: Source[] = [];
+      for (const ref of [...refs].toSorted()) {
+        await turn();
+        const [kind, name] = ref.split('/') as [Source['kind'], string];
+        if (CLUSTERS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
+        const last = before.find((it) => it.kind === kind && it.name === name);
+        const isOptional = pods.length > 0 && !required.has(ref);
+        const nature = await find(kind, namespace, name, makers);
+        // A machine makes it again.
+        if (nature === null && policy.status?.renewed?.some(({ source }) => source === ref)) continue;
+        const isSource =
+          nature === null ? last !== undefined || isOptional : nature === 'config' || (nature === 'certificate' && once.has(ref));
+        if (isSource) sources.push({ kind, name, keys: null, optional: isOptional || last?.optional !== false });
+      }
+      return sources;
+    },
+  };
+
+  /**
+   * Adds the sources to whose copies an earlier policy pinned the pods: that policy was deleted, or had another name, or other pods.
+   * `pinned`: sources such as `ConfigMap/web`, by the prefix of their copies.
+   */
+  async function addPinnedEarlier(pinned: Map<string, string>, namespace: string, refs: Iterable<string>): Promise<void> {
+    for (const ref of refs) {
+      const [kind, pin] = ref.split('/') as [Source['kind'], string];
+      if (!isPin(pin) || pinned.has(withoutDigest(ref)) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
+      const name = absentIn(pin) ?? (await copiedIn(kind, namespace, pin));
+      if (name !== null && isPinOf(name, pin)) pinned.set(withoutDigest(ref), `${kind}/${name}`);
+    }
+  }
+
+  /** The source of which the object is a copy. Null where it is none. */
+  async function copiedIn(kind: Source['kind'], namespace: string, pin: string): Promise<string | null> {
+    const place = `${kind}/${namespace}/${pin}`;
+    const last = copies.get(place);
+    if (last !== undefined) return last || null;
+    if (versionOf(kind, namespace, pin) === null) return null;
+    const object = await kube.get<Found>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: pin }));
+    const { labels = {}, annotations = {} } = object?.metadata ?? {};
+    const said = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
+    const name = said.length <= LONGEST_NAME ? said : '';
+    copies.set(place, name, now() + KNOWN.forMs);
+    return name || null;
+  }
+
+  /** Null where there is no such object. */
+  async function find(kind: Source['kind'], namespace: string, name: string, makers: ReadonlySet<string>): Promise<Nature | null> {
+    const place = `${kind}/${namespace}/${name}`;
+    if (versionOf(kind, namespace, name) === null) return null;
+    // The maker of the pods has its own way to bring them what it writes.
+    const judge = ({ nature, controller = '' }: { readonly nature: Nature; readonly controller: string | undefined }) =>
+      makers.has(controller) ? 'none of it' : nature;
+    const last = known.get(place);
+    if (last !== undefined) return judge(last);
+    const object = await kube.get<Found>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
+    if (object === null) return null;
+    const controller = controllerUid(object.metadata.ownerReferences);
+    const found = { nature: natureOf(object), controller };
+    known.set(place, found, now() + KNOWN.forMs);
+    return judge(found);
+  }
+}
+
+function natureOf({ type = '', metadata }: Found): Nature {
+  const { labels = {}, annotations = {} } = metadata;
+  if (CREDENTIALS.has(type) || KEPT_LABEL in labels || BUNDLE in labels || LOCK in annotations) return 'none of it';
+  return type === TLS && !isRenewed(metadata) ? 'certificate' : 'config';
+}

@@ -1,0 +1,213 @@
+import { BECAUSE_MAX } from '../../crds/message.ts';
+import { firstLine } from '../../lib/text/one-line.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { hasSecret } from '../../lib/kube/references.ts';
+import { templateName, type Workload } from '../../lib/kube/workloads.ts';
+import { isSince } from '../plan/pods/state.ts';
+import type { Member, Millis, Owner, Pin, Revision } from '../plan/situation.ts';
+import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
+import type { Renewed } from '../../lib/sources/read.ts';
+import { indexReferences } from '../../lib/sources/index-references.ts';
+import { digestIn, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
+import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
+
+export type Looking = {
+  readonly contents: readonly RevisionContent[];
+  /** Before there is a stable revision: what the sources say. */
+  readonly stable: Revision | null;
+  /** By `ConfigMap/web`: when the source was edited last. */
+  readonly editedAt: ReadonlyMap<string, Millis>;
+  /** What machines renew: pods read it live. */
+  readonly renewed?: readonly Renewed[];
+  /** All pods of the namespace take part. */
+  readonly isLabelled: boolean;
+  readonly workloadOf: (owner: string) => Workload | undefined;
+  /** The name of the workload's newest template, such as `web-5d9c7b`. */
+  readonly newestTemplateOf: (owner: string) => string | undefined;
+  readonly topologyOf: (pod: Pod) => Member['topology'];
+  /** By the pod's uid: why the API server did not let it be replaced. */
+  readonly unreplaced: ReadonlyMap<string, string>;
+  readonly now: Millis;
+};
+
+/** A member that is given another revision by being replaced. */
+export function restartingMember(pod: Pod, looking: Looking): Member {
+  const { owner, containers, place, unpinnable, readySince, trouble, begunAt, startupMs = 0, firstReadyAt = null } = pod;
+  const workload = owner === null ? undefined : looking.workloadOf(owner);
+  const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
+  return {
+    uid: pod.uid,
+    name: pod.name,
+    bornAt: pod.bornAt,
+    managed: workload !== undefined && (place !== undefined || (unpinnable === undefined && takesPart(pod, looking))),
+    // It holds a place from its birth on.
+    phase: 'running',
+    ready: readyAt !== null && readyAt <= looking.now,
+    unreadySince: pod.unreadySince,
+    startedAt: containers.flatMap(({ starts }) => starts.slice(1)),
+    endedAt: [],
+    topology: looking.topologyOf(pod),
+    link: { kind: 'connected' },
+    running: null,
+    asked: null,
+    refused: null,
+    pin: {
+      owner: owner ?? '',
+      ordinal: owner?.startsWith('StatefulSet ') ? ordinalIn(pod.name) : null,
+      isPinned: place !== undefined,
+      ...renewedIn(pod, looking),
+      unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, BECAUSE_MAX),
+      on: revisionsOf(pod, looking),
+      ...(isOlderThanEdit(pod, looking) && { mayBeOlder: true }),
+      // The clock of its node may be behind: no container starts before its pod is made.
+      begunAt: begunAt === undefined ? null : Math.max(begunAt, pod.bornAt),
+      startupMs,
+      firstReadyAt,
+      readyAt,
+      pendingRelease: workload === undefined ? null : pendingReleaseOf(pod, workload, looking.newestTemplateOf),
+      unreplaced: looking.unreplaced.get(pod.uid) ?? null,
+      trouble: trouble === undefined ? null : { cause: trouble.cause, because: wordsOf(trouble, pod) },
+    },
+  };
+}
+
+/** What is known of a pod beside itself. `running`: what its sidecar says that the files are; undefined where it has not said so. */
+type Reloaded = { readonly hasSidecar: boolean; readonly running: Revision | undefined; readonly startedAt: Millis | null };
+
+/** Of a policy with `handle.restartOn`, while its pods are replaced. */
+export function reloadedMember(pod: Pod, { hasSidecar, running, startedAt }: Reloaded, looking: Looking): Member {
+  const member = restartingMember(pod, looking);
+  const { pin } = member;
+  if (pin === undefined) return member;
+  // A successor without a sidecar came past the webhook. One that the webhook left out, or that was there before, takes no part, as in a reload.
+  const isLeftOut = pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
+  if (!hasSidecar) return { ...member, managed: member.managed && !isLeftOut };
+  const isStarting = pod.phase !== 'Running';
+  const madeOn = pod.place === undefined ? null : pin.on;
+  // One that runs, and has not reported to this leader, may have been told of other files since it was made: nobody replaces it for that.
+  const unsaid = isStarting || madeOn?.length ? madeOn : null;
+  const isManaged = pod.owner !== null && looking.workloadOf(pod.owner) !== undefined;
+  return { ...member, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? unsaid : [running] } };
+}
+
+/** Of a policy that leaves: `managed` as long as the pod has something of it. */
+export function leavingMember(pod: Pod, managed: boolean, looking: Looking): Member {
+  return { ...restartingMember(pod, looking), managed };
+}
+
+/** Of kube-system, or of the operator's own namespace: the webhook is not asked there, and the operator's account may replace no pod there. */
+export function systemMember(pod: Pod, looking: Looking): Member {
+  const unpinnable = `pods of namespace ${pod.namespace} are never replaced: use a handle that reloads, or mode: Observe`;
+  return { ...restartingMember({ ...pod, unpinnable }, looking), managed: false };
+}
+
+function takesPart({ labels }: Pod, { isLabelled }: Looking): boolean {
+  return labels[INJECT_LABEL] === 'true' || (isLabelled && labels[INJECT_LABEL] !== 'false');
+}
+
+/** What an app says as it ends may quote its Secrets: then nothing of it is repeated. Where no node or no image is there for it, it has said nothing. */
+function wordsOf({ cause, because, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
+  return words === null || (cause !== 'outside' && hasSecret(pod)) ? because : `${because}: ${words}`;
+}
+
+/**
+ * What machines renew and the pod reads, with the digest that it started with: the webhook wrote it down. A pod may also be pinned to a copy, from before a machine took
+ * the object over.
+ */
+function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = [] }: Looking): Partial<Pick<Pin, 'renewed'>> {
+  if (renewed.length === 0) return {};
+  const digests = new Map(written.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]));
+  const { isLive, pinsOf } = indexReferences(refersTo);
+  const read = renewed.flatMap(({ source }) => {
+    const [kind, name] = source.split('/') as [SourceKind, string];
+    const ref = isLive({ kind, name }) ? source : pinsOf({ kind, name })[0];
+    if (ref === undefined) return [];
+    const digest = digests.get(source) ?? null;
+    return [{ source, digest: ref === source ? digest : (digestIn(ref) ?? 'absent') }];
+  });
+  return read.length === 0 ? {} : { renewed: read };
+}
+
+/** The revisions whose objects the pod refers to. What it reads live, it read as stable said it. Null where neither is known. */
+export function revisionsOf(
+  { refersTo = [], place }: Pod,
+  { contents, stable }: Pick<Looking, 'contents' | 'stable'>,
+): readonly Revision[] | null {
+  const live = contents.find(({ name }) => name === stable)?.sources ?? [];
+  if (place === undefined && live.length === 0) return null;
+  const { isLive, pinsOf } = indexReferences(refersTo);
+  const isOn = (source: SourceRef) => {
+    const { kind, name, digest } = source;
+    // If stable does not have this source, the live object counts for every revision.
+    const read = isLive(source) ? live.find((it) => it.kind === kind && it.name === name) : undefined;
+    return (read === undefined || read.digest === digest) && pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`);
+  };
+  return contents.filter(({ sources }) => sources.every(isOn)).map(({ name }) => name);
+}
+
+/** It reads an object live that was edited since. A pinned pod does, too, where its policy has named the object later. */
+function isOlderThanEdit({ refersTo = [], begunAt, place }: Pod, { editedAt, renewed = [] }: Looking): boolean {
+  // Of what machines renew, a pinned pod has a record.
+  const isRecorded = (ref: string) => place !== undefined && renewed.some(({ source }) => source === ref);
+  return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref));
+}
+
+/** Who makes the pods. `selected`: also those on their way out, and those that were let go. */
+export function ownersOf(selected: readonly Pod[], { workloadOf, now }: Pick<Looking, 'workloadOf' | 'now'>): readonly Owner[] {
+  return [...Map.groupBy(selected, ({ owner }) => owner)].flatMap(([name, pods]): readonly Owner[] => {
+    if (name === null) return [];
+    const its = pods.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
+    const released = its.filter(({ isReleased }) => isReleased).toSorted((a, b) => a.bornAt - b.bornAt);
+    const { wanted, surge, unavailable, firstOrdinal, stuck, hasSidecar } = workloadOf(name) ?? GONE;
+    return [
+      {
+        name,
+        wanted,
+        missing: Math.max(0, wanted - (its.length - released.length)),
+        surge,
+        unavailable,
+        firstOrdinal: name.startsWith('StatefulSet ') ? firstOrdinal : null,
+        released: released.map(({ uid }) => uid),
+        releasedReady: released.filter(({ readySince }) => readySince !== undefined).length,
+        stuck: stuck ?? waitsForEnd(name, pods, now),
+        ...(hasSidecar && { hasSidecar }),
+      },
+    ];
+  });
+}
+
+/** Most pods end sooner. */
+const ENDING_MS: Millis = 60_000;
+
+/** A StatefulSet makes no pod while one of that name is there, nor a DaemonSet while the node has one. If the node is away, the old pod stays until a person deletes either. */
+function waitsForEnd(owner: string, pods: readonly Pod[], now: Millis): string | null {
+  if (!/^(StatefulSet|DaemonSet) /.test(owner)) return null;
+  const pod = pods.find((it) => it.terminating && now >= (it.deletedAt ?? now) + ENDING_MS);
+  return pod === undefined ? null : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;
+}
+
+const GONE: Pick<Workload, 'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'hasSidecar'> = {
+  wanted: 0,
+  surge: 0,
+  unavailable: 0,
+  firstOrdinal: 0,
+  stuck: null,
+};
+
+/** Its controller replaces no pod of an older template by itself, and a pod that we replace would come back on the newest one. */
+function pendingReleaseOf(
+  { name, owner, templateHash }: Pod,
+  { keepsPods }: Workload,
+  newestTemplateOf: Looking['newestTemplateOf'],
+): string | null {
+  if (keepsPods === undefined || owner === null || templateHash === null) return null;
+  const { updateRevision, currentRevision, partition } = keepsPods;
+  const isKept = (ordinalIn(name) ?? 0) < partition;
+  const next = isKept ? currentRevision : (updateRevision ?? newestTemplateOf(owner) ?? null);
+  return next === null || next === templateName(owner, templateHash) ? null : next;
+}
+
+function ordinalIn(name: string): number | null {
+  const ordinal = /-([0-9]{1,8})$/.exec(name)?.[1];
+  return ordinal === undefined ? null : Number(ordinal);
+}

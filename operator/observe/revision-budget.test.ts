@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { openRecall } from '../runtime/leader-cache.ts';
+import type { World } from '../runtime/context.ts';
+import { aPolicy } from '../report/history/testing/a-shop.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { Reading } from '../../lib/sources/read.ts';
+import { contentsOf } from './contents.ts';
+import { NO_ROOM } from './revision-budget.ts';
+
+const FOUR_MB = Buffer.alloc(4_000_000);
+const SMALL = Buffer.from('small');
+const STABLE = aRevision('stable', SMALL);
+
+/** Each `subarray` counts as other bytes. */
+function aRevision(name: string, bytes: Buffer = FOUR_MB.subarray()): RevisionContent {
+  return { name, content: name, sources: [{ files: [{ key: 'a', bytes }] }] } as unknown as RevisionContent;
+}
+
+function saying(revision: RevisionContent): Reading {
+  return { kind: 'present', revision, observed: [], changedBy: null, editedAt: new Map() };
+}
+
+/** A policy on STABLE, beside so many policies with one revision each. `stored`: what the API server has of its other revisions. */
+function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier')) {
+  const recall = openRecall();
+  const policy = { ...aPolicy({}), status: { stableRevision: STABLE.name } };
+  recall.keep(policy.metadata.uid, [STABLE]);
+  const entries = Array.from({ length: others }, (_, i) => {
+    recall.keep(`other-${i}`, [aRevision(`r${i}`, bytes)]);
+    return { kind: 'policy', policy: { ...policy, metadata: { ...policy.metadata, uid: `other-${i}` } } };
+  });
+  const revisions = { load: async () => stored, loadStable: async () => stored };
+  const world = { recall, revisions, policies: { list: () => [...entries, { kind: 'policy', policy }] } } as unknown as World;
+  return { policy, world, kept: () => recall.contentsOf(policy.metadata.uid).map(({ name }) => name) };
+}
+
+for (const [others, bytes, edit, kind, because] of [
+  [49, undefined, aRevision('new'), 'present', 'the fiftieth large revision of a namespace fits'],
+  [50, undefined, aRevision('new'), 'held', 'the next large one does not fit'],
+  [50, undefined, aRevision('new', SMALL), 'present', 'a small one still fits'],
+  [70, undefined, STABLE, 'present', 'stable always has room'],
+  [70, undefined, { ...STABLE, name: 'renamed' }, 'present', 'the content of stable has room under any name'],
+  [500, FOUR_MB, aRevision('new'), 'present', 'policies that read the same ConfigMap share its bytes'],
+] as const)
+  test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${because}`, async () => {
+    const { policy, world, kept } = aNamespace(others, bytes);
+    const { reading, lacksRoom } = await contentsOf(policy, saying(edit), new Map(), world);
+    assert.equal(lacksRoom(reading) ? 'held' : 'present', kind);
+    assert.equal(kept().includes('new'), kind === 'present' && edit.name === 'new');
+  });
+
+test('an edit takes the room of the edit before it', async () => {
+  const { policy, world, kept } = aNamespace(49);
+  for (const name of ['first', 'second']) await contentsOf(policy, saying(aRevision(name)), new Map(), world);
+  assert.deepEqual(kept(), ['stable', 'second']);
+});
+
+test('a small renewal has room while a large edit waits', async () => {
+  const { policy, world } = aNamespace(50);
+  const { reading, lacksRoom } = await contentsOf(policy, saying(aRevision('new')), new Map(), world);
+  assert.deepEqual([lacksRoom(reading), lacksRoom(saying(aRevision('renewal', SMALL)))], [true, false]);
+});
+
+for (const [others, isHeld, what] of [
+  [50, false, 'has room in a namespace whose edits wait'],
+  [67, true, 'holds the policy where the reserve is used up, and is not taken for lost'],
+] as const) {
+  test(`a revision to go back to ${what}`, async () => {
+    const { policy, world } = aNamespace(others);
+    const { reading, lacksRoom, missing } = await contentsOf(policy, saying(STABLE), new Map([['earlier', []]]), world);
+    assert.deepEqual([lacksRoom(reading), missing.get('earlier')], [isHeld, isHeld ? NO_ROOM : undefined]);
+  });
+
+  test(`the revision that pods of a new policy start on ${what}`, async () => {
+    const { policy, world, kept } = aNamespace(others);
+    const { reading, lacksRoom } = await contentsOf({ ...policy, status: {} }, saying(STABLE), new Map(), world);
+    assert.deepEqual([lacksRoom(reading), kept().includes('earlier')], [isHeld, !isHeld]);
+  });
+}
+
+test('earlier revisions that are wanted at once share the room, and none is loaded after it is full', async () => {
+  const { policy, world, kept } = aNamespace(60);
+  let loads = 0;
+  const revisions = { load: async () => aRevision(`earlier-${kept().length - 1 + loads++}`) };
+  const wanted = new Map(Array.from({ length: 200 }, (_, i) => [`earlier-${i}`, []]));
+  for (const expected of [8, 1]) {
+    loads = 0;
+    const { missing } = await contentsOf(policy, saying(STABLE), wanted, { ...world, revisions } as unknown as World);
+    assert.deepEqual([loads, kept().length, missing.size], [expected, 8, 193]);
+  }
+});

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
+import { replacesNow } from '../plan/replace/replace.ts';
+import { revisionOf } from '../../lib/sources/content.ts';
+import { startReader } from './start-keys.ts';
+
+type Data = Readonly<Record<string, string>>;
+const contentOf = (data: Data, secret: Data = {}) =>
+  revisionOf(
+    [['ConfigMap', 'web', data] as const, ['Secret', 'login', secret] as const].map(([kind, name, its]) => ({
+      kind,
+      name,
+      digest: JSON.stringify(its),
+      files: Object.entries(its).map(([key, text]) => ({ key, bytes: Buffer.from(text) })),
+    })),
+  );
+
+const env = (name: string, key: string) => ({ env: [{ valueFrom: { configMapKeyRef: { name, key } } }] });
+const all = { envFrom: [{ secretRef: { name: 'login' } }] };
+/** As the API server has a pod with our sidecar. */
+const aPod = (app: object) =>
+  stripPod({
+    metadata: { name: 'web-1', uid: 'web-1', resourceVersion: '1' },
+    spec: { initContainers: [{ name: 'fleet-reload' }], containers: [{ name: 'app', ...app }] },
+  } as unknown as RawPod);
+
+const BEFORE = { 'app.conf': 'a', 'listen.conf': '80', LEVEL: 'info' };
+const cases: readonly (readonly [
+  what: string,
+  on: { keys?: string[]; variables?: boolean },
+  app: object,
+  edit: Data,
+  secret: Data,
+  is: boolean,
+])[] = [
+  ['a key that is named', { keys: ['listen.conf'] }, {}, { ...BEFORE, 'listen.conf': '81' }, {}, true],
+  ['a key that a pattern names', { keys: ['listen.*'] }, {}, { ...BEFORE, 'listen.conf': '81' }, {}, true],
+  ['a new key that a pattern names', { keys: ['listen.*'] }, {}, { ...BEFORE, 'listen.yaml': '81' }, {}, true],
+  ['another key', { keys: ['listen.*'] }, {}, { ...BEFORE, 'app.conf': 'b' }, {}, false],
+  ['a key that is shorter than the pattern', { keys: ['app.c*.conf'] }, {}, { ...BEFORE, 'app.conf': 'b' }, {}, false],
+  ['a key of a variable', { variables: true }, env('web', 'LEVEL'), { ...BEFORE, LEVEL: 'debug' }, {}, true],
+  [
+    'a key of a variable of a pinned pod',
+    { variables: true },
+    env('web-0123456789abcdef', 'LEVEL'),
+    { ...BEFORE, LEVEL: 'debug' },
+    {},
+    true,
+  ],
+  ['a key beside that of a variable', { variables: true }, env('web', 'LEVEL'), { ...BEFORE, 'app.conf': 'b' }, {}, false],
+  ['a variable of another object', { variables: true }, env('other', 'LEVEL'), { ...BEFORE, LEVEL: 'debug' }, {}, false],
+  ['a Secret whose keys are all variables', { variables: true }, all, BEFORE, { TOKEN: 'x' }, true],
+  ['a variable, where keys alone are meant', { keys: ['listen.*'] }, env('web', 'LEVEL'), { ...BEFORE, LEVEL: 'debug' }, {}, false],
+];
+for (const [what, { keys, variables = false }, app, edit, secret, isStart] of cases)
+  test(`an edit of ${what} ${isStart ? 'needs a restart' : 'needs none'}`, () => {
+    const startOf = startReader({ ...(keys && { keys }), variables, timeout: '5m' }, [aPod(app)]);
+    assert.equal(startOf(contentOf(BEFORE)) !== startOf(contentOf(edit, secret)), isStart);
+  });
+
+test('a hundred thousand variables are not compared with each of ten thousand keys', { timeout: 60_000 }, () => {
+  const pods = Array.from({ length: 20 }, (_, pod) => ({
+    variables: Array.from({ length: 5_000 }, (_, i) => `ConfigMap/web-0123456789abcdef/${pod}.${i}`),
+  })) as unknown as Pod[];
+  const data = Object.fromEntries(Array.from({ length: 10_000 }, (_, i) => [`0.${i}`, '']));
+  const starts = startReader({ variables: true, timeout: '5m' }, pods)(contentOf(data));
+  assert.equal(starts.split('\n').length, 5_000);
+});
+
+test('the keys of a revision are looked at once, however many pods run it', () => {
+  let looks = 0;
+  replacesNow({ startOf: () => `${++looks}`, progress: null, running: Array(300).fill('r1'), hasReleased: false });
+  assert.equal(looks, 1);
+});

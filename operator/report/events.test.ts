@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { beginning } from '../plan/progress.ts';
+import type { Heard, Progress } from '../plan/situation.ts';
+import { tellLeftOut, transitionsOf } from './events.ts';
+import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
+
+const rolling: Progress = { ...beginning, rollout: 1, stable: 'r1', candidate: 'r2' };
+const failed: Progress = {
+  ...rolling,
+  candidate: null,
+  quarantined: [{ revision: 'r2', at: 5, reason: 'MemberRefused', because: 'no', rollout: 1 }],
+  reasons: [{ reason: 'MemberRefused', revision: 'r2', text: 'web-1 refused r2: no' }],
+};
+
+const heard = (verb: Heard['verb'], refused: string | null = null): Heard => ({
+  verb,
+  by: 'alice',
+  reason: 'late',
+  wave: verb === 'approve' ? 2 : null,
+  at: 9,
+  refused,
+});
+const saying = (progress: Progress, verb: Heard['verb'], refused: string | null = null): Progress => ({
+  ...progress,
+  heard: [heard(verb, refused)],
+});
+const opened = (waves: number): Progress => ({
+  ...rolling,
+  wave: waves - 1,
+  waves: Array.from({ length: waves }, () => ({ upTo: 1, openedAt: 1, passedAt: null, members: 1, approvedBy: null })),
+});
+const held: Progress = { ...rolling, phase: 'Paused', reasons: [{ reason: 'RolloutPaused', by: 'alice', text: '' }] };
+
+const cases: [before: Progress | null, after: Progress, reason: string | null, why: string][] = [
+  [null, { ...beginning, stable: 'r1' }, 'Adopted', 'the first content is stable at once'],
+  [{ ...beginning, stable: 'r1' }, rolling, 'RolloutStarted', 'a candidate came'],
+  [opened(1), opened(2), 'WaveOpened', 'the next wave opened'],
+  [held, opened(1), 'WaveOpened', 'the first wave was waited for, and opened'],
+  [rolling, { ...rolling, rollout: 2, candidate: 'r3' }, 'RolloutStarted', 'another candidate superseded it'],
+  [rolling, failed, 'MemberRefused', 'the candidate is in quarantine'],
+  [
+    rolling,
+    { ...rolling, failed: { reason: 'GateFailed', because: 'no' }, phase: 'Paused' },
+    'GateFailed',
+    'it failed, and waits for a person',
+  ],
+  [failed, { ...failed, outcome: 'RolledBack' }, 'RolledBack', 'its members are back'],
+  [rolling, { ...rolling, candidate: null }, 'CalledBack', 'the sources went back'],
+  [rolling, { ...rolling, candidate: null, stable: 'r2', outcome: 'Succeeded' }, 'RolloutSucceeded', 'the last gate was passed'],
+  [rolling, saying(failed, 'abort'), 'Aborted', 'a person ended it, and that it goes to nobody any more needs no second word'],
+  [rolling, saying(rolling, 'approve'), 'Approved', 'a person approved a wave'],
+  [rolling, saying(rolling, 'promote'), 'Promoted', 'a person promoted it'],
+  [rolling, saying(rolling, 'pause'), null, 'a pause is told of when it holds'],
+  [saying(rolling, 'pause'), saying(held, 'pause'), 'RolloutPaused', 'and then it is'],
+  [held, saying(held, 'pause'), 'Paused', 'or at once, where something else held it already'],
+  [saying(held, 'pause'), rolling, 'Resumed', 'a pause was taken back'],
+  [saying(rolling, 'approve'), rolling, 'TakenBack', 'an approval was taken back in time'],
+  [held, { ...held, reasons: [{ reason: 'Frozen', text: 'the cluster is frozen' }] }, null, 'it is held by something else by now'],
+  [rolling, saying(rolling, 'approve', 'wave 2 is open already'), 'VerbRefused', 'a verb makes no sense'],
+  [saying(rolling, 'approve'), saying(rolling, 'approve'), null, 'what was heard is heard once'],
+  [rolling, { ...rolling, bakeStartedAt: 7 }, null, 'a bake is in status, and no event'],
+  [rolling, rolling, null, 'nothing became different'],
+];
+
+for (const [before, after, reason, why] of cases) {
+  test(`${reason ?? 'no event'}: ${why}`, () => assert.deepEqual(reasons(transitionsOf(before, after)), reason === null ? [] : [reason]));
+}
+
+test('a wish is told of when it is answered: why it is refused, or what came of it', () => {
+  const refused = { reload: 'web-undo-x', refused: 'r9 is not kept' };
+  const [event] = transitionsOf(rolling, rolling, refused);
+  assert.deepEqual(event, { type: 'Warning', reason: 'RequestRefused', message: 'Reload web-undo-x is refused: r9 is not kept' });
+  const lifted = { ...failed, quarantined: [], request: 'web-1' };
+  const [taken] = transitionsOf(failed, lifted, { reload: 'web-1 (0d9a8b7c): again: now', refused: null });
+  assert.equal(taken?.message, 'the retry on Reload web-1 (again: now) is taken up: r2 may be rolled out again');
+  const again = { ...lifted, rollout: 2, candidate: 'r2', startedBy: { kind: 'Retry', by: 'bob', reason: 'fixed' } } as const;
+  const [started] = transitionsOf(failed, again, { reload: 'web-1', refused: null });
+  assert.equal(started?.message, 'rollout 2: retried by bob: fixed: it goes to r2 (stable is r1)');
+  assert.deepEqual(transitionsOf(lifted, lifted, { reload: 'web-1', refused: null }), [], 'its answer was written late: that is no news');
+});
+
+test('who said it, and why, is in the words', () => {
+  const [event] = transitionsOf(rolling, saying(rolling, 'approve'));
+  assert.equal(event?.message, 'rollout 1: wave 2 approved by alice: late');
+  const [refused] = transitionsOf(rolling, saying(rolling, 'approve', 'wave 2 is open already'));
+  assert.equal(refused?.message, 'rollout 1: approve wave 2 by alice: late is refused: wave 2 is open already');
+});
+
+test('the first Event of a rollout says who changed the source, and in which version', () => {
+  const [started] = transitionsOf({ ...beginning, stable: 'r1' }, rolling, null, 'alice (4f1c)');
+  assert.equal(started?.message, 'rollout 1: r2 is new (stable is r1); edited by alice (4f1c)');
+});
+
+function reasons(events: ReturnType<typeof transitionsOf>): readonly string[] {
+  return events.map((event) => event.reason);
+}
+
+const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 8080, path: '/' } } });
+const HOUR = 3_600_000;
+
+/** As the webhook let it in. */
+const odd = (name: string, because: string) =>
+  stripPod({
+    metadata: {
+      uid: name,
+      name,
+      namespace: 'shop',
+      annotations: { 'fleetreload.dev/left-out': `other: no\n${policy.metadata.name}: ${because}` },
+    },
+    status: { phase: 'Running' },
+  } as unknown as RawPod);
+
+function aLeader() {
+  const clock = { now: 0 };
+  const told: string[] = [];
+  let isAway = false;
+  const kube = {
+    create: async (_path: string, { reason, message }: { reason: string; message: string }) => {
+      if (isAway) throw new Error('no answer');
+      told.push(`${reason}: ${message}`);
+    },
+  };
+  const world = { kube, now: () => clock.now, recall: { saidLeftOut: new Map() }, lead: { transitions: () => 1 } };
+  const pass = (...pods: readonly ReturnType<typeof odd>[]) =>
+    tellLeftOut(policy, pods, world as unknown as Parameters<typeof tellLeftOut>[2]);
+  return { clock, told, pass, away: (yes: boolean) => (isAway = yes) };
+}
+
+test('a ReplicaSet that makes its pods again and again causes one Event, and another one an hour later', async () => {
+  const { clock, told, pass } = aLeader();
+  for (let i = 0; i < 50; i++) await pass(odd(`web-${i}`, 'no volume'));
+  assert.deepEqual(told, ['InjectionRefused: pod web-0 runs without the sidecar: no volume']);
+  clock.now = HOUR;
+  await pass(odd('web-1', 'no volume'));
+  assert.equal(told.length, 2);
+});
+
+test('who makes a pod for each reason gets ten Events an hour told', async () => {
+  const { clock, told, pass } = aLeader();
+  const pods = Array.from({ length: 50 }, (_, i) => odd(`web-${i}`, `reason ${i}`));
+  await pass(...pods);
+  assert.equal(told.length, 10);
+  clock.now = HOUR;
+  await pass(...pods);
+  assert.equal(told.length, 20);
+});
+
+test('an Event that could not be written is tried again', async () => {
+  const { told, pass, away } = aLeader();
+  away(true);
+  await assert.rejects(pass(odd('web-1', 'no volume')));
+  away(false);
+  await pass(odd('web-1', 'no volume'));
+  assert.equal(told.length, 1);
+});

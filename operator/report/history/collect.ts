@@ -1,0 +1,188 @@
+import { openQueue, type Time } from '../../../lib/kube/queue.ts';
+import { isRefused } from '../../../lib/kube/errors.ts';
+import { listInPages } from '../../../lib/kube/list-in-pages.ts';
+import { pathIn, pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
+import { placesOf } from '../../observe/rights.ts';
+import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
+import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
+import { KEPT_LABEL, keptName, type SourceRef, stableName } from '../../../lib/sources/revisions.ts';
+import type { World } from '../../runtime/context.ts';
+import { referencesIn, type Referring } from '../../../lib/kube/references.ts';
+import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Observed } from '../../observe/observe.ts';
+import { byAge, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
+
+export type Collector = {
+  /** A policy is gone, and with it what it named. */
+  readonly touch: () => void;
+  readonly stop: () => Promise<void>;
+};
+
+const EVERY_MS = 600_000;
+/** Policies that are deleted together are looked at together. */
+const SOON_MS = 30_000;
+const ALL = 'revisions';
+
+/** Looks for revisions that nothing refers to: when this leader begins, when a policy is gone, and every ten minutes. */
+export function openCollector(world: Collecting, time?: Time): Collector {
+  const queue = openQueue({
+    workers: 1,
+    ...(time !== undefined && { time }),
+    work: async () => {
+      await collectRevisions(world);
+      queue.addAfter(ALL, EVERY_MS);
+    },
+    onError: (_, error, awayMs) =>
+      world.log.warn({ because: String(error), retryInMs: Math.round(awayMs) }, 'unused revisions could not be deleted yet'),
+  });
+  queue.addAfter(ALL, SOON_MS);
+  return { touch: () => queue.addAfter(ALL, SOON_MS), stop: queue.stop };
+}
+
+export type Collecting = Pick<World, 'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'recall' | 'lead' | 'log' | 'now'> & {
+  readonly revisions: Pick<World['revisions'], 'isKept'>;
+};
+
+type Kept = {
+  readonly metadata: { readonly name: string; readonly namespace: string; readonly uid: string; readonly creationTimestamp: string };
+};
+
+const PAGE = 500;
+/** What was kept a moment ago may be about to be recorded. It is as much as somebody who edits without end can pile up. */
+const YOUNG_MS = 600_000;
+
+/**
+ * Deletes the kept revisions that nothing refers to, wherever we may look: no policy, no Reload, no pod, no `<source>-stable`. Only what we made ourselves, whatever the label says.
+ * Throws where the API server does not answer; what could not be looked at stays.
+ */
+export async function collectRevisions(world: Collecting): Promise<void> {
+  forgetGone(world);
+  for (const kind of ['ConfigMap', 'Secret'] as const) {
+    for (const place of placesOf(world.rights, kind)) {
+      try {
+        await collectFrom(pathIn(resourceOf(kind), place), kind, world);
+      } catch (error) {
+        // A namespace whose Role is gone: the others are looked at.
+        if (place === null || !isRefused(error)) throw error;
+      }
+    }
+  }
+}
+
+/** Of a namespace, or of all. */
+async function collectFrom(path: string, kind: SourceKind, world: Collecting): Promise<void> {
+  const options = { query: { labelSelector: `${KEPT_LABEL}=revision` }, metadataOnly: true };
+  for await (const page of listInPages<Kept>(world.kube, path, PAGE, options)) {
+    const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) + YOUNG_MS <= world.now());
+    for (const [namespace, kept] of Map.groupBy(old, ({ metadata }) => metadata.namespace)) await collectIn(namespace, kind, kept, world);
+    if (!world.lead.holds()) return;
+  }
+}
+
+/** Of Reloads that somebody deleted, nothing is remembered. */
+function forgetGone({ reloads, recall }: Collecting): void {
+  const there = new Set(reloads.list().map(({ metadata }) => metadata.uid));
+  for (const uid of recall.reloads.told.keys()) if (!there.has(uid)) recall.reloads.told.delete(uid);
+}
+
+async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kept[], world: Collecting): Promise<void> {
+  const isNamed = (name: string) => namedIn(namespace, world)?.has(`${kind}/${name}`) ?? true;
+  const named = namedIn(namespace, world);
+  const unnamed = kept.filter(({ metadata }) => named !== null && !named.has(`${kind}/${metadata.name}`));
+  const orphans: SourceData['metadata'][] = [];
+  for (const { metadata } of unnamed) {
+    const object = await world.kube.get<SourceData>(pathOf(resourceOf(kind), { namespace, name: metadata.name }));
+    if (object !== null && world.revisions.isKept(kind, object) && !(await isBootable(kind, namespace, object, world)))
+      orphans.push(object.metadata);
+  }
+  // What pods start on is often all there is, and a list of pods is long.
+  if (orphans.length === 0) return;
+  const mounted = await mountedIn(namespace, new Set(orphans.map(({ name }) => `${kind}/${name}`)), world);
+  for (const { name, uid, resourceVersion } of orphans) {
+    if (mounted.has(`${kind}/${name}`)) continue;
+    // A pass may have taken it up while we looked; and who leads no more has no say in it.
+    if (isNamed(name) || !world.lead.holds()) continue;
+    await world.kube.remove(pathOf(resourceOf(kind), { namespace, name }), { preconditions: { uid, resourceVersion } });
+    world.log.info({ namespace, kind, name }, 'an unused revision was deleted');
+  }
+}
+
+/** By the namespace's policies and Reloads, and by what a pass looks at right now. Null where nobody knows: a policy cannot be read, or none is seen. */
+function namedIn(namespace: string, { sees, policies, reloads, recall }: Collecting): ReadonlySet<string> | null {
+  if (sees.policiesSince(namespace) === null) return null;
+  const entries = policies.list(namespace);
+  if (entries.some(({ kind }) => kind === 'unreadable')) return null;
+  const ofPolicies = entries.flatMap((entry) => (entry.kind === 'policy' ? (entry.policy.status?.revisions ?? []) : []));
+  const ofReloads = reloads.list(namespace).flatMap(({ spec }) => [...(spec.sources ?? []), ...(spec.fromSources ?? [])]);
+  const ofPasses = recall.contents().flatMap(({ sources }): readonly SourceRef[] => sources);
+  return new Set(
+    [...ofPolicies.flatMap(({ sources }) => sources), ...ofReloads, ...ofPasses].flatMap(({ kind, name, digest }) =>
+      digest ? [`${kind}/${keptName(name, digest)}`] : [],
+    ),
+  );
+}
+
+function resourceOf(kind: SourceKind) {
+  return { apiVersion: 'v1', plural: kinds[kind].plural };
+}
+
+/** Whether `<source>-stable` has the same content: of a policy that was deleted, say, and may be made again. */
+async function isBootable(kind: SourceKind, namespace: string, kept: SourceData, { kube }: Pick<World, 'kube'>): Promise<boolean> {
+  const source = kept.metadata.name.replace(/-[0-9a-f]{16}$/, '');
+  const { plural, filesOf } = kinds[kind];
+  const stable = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: stableName(source) }));
+  return stable !== null && isSame(filesOf(stable), filesOf(kept));
+}
+
+function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
+  const its = new Map(b.map(({ key, bytes }) => [key, bytes]));
+  return a.length === b.length && a.every(({ key, bytes }) => its.get(key)?.equals(bytes) === true);
+}
+
+/** Pods of up to 1.5 MB each. */
+const PODS_A_PAGE = 50;
+
+type Mounting = { readonly spec?: Referring; readonly status?: { readonly phase?: string } };
+
+/**
+ * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its environment from. A pod that has ended does not count.
+ * Other references are not kept: pods may have millions.
+ */
+export async function mountedIn(
+  namespace: string,
+  among: ReadonlySet<string>,
+  { kube }: Pick<World, 'kube'>,
+): Promise<ReadonlySet<string>> {
+  const mounted = new Set<string>();
+  for await (const page of listInPages<Mounting>(kube, `/api/v1/namespaces/${namespace}/pods`, PODS_A_PAGE)) {
+    const alive = page.items.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
+    for (const { spec } of alive) for (const name of referencesIn(spec ?? {})) if (among.has(name)) mounted.add(name);
+  }
+  return mounted;
+}
+
+/**
+ * Ended Reloads beyond the limit go, the oldest first: so many stay of each outcome, and so many wishes. So neither a burst that supersedes itself nor
+ * a wish that is refused again and again takes away what one can go back to. What a member still runs stays: its revision goes no sooner than its
+ * record. So does what is in quarantine: on its record a retry is said.
+ */
+export async function collectReloads(observed: Observed, policy: ReloadPolicy, world: World): Promise<void> {
+  const { namespace } = policy.metadata;
+  const { revisionHistoryLimit } = policy.spec;
+  const ended = reloadsOf(policy, world.reloads.list(namespace)).filter(({ status }) => status?.outcome !== undefined);
+  const alike = Map.groupBy(ended, (reload) => (rolloutOf(reload) === null ? 'wish' : reload.status?.outcome));
+  const isQuarantined = (reload: Reload) => policy.status?.quarantined?.some(({ rollout }) => rollout === rolloutOf(reload)) === true;
+  const beyond = [...alike.values()]
+    .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))
+    .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
+  if (beyond.length === 0) return;
+  const running = new Set([...observed.addresses.values()].flatMap((address) => world.link.report(address)?.running?.revision ?? []));
+  // What these are made of is in status.
+  const alive = [policy.status?.stableRevision, policy.status?.candidateRevision];
+  for (const { metadata, spec } of beyond) {
+    if (running.has(spec.revision) && !alive.includes(spec.revision)) continue;
+    await world.kube.remove(reloadsAt(namespace, metadata.name));
+    world.recall.reloads.told.delete(metadata.uid);
+  }
+}

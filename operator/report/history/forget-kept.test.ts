@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { SEES_ALL } from '../../observe/rights.ts';
+import { forgetKept } from './forget-kept.ts';
+import { aPolicy, aReload, madeOf } from './testing/a-shop.ts';
+
+const digest = '1'.repeat(16);
+const KEPT = `web-${digest}`;
+const ended = { status: { phase: 'Failed' }, spec: { volumes: [{ configMap: { name: KEPT } }] } };
+
+type Left = {
+  /** As the API server has them. */
+  readonly pods?: readonly object[];
+  readonly seen?: readonly object[];
+  /** What was kept for other policies: names of ConfigMaps, by their labels. */
+  readonly others?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  readonly reloads?: readonly Reload[];
+  readonly policies?: readonly ReloadPolicy[];
+};
+
+/** Of a policy that was on one revision: what is deleted, and how often all pods of the namespace were read. */
+async function forgotten({ pods = [], seen = [], others = {}, reloads = [], policies = [] }: Left) {
+  const removed: string[] = [];
+  let lists = 0;
+  const kept: typeof others = { [KEPT]: {}, ...others };
+  const objects = Object.entries(kept).map(([name, labels]) => ({ metadata: { name, uid: 'u', labels } }));
+  const kube = {
+    list: async (path: string) => {
+      if (!path.endsWith('/pods')) return { metadata: {}, items: path.endsWith('/configmaps') ? objects : [] };
+      lists += 1;
+      return { metadata: {}, items: pods };
+    },
+    get: async (path: string) => objects.find(({ metadata }) => path.endsWith(`/configmaps/${metadata.name}`)) ?? null,
+    remove: async (path: string) => void removed.push(path.split('/').at(-1) ?? ''),
+  };
+  const world = {
+    kube,
+    sees: SEES_ALL,
+    policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
+    reloads: { list: () => reloads },
+    pods: { list: () => seen },
+    revisions: { isKept: (_: string, { metadata }: { metadata: { labels: object } }) => !('fleetreload.dev/policy' in metadata.labels) },
+    lead: { holds: () => true },
+    log: { info() {} },
+  };
+  const policy = aPolicy({ revisions: [{ name: 'r', sources: madeOf(digest) }] });
+  const isDone = await forgetKept(policy, world as unknown as Parameters<typeof forgetKept>[1]);
+  return { isDone, removed, lists };
+}
+
+test('what a pod refers to that ended, and that nobody deletes, is deleted', async () => {
+  assert.deepEqual(await forgotten({ pods: [ended] }), { isDone: true, removed: [KEPT], lists: 1 });
+});
+
+test('what a pod runs on waits until that pod is gone', async () => {
+  const running = { ...ended, status: { phase: 'Running' } };
+  assert.deepEqual(await forgotten({ pods: [running] }), { isDone: false, removed: [], lists: 1 });
+});
+
+test('while a pod that is watched refers to it, the pods of the namespace are not read for that again and again', async () => {
+  const refersTo = [`ConfigMap/${KEPT}`];
+  assert.deepEqual(await forgotten({ seen: [{ phase: 'Running', refersTo }] }), { isDone: false, removed: [], lists: 0 });
+  assert.deepEqual(await forgotten({ seen: [{ phase: 'ended', refersTo }] }), { isDone: true, removed: [KEPT], lists: 1 });
+});
+
+const STABLE = { 'fleetreload.dev/kept': 'stable', 'fleetreload.dev/policy': 'gone' };
+const others = { 'api-2222222222222222': {}, 'api-stable': STABLE, 'api-config': STABLE };
+const reloads = [aReload('web-1'), aReload('gone-1', { policy: 'gone' }), aReload('api-1', { policy: 'api' })];
+const api = { ...aPolicy({}), metadata: { ...aPolicy({}).metadata, name: 'api', uid: 'uid-api' } };
+
+test('the last policy takes along what deleted policies left behind, and no object that only has our label', async () => {
+  const { isDone, removed } = await forgotten({ others, reloads });
+  assert.deepEqual([isDone, removed], [true, [KEPT, 'api-2222222222222222', 'api-stable', 'web-1', 'gone-1', 'api-1']]);
+});
+
+test('a policy that is not the last one takes its own along', async () => {
+  const { isDone, removed } = await forgotten({ others, reloads, policies: [api] });
+  assert.deepEqual([isDone, removed], [true, [KEPT, 'web-1']]);
+});
+
+test('pods of a deleted policy keep what they run on, and the policy leaves without them', async () => {
+  const pods = [{ status: { phase: 'Running' }, spec: { volumes: [{ configMap: { name: 'api-stable' } }] } }];
+  const { isDone, removed } = await forgotten({ others, pods });
+  assert.deepEqual([isDone, removed], [true, [KEPT, 'api-2222222222222222']]);
+});

@@ -1,0 +1,167 @@
+import { isDeepStrictEqual } from 'node:util';
+import { API_VERSION } from '../../../crds/kind.ts';
+import type { Reload, ReloadSpec, ReloadStatus } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { isKube } from '../../../lib/kube/errors.ts';
+import { pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
+import type { Observed } from '../../observe/observe.ts';
+import type { Heard, Plan, Progress, Revision } from '../../plan/situation.ts';
+import type { Recall } from '../../runtime/leader-cache.ts';
+import type { World } from '../../runtime/context.ts';
+import { collectReloads } from './collect.ts';
+import { dueStatus, podsAtTurn, type Turn } from './reload-status.ts';
+import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
+import { BECAUSE_MAX } from '../../../crds/message.ts';
+import { cut } from '../../../lib/text/cut.ts';
+import { sayStart } from '../../plan/words.ts';
+import { editorOfRevision } from '../../../lib/sources/read.ts';
+import type { Kube } from '../../../lib/kube/client.ts';
+
+/**
+ * Keeps one Reload a rollout, as a record made of the policy's status: begun with it, closed with it, and made again where somebody deleted it
+ * meanwhile, with what was said on it. Answers what people asked for on Reloads. Missed by a crash, it is made up for by the next pass.
+ */
+export async function keepHistory(
+  observed: Observed,
+  policy: ReloadPolicy,
+  { progress: after, answer }: Pick<Plan, 'progress' | 'answer'>,
+  world: World,
+): Promise<void> {
+  const { namespace } = policy.metadata;
+  const { fleet, progress: before } = observed.situation;
+  const reloads = reloadsOf(policy, world.reloads.list(namespace));
+  const { uid } = policy.metadata;
+  const turned = podsAtTurn(before, after, fleet);
+  if (turned !== null) world.recall.turnedPods.set(uid, turned);
+  const record = recordOf(observed, policy, after);
+  if (record !== null) await begin(policy, record, world);
+
+  const statusOf = (reload: Reload) => knownStatus(reload, world.recall.reloads);
+  const recordedOf = (rollout: number): ReloadStatus | null => {
+    const reload = reloads.find((it) => rolloutOf(it) === rollout);
+    return reload === undefined ? null : statusOf(reload);
+  };
+  const outcomeOf = (rollout: number) => recordedOf(rollout)?.outcome ?? null;
+  const digestOf = (rollout: number) => recordedOf(rollout)?.digest ?? null;
+  const pods = world.recall.turnedPods.get(uid) ?? null;
+  const turn: Turn = { policy, before, after, answer, fleet, now: world.now(), outcomeOf, digestOf, pods, receivers: world.receivers };
+  // Each record names the digest of the one before.
+  for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
+    const known = statusOf(reload);
+    const due = dueStatus(reload, known, turn);
+    if (!isDeepStrictEqual(known, due)) await tell(reload, due);
+    else forgetTold(reload, world.recall);
+  }
+  await collectReloads(observed, policy, world);
+
+  async function tell({ metadata }: Reload, status: ReloadStatus): Promise<void> {
+    try {
+      // Of what was looked at: a record that says more by now is not written over.
+      const body = { metadata: { resourceVersion: metadata.resourceVersion }, status };
+      await world.kube.patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge');
+    } catch (error) {
+      // Somebody deleted it.
+      if (!isKube(error, 'NotFound')) throw error;
+    }
+    world.recall.reloads.told.set(metadata.uid, toldIn(status));
+  }
+}
+
+/** Once the watch tells of it. */
+function forgetTold({ metadata, status = {} }: Reload, { reloads: { told } }: Recall): void {
+  if (isDeepStrictEqual(told.get(metadata.uid), toldIn(status))) told.delete(metadata.uid);
+}
+
+function toldIn({ outcome, heard, answer, templates, digest }: ReloadStatus): ReloadStatus {
+  return { outcome, heard, answer, templates, digest };
+}
+
+async function begin(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, recall, now }: World): Promise<void> {
+  const { namespace } = policy.metadata;
+  const name = `${spec.policy}-${spec.rollout}`;
+  const key = `${namespace}/${name}`;
+  const { made } = recall.reloads;
+  if (reloads.get(key)) {
+    made.delete(key);
+    return;
+  }
+  if (made.isRecent(key, now())) return;
+  const ownerReferences = await ownersOf(policy, kube);
+  try {
+    await kube.create(reloadsAt(namespace), { apiVersion: API_VERSION, kind: 'Reload', metadata: { name, ownerReferences }, spec });
+  } catch (error) {
+    // The watch has not told of it yet.
+    if (!isKube(error, 'AlreadyExists')) throw error;
+  }
+  made.add(key, now());
+}
+
+/** What the Reload of the rollout under way says; null between rollouts. */
+function recordOf({ policy: read, reading, situation }: Observed, policy: ReloadPolicy, after: Progress): ReloadSpec | null {
+  const revision = rollingRevision(situation.progress, after);
+  if (revision === null) return null;
+  const sourcesOf = (name: Revision) =>
+    [policy, read].flatMap(({ status }) => status?.revisions ?? []).find((it) => it.name === name)?.sources;
+  const sources = sourcesOf(revision);
+  const from = after.stable;
+  const fromSources = from === null ? undefined : sourcesOf(from);
+  const changedBy = editorOfRevision(reading, revision);
+  return {
+    policy: policy.metadata.name,
+    rollout: after.rollout,
+    revision,
+    ...(sources && { sources }),
+    ...(from !== null && { from }),
+    ...(fromSources && { fromSources }),
+    ...(changedBy !== null && { changedBy }),
+    because: cut(sayStart(after.startedBy), BECAUSE_MAX),
+    ...verbsIn(after),
+  };
+}
+
+/** Until its members are back, one that failed is under way. One that began and ended without a Reload was left out by a crash. */
+function rollingRevision(before: Progress | null, after: Progress): Revision | null {
+  if (after.rollout === 0) return null;
+  for (const progress of [after, before]) {
+    if (progress?.rollout !== after.rollout || progress.outcome !== null) continue;
+    const revision = progress.candidate ?? progress.quarantined.findLast(({ rollout }) => rollout === after.rollout)?.revision;
+    if (revision !== undefined) return revision;
+  }
+  return null;
+}
+
+/** Nothing when it is begun. Where somebody deleted it meanwhile: what was taken up, so that deleting a record resumes nothing. */
+function verbsIn({ heard }: Progress): Pick<ReloadSpec, 'abort' | 'pause' | 'promote' | 'approve'> {
+  return Object.fromEntries(heard.filter(({ refused }) => refused === null).map((it) => [it.verb, spokenAgain(it)]));
+}
+
+function spokenAgain({ by, reason, wave }: Heard) {
+  return { by, ...(reason !== null && { reason }), ...(wave !== null && { wave }) };
+}
+
+const NAMESPACES = pathOf({ apiVersion: 'v1', plural: 'namespaces' });
+
+type Owner = { readonly apiVersion: string; readonly kind: string; readonly name: string; readonly uid: string };
+type Owned = Pick<ReloadPolicy, 'apiVersion' | 'kind' | 'metadata'>;
+
+/**
+ * Of the record of a rollout: its policy, so that who follows owners finds it there, as Argo CD and `kubectl tree` do; and the Namespace, so that it
+ * outlives the policy. The garbage collector leaves alone what has an owner that is there. By the policy alone the audit would go with it: then rather none.
+ */
+export async function ownersOf({ apiVersion, kind, metadata }: Owned, kube: Pick<Kube, 'list'>): Promise<readonly Owner[]> {
+  const { name, namespace, uid } = metadata;
+  // Listed by its name: so the right to list, which the watch of freezes needs, is enough.
+  const query = { fieldSelector: `metadata.name=${namespace}` };
+  const found = await kube
+    .list<{ readonly metadata: { readonly uid: string } }>(NAMESPACES, { metadataOnly: true, query })
+    .catch((error: unknown) => {
+      if (isKube(error, 'Forbidden')) return { items: [] };
+      throw error;
+    });
+  const [home] = found.items;
+  if (home === undefined) return [];
+  return [
+    { apiVersion, kind, name, uid },
+    { apiVersion: 'v1', kind: 'Namespace', name: namespace, uid: home.metadata.uid },
+  ];
+}

@@ -1,0 +1,159 @@
+import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
+import { test } from 'node:test';
+import type { Reload, ReloadStatus } from '../../../crds/reload.ts';
+import type { Answer, Question } from '../../../lib/http/ask.ts';
+import type { CallOptions } from '../../../lib/kube/client.ts';
+import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
+import { aReload } from '../history/testing/a-shop.ts';
+import { openMessenger } from './messenger.ts';
+import { parseMessages } from './receivers.ts';
+
+const ENDED: ReloadStatus = { outcome: 'Succeeded', because: 'every wave passed', messages: { team: 'Due', pager: 'Due' } };
+
+test('a receiver that was away is told all in order once it is back, and keeps no other waiting', async () => {
+  const shop = aMessenger([aReload('web-3', {}, ENDED)]);
+  shop.answers.set('team', 503);
+  // Pods come and go meanwhile, and each of them has the operator look again.
+  for (let second = 0; second < 60; second++) {
+    shop.touch();
+    await shop.pass(1_000);
+  }
+  assert.deepEqual(shop.accepted, ['pager uid-web-3-Started', 'pager uid-web-3-Succeeded']);
+  assert.ok(shop.tries('team') >= 3 && shop.tries('team') <= 8, `${shop.tries('team')} tries in a minute`);
+  shop.answers.set('team', 200);
+  await shop.pass(300_000);
+  assert.deepEqual(shop.accepted.slice(2), ['team uid-web-3-Started', 'team uid-web-3-Succeeded']);
+  assert.deepEqual(shop.reloads.get('web-3')?.status?.messages, { team: 'Ended', pager: 'Ended' });
+});
+
+test('another leader goes on where the last one was, and repeats with the same id what was not noted', async () => {
+  const shop = aMessenger([aReload('web-3', {}, { ...ENDED, messages: { team: 'Started' } })]);
+  shop.refuseWrites(true);
+  await shop.pass(500);
+  assert.deepEqual(shop.accepted, ['team uid-web-3-Succeeded']);
+  shop.refuseWrites(false);
+  await shop.stop();
+  const next = aMessenger([...shop.reloads.values()]);
+  await next.pass(5_000);
+  await next.pass(5_000);
+  assert.deepEqual(next.accepted, ['team uid-web-3-Succeeded']);
+});
+
+test('a message that is refused keeps no later one waiting', async () => {
+  const shop = aMessenger([aReload('web-3', {}, ENDED), aReload('web-4', {}, ENDED)]);
+  shop.answers.set('uid-web-3-Started', 400);
+  await shop.pass(1_000);
+  assert.deepEqual(
+    shop.accepted.filter((it) => it.startsWith('team')),
+    ['team uid-web-3-Succeeded', 'team uid-web-4-Started', 'team uid-web-4-Succeeded'],
+  );
+});
+
+test('a message that is refused is tried again less and less often, and new messages go at once meanwhile', async () => {
+  const shop = aMessenger([aReload('web-3')]);
+  const toTeam = () => shop.accepted.filter((it) => it.startsWith('team'));
+  const after = async (seconds: number) => {
+    for (let second = 0; second < seconds; second++) {
+      shop.touch();
+      await shop.pass(1_000);
+    }
+  };
+  shop.answers.set('uid-web-3-Started', 400);
+  await after(600);
+  assert.ok(shop.tries('team') >= 5 && shop.tries('team') <= 12, `${shop.tries('team')} tries in ten minutes`);
+  shop.reloads.set('web-4', aReload('web-4'));
+  await after(3);
+  assert.deepEqual(toTeam(), ['team uid-web-4-Started']);
+  shop.reloads.set('web-3', aReload('web-3', {}, ENDED));
+  await after(3);
+  assert.deepEqual(toTeam(), ['team uid-web-4-Started', 'team uid-web-3-Succeeded']);
+});
+
+test('a receiver that refused all messages gets them in order when it accepts them again', async () => {
+  const shop = aMessenger([aReload('web-3', {}, ENDED)]);
+  shop.answers.set('team', 404);
+  await shop.pass(60_000);
+  shop.answers.set('team', 200);
+  await shop.pass(300_000);
+  assert.deepEqual(shop.accepted.slice(2), ['team uid-web-3-Started', 'team uid-web-3-Succeeded']);
+});
+
+test('who leads no more tells nothing', async () => {
+  const shop = aMessenger([aReload('web-3', {}, ENDED)], () => false);
+  await shop.pass(10_000);
+  assert.equal(shop.asked.length, 0);
+});
+
+test('a message is signed as Standard Webhooks are', async () => {
+  const shop = aMessenger([aReload('web-3', {}, ENDED)]);
+  await shop.pass(1_000);
+  const [{ headers = {}, body } = { headers: {}, body: '' }] = shop.asked;
+  const signedText = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
+  const mac = createHmac('sha256', Buffer.from('c2VjcmV0', 'base64')).update(signedText).digest('base64');
+  assert.equal(headers['webhook-signature'], `v1,${mac}`);
+});
+
+/** Two receivers, `team` and `pager`; `answers` has the status of a receiver, or of one message. */
+function aMessenger(made: readonly Reload[], leads = () => true) {
+  const { time, pass } = passingTime();
+  const reloads = new Map(made.map((reload) => [reload.metadata.name, reload]));
+  const answers = new Map<string, number>();
+  const asked: Question[] = [];
+  const accepted: string[] = [];
+  let refusing = false;
+  const messages = parseMessages('{"receivers":[{"name":"team","kind":"Webhook"},{"name":"pager","kind":"CloudEvents"}]}');
+  assert.ok(typeof messages === 'object');
+  const log = { debug() {}, info() {}, warn() {}, error() {} };
+  const messenger = openMessenger(
+    {
+      messages,
+      log,
+      now: time.now,
+      turns: () => async () => {},
+      lead: { holds: leads },
+      policies: { get: () => undefined, list: () => [] },
+      reloads: { get: (key) => reloads.get(key), list: () => [...reloads.values()] },
+      kube: {
+        list: async <T>(_: string, options: CallOptions = {}) => {
+          const found = reloads.get(String(options.query?.fieldSelector).replace('metadata.name=', ''));
+          return { metadata: { resourceVersion: '1' }, items: (found ? [found] : []) as T[] };
+        },
+        patch: async <T>(path: string, body: object) => {
+          if (refusing) throw new Error('no answer');
+          const name = path.split('/').at(-2) ?? '';
+          const reload = reloads.get(name) ?? aReload(name);
+          const { status } = body as { readonly status: ReloadStatus };
+          reloads.set(name, { ...reload, status: { ...reload.status, messages: { ...reload.status?.messages, ...status.messages } } });
+          return {} as T;
+        },
+      },
+      addressOf: async ({ name }) => ({ url: new URL(`https://${name}.example/hook`), key: 'whsec_c2VjcmV0', ca: null }),
+      onAnswer() {},
+      ask: async (question): Promise<Answer> => {
+        asked.push(question);
+        const receiver = nameIn(question);
+        const id = question.headers?.['webhook-id'] ?? '';
+        const status = answers.get(id) ?? answers.get(receiver) ?? 200;
+        if (status === 200) accepted.push(`${receiver} ${id}`);
+        return { kind: 'answer', status, body: '' };
+      },
+    },
+    time,
+  );
+  return {
+    reloads,
+    answers,
+    asked,
+    accepted,
+    pass,
+    touch: messenger.touch,
+    stop: messenger.stop,
+    refuseWrites: (yes: boolean) => (refusing = yes),
+    tries: (receiver: string) => asked.filter((question) => nameIn(question) === receiver).length,
+  };
+}
+
+function nameIn({ origin }: Question): string {
+  return new URL(origin).hostname.replace('.example', '');
+}

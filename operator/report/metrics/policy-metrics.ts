@@ -1,0 +1,209 @@
+import { Counter, Gauge, type Registry } from 'prom-client';
+import type { GateVerdict } from '../../plan/situation.ts';
+import type { Standing } from './policy-standing.ts';
+
+/** Every word of a union, which the compiler keeps whole: so the series that a label can have are known without looking through them. */
+export function wordsOf<T extends string>(words: Readonly<Record<T, true>>): readonly T[] {
+  return Object.keys(words) as T[];
+}
+
+const LABELS = ['namespace', 'policy'] as const;
+const VERDICTS = wordsOf<GateVerdict['kind']>({ pass: true, wait: true, fail: true, unknown: true, pause: true });
+const STATES = wordsOf<keyof Standing['members']>({
+  total: true,
+  managed: true,
+  connected: true,
+  assigned: true,
+  applied: true,
+  confirmed: true,
+  unknown: true,
+  refused: true,
+  ready: true,
+});
+
+const RESULTS = ['stopped', 'passed', 'unknown'] as const;
+
+function resultOf({ wave, because, ready }: Standing['edits'][number]): (typeof RESULTS)[number] {
+  if (wave !== null) return 'stopped';
+  return because === null && ready > 0 ? 'passed' : 'unknown';
+}
+
+/** How each policy stands, as the last pass saw it. */
+export function policyMetrics(registry: Registry, now: () => number) {
+  const registers = [registry];
+  /** By policy: since when its members are on different revisions. */
+  const skewed = new Map<string, { readonly namespace: string; readonly policy: string; readonly since: number | null }>();
+
+  const version = new Gauge({
+    name: 'current_config_version',
+    help: 'The stable revision of a policy, as a label; always 1. Leader only.',
+    labelNames: [...LABELS, 'version'] as const,
+    registers,
+  });
+  const phase = new Gauge({
+    name: 'policy_phase',
+    help: 'The phase of a policy and the outcome of its last rollout, as labels; always 1. Without an outcome while one is under way. Leader only.',
+    labelNames: [...LABELS, 'phase', 'outcome'] as const,
+    registers,
+  });
+  const reason = new Gauge({
+    name: 'policy_reason',
+    help: 'Why a policy has its phase, as a code in a label; always 1. docs/reference/conditions.md lists the codes. Leader only.',
+    labelNames: [...LABELS, 'reason'] as const,
+    registers,
+  });
+  const revisions = new Gauge({
+    name: 'config_revisions_running',
+    help: 'Revisions that started members run: 1 at rest, 2 in a canary. Leader only.',
+    labelNames: LABELS,
+    registers,
+  });
+  const skew = new Gauge({
+    name: 'config_skew_seconds',
+    help: 'For how long started members have not all been on one revision; 0 while they are. Leader only.',
+    labelNames: LABELS,
+    registers,
+    collect() {
+      for (const { namespace, policy, since } of skewed.values())
+        this.set({ namespace, policy }, since === null ? 0 : Math.max(0, now() - since) / 1000);
+    },
+  });
+  const members = new Gauge({
+    name: 'fleet_members',
+    help: 'Members, as in status.members. The states overlap: do not add them up. total less managed take no part. Leader only.',
+    labelNames: [...LABELS, 'state'] as const,
+    registers,
+  });
+  const refusal = new Gauge({
+    name: 'refused_edit_live',
+    help: '1 while the live sources of a policy have an edit that was refused, and no webhook answers: new pods start on it. Leader only.',
+    labelNames: LABELS,
+    registers,
+  });
+  const edits = new Gauge({
+    name: 'observed_edits',
+    help: 'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods got Ready. unknown: no pod started on it, or nobody can tell. Leader only.',
+    labelNames: [...LABELS, 'result'] as const,
+    registers,
+  });
+  const step = new Gauge({
+    name: 'rollout_step_timestamp_seconds',
+    help: 'The last step of a rollout or of a member; while a wave bakes, the end of the bake. Leader only.',
+    labelNames: LABELS,
+    registers,
+  });
+  const verdicts = new Counter({
+    name: 'gate_verdicts_total',
+    help: 'Verdicts of measured gates, each counted once as it comes: pass, wait, fail, unknown or pause. Leader only.',
+    labelNames: [...LABELS, 'gate', 'verdict'] as const,
+    registers,
+  });
+  const versions = oneSeries(version);
+  const phases = oneSeries(phase);
+  const reasons = oneSeries(reason);
+  const gates = openGateVerdicts(
+    (labels) => verdicts.inc(labels),
+    (its, gate) => VERDICTS.forEach((verdict) => verdicts.remove({ ...its, gate, verdict })),
+  );
+
+  return {
+    stands: (namespace: string, policy: string, standing: Standing) => {
+      const its = { namespace, policy };
+      versions.set(its, standing.stable === null ? null : { version: standing.stable });
+      phases.set(its, { phase: standing.phase, outcome: standing.outcome ?? '' });
+      reasons.set(its, { reason: standing.reason });
+      revisions.set(its, standing.revisionsRunning);
+      refusal.set(its, standing.isRefusalLive ? 1 : 0);
+      for (const result of RESULTS)
+        if (standing.edits.length === 0) edits.remove({ ...its, result });
+        else edits.set({ ...its, result }, standing.edits.filter((edit) => resultOf(edit) === result).length);
+      skewed.set(`${namespace}/${policy}`, { ...its, since: standing.skewedSince });
+      for (const state of STATES) members.set({ ...its, state }, standing.members[state] ?? 0);
+      if (standing.lastStepAt === null) step.remove(its);
+      else step.set(its, standing.lastStepAt / 1000);
+      gates.look(its, standing.gates);
+    },
+    isKnown: (namespace: string, policy: string) => skewed.has(`${namespace}/${policy}`),
+    gone: (namespace: string, policy: string) => {
+      const its = { namespace, policy };
+      skewed.delete(`${namespace}/${policy}`);
+      versions.set(its, null);
+      phases.set(its, null);
+      reasons.set(its, null);
+      for (const gauge of [revisions, refusal, skew, step]) gauge.remove(its);
+      for (const state of STATES) members.remove({ ...its, state });
+      for (const result of RESULTS) edits.remove({ ...its, result });
+      gates.gone(its);
+    },
+    /** Who leads no more has nothing to say of what runs. */
+    forget: () => {
+      skewed.clear();
+      versions.reset();
+      phases.reset();
+      reasons.reset();
+      gates.reset();
+      for (const gauge of [revisions, refusal, edits, skew, members, step]) gauge.reset();
+    },
+  };
+}
+
+type Policy = { readonly namespace: string; readonly policy: string };
+type Labels = Policy & { readonly gate: string; readonly verdict: string };
+
+/** A policy keeps the series of so many gates. Each new name of a gate makes new series. */
+const MOST_GATE_NAMES = 32;
+
+/** Counts a gate's verdict as it becomes another one. Between two bakes nothing is measured, so that the next bake counts anew. */
+function openGateVerdicts(count: (labels: Labels) => void, remove: (policy: Policy, gate: string) => void) {
+  const last = new Map<string, ReadonlyMap<string, string>>();
+  /** By policy: the gates that have series. The one that was counted longest ago is first. */
+  const named = new Map<string, Set<string>>();
+  return {
+    look: (policy: Policy, gates: readonly GateVerdict[]) => {
+      const key = keyOf(policy);
+      const before = last.get(key);
+      for (const { gate, kind } of gates) {
+        if (before?.get(gate) === kind) continue;
+        const names = named.get(key) ?? new Set();
+        names.delete(gate);
+        named.set(key, names.add(gate));
+        const [oldest = ''] = names;
+        if (names.size > MOST_GATE_NAMES && names.delete(oldest)) remove(policy, oldest);
+        count({ ...policy, gate, verdict: kind });
+      }
+      if (gates.length === 0) last.delete(key);
+      else last.set(key, new Map(gates.map(({ gate, kind }) => [gate, kind])));
+    },
+    gone: (policy: Policy) => {
+      const key = keyOf(policy);
+      for (const gate of named.get(key) ?? []) remove(policy, gate);
+      last.delete(key);
+      named.delete(key);
+    },
+    reset: () => last.clear(),
+  };
+}
+
+function keyOf({ namespace, policy }: Policy): string {
+  return `${namespace}/${policy}`;
+}
+
+/** Of a gauge that says what it has to say by a label: each policy has one series, and the one before goes as the next one comes. */
+function oneSeries<L extends string>(gauge: Pick<Gauge<L>, 'set' | 'remove' | 'reset'>) {
+  const last = new Map<string, Record<string, string>>();
+  return {
+    set: (policy: Policy, told: Readonly<Record<string, string>> | null) => {
+      const key = keyOf(policy);
+      const before = last.get(key);
+      const labels = told && { ...policy, ...told };
+      if (before !== undefined && JSON.stringify(before) !== JSON.stringify(labels)) gauge.remove(before as Record<L, string>);
+      if (labels === null) return void last.delete(key);
+      last.set(key, labels);
+      gauge.set(labels as Record<L, string>, 1);
+    },
+    reset: () => {
+      last.clear();
+      gauge.reset();
+    },
+  };
+}

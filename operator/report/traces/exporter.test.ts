@@ -1,0 +1,120 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, type IncomingHttpHeaders } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { test, type TestContext } from 'node:test';
+import { turnedClock } from '../../link/testing/turned-clock.ts';
+import { VERSION } from '../../../lib/process/process.ts';
+import { endpointIn, openTraces } from './exporter.ts';
+import { idsOf, type Span } from './span.ts';
+
+const BASE = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://otel:4318/' };
+const endpoints: readonly [string, NodeJS.ProcessEnv, string | null][] = [
+  ['nothing is set', {}, null],
+  ['an endpoint for all signals has one path for traces', BASE, 'http://otel:4318/v1/traces'],
+  ['one for traces is taken as it is', { ...BASE, OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'https://tempo/otlp' }, 'https://tempo/otlp'],
+  ['OpenTelemetry is turned off', { ...BASE, OTEL_SDK_DISABLED: 'true' }, null],
+  ['so are traces alone', { ...BASE, OTEL_TRACES_EXPORTER: 'none' }, null],
+];
+for (const [title, env, expected] of endpoints)
+  test(`${expected ?? 'no traces'}: ${title}`, () => {
+    const endpoint = endpointIn(env);
+    assert.ok(typeof endpoint !== 'string');
+    assert.equal(endpoint?.href ?? null, expected);
+  });
+
+test('what cannot be followed is said', () => {
+  assert.match(JSON.stringify(endpointIn({ ...BASE, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' })), /not by gRPC/);
+  assert.match(JSON.stringify(endpointIn({ OTEL_EXPORTER_OTLP_ENDPOINT: 'otel:4318' })), /is no http/);
+});
+
+test('a span is sent as OTLP has it in JSON', async (t) => {
+  const { traces, clock, requests, server } = await start(t, {
+    OTEL_EXPORTER_OTLP_HEADERS: 'authorization=Bearer%20eA==',
+    OTEL_RESOURCE_ATTRIBUTES: 'k8s.cluster.name=prod-eu',
+  });
+  traces.add([aSpan('wave 1')]);
+  clock.turn(5_000);
+  await once(server, 'answered');
+  await traces.stop();
+  assert.equal(requests[0]?.headers.authorization, 'Bearer eA==');
+  const [{ resource, scopeSpans }] = JSON.parse(requests[0].body).resourceSpans as [
+    { resource: { attributes: { key: string; value: { stringValue: string } }[] }; scopeSpans: [{ spans: object[] }] },
+  ];
+  assert.deepEqual(Object.fromEntries(resource.attributes.map(({ key, value }) => [key, value.stringValue])), {
+    'k8s.cluster.name': 'prod-eu',
+    'service.name': 'fleet-reload',
+    'service.version': VERSION,
+  });
+  assert.deepEqual(scopeSpans[0].spans[0], {
+    traceId: idsOf({ uid: 'u', rollout: 3 }, 'wave 1', 'rollout').traceId,
+    spanId: idsOf({ uid: 'u', rollout: 3 }, 'wave 1', 'rollout').spanId,
+    parentSpanId: idsOf({ uid: 'u', rollout: 3 }, 'rollout', null).spanId,
+    name: 'wave 1',
+    kind: 1,
+    flags: 257,
+    startTimeUnixNano: '1000000000',
+    endTimeUnixNano: '2000000000',
+    attributes: [{ key: 'fleetreload.revision', value: { stringValue: 'r2' } }],
+    status: { code: 2, message: 'web-1 refused r2' },
+  });
+});
+
+test('while the collector is away the newest spans are kept, and no more than 8,192', async (t) => {
+  const { traces, clock, requests, server, statuses, warnings } = await start(t);
+  statuses.push(503);
+  for (let i = 0; i < 90; i++) traces.add(Array.from({ length: 100 }, (_, j) => aSpan(`${i * 100 + j}`)));
+  clock.turn(5_000);
+  await once(server, 'answered');
+  await traces.stop();
+  const names = requests.slice(1).flatMap(({ body }) => [...body.matchAll(/"name":"([0-9]+)"/g)].map(([, name]) => Number(name)));
+  assert.deepEqual([names.length, names[0], names.at(-1)], [8_192, 808, 8_999]);
+  assert.equal(warnings.length, 1);
+});
+
+test('spans that the collector refuses are not sent again', async (t) => {
+  const { traces, clock, requests, statuses, warnings } = await start(t);
+  statuses.push(400);
+  traces.add([aSpan('wave 1')]);
+  clock.turn(5_000);
+  await traces.stop();
+  assert.equal(requests.length, 1);
+  assert.deepEqual(warnings, [{ because: 'answered 400' }]);
+});
+
+function aSpan(name: string): Span {
+  return {
+    ...idsOf({ uid: 'u', rollout: 3 }, name, 'rollout'),
+    name,
+    start: 1_000,
+    end: 2_000,
+    fields: { 'fleetreload.revision': 'r2' },
+    error: 'web-1 refused r2',
+  };
+}
+
+/** Starts a collector and the exporter. The collector answers with each of `statuses` once, and then with 200. */
+async function start(t: TestContext, env: NodeJS.ProcessEnv = {}) {
+  const requests: { readonly headers: IncomingHttpHeaders; readonly body: string }[] = [];
+  const statuses: number[] = [];
+  const server = createServer((request, response) => {
+    void text(request).then((body) => {
+      requests.push({ headers: request.headers, body });
+      // With this Retry-After, the library gives up at once.
+      response.writeHead(statuses.shift() ?? 200, { 'retry-after': '60', connection: 'close' }).end('{}');
+      server.emit('answered');
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  Object.assign(process.env, env);
+  t.after(() => {
+    server.close();
+    for (const name of Object.keys(env)) delete process.env[name];
+  });
+  const clock = turnedClock();
+  const warnings: object[] = [];
+  const log = { debug() {}, info() {}, warn: (fields: object) => void warnings.push(fields), error() {} };
+  const traces = await openTraces(new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`), clock, log);
+  return { traces, clock, requests, server, statuses, warnings };
+}

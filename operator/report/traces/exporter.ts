@@ -1,0 +1,65 @@
+import type { Clock, Log } from '../../../lib/process/process.ts';
+import type { Send } from './otlp.ts';
+import type { Span } from './span.ts';
+
+/** The collector's URL, from OpenTelemetry's variables. Null if traces are off. A string says why the variables cannot be used. */
+export function endpointIn(env: NodeJS.ProcessEnv): URL | string | null {
+  const base = (env['OTEL_EXPORTER_OTLP_ENDPOINT'] ?? '').trim().replace(/\/$/, '');
+  const text = (env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] ?? '').trim() || (base && `${base}/v1/traces`);
+  if (text === '' || env['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || env['OTEL_TRACES_EXPORTER'] === 'none') return null;
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol)) return 'the endpoint is no http:// or https:// address';
+  if ((env['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL'] || env['OTEL_EXPORTER_OTLP_PROTOCOL'])?.trim() === 'grpc')
+    return 'traces are sent over HTTP, and not by gRPC: name the port for HTTP, usually 4318, and the protocol http/json';
+  return url;
+}
+
+export type Traces = { readonly add: (spans: readonly Span[]) => void; readonly stop: () => Promise<void> };
+
+const EVERY_MS = 5_000;
+/** The library retries a batch within this time. A replica that stops waits for the batch. */
+const TIMEOUT_MS = 10_000;
+/** The timeout for the last spans of a replica that stops. */
+const LAST_TIMEOUT_MS = 2_000;
+/** A large wave has about 500 spans, and several may end between two sends. */
+const MAX_KEPT = 8_192;
+const BATCH_SIZE = 512;
+
+/**
+ * Sends spans in batches, in the background. While the collector is away, the newest MAX_KEPT spans are kept.
+ * OpenTelemetry's BatchSpanProcessor is not used, because it drops every batch that fails.
+ */
+export async function openTraces(url: URL, clock: Clock, log: Log): Promise<Traces> {
+  const { createSend } = await import('./otlp.ts');
+  const [send, sendLast] = [createSend(url, TIMEOUT_MS), createSend(url, LAST_TIMEOUT_MS)];
+  let kept: readonly Span[] = [];
+  let sending: Promise<void> | null = null;
+  let logged: string | undefined;
+  const cancel = clock.every(EVERY_MS, () => {
+    sending ??= sendAll(send).finally(() => {
+      sending = null;
+    });
+  });
+  return {
+    add: (spans) => {
+      if (spans.length > 0) kept = [...kept, ...spans].slice(-MAX_KEPT);
+    },
+    stop: async () => {
+      cancel();
+      await sending;
+      await sendAll(sendLast);
+    },
+  };
+
+  async function sendAll(sendBatch: Send): Promise<void> {
+    while (kept.length > 0) {
+      const batch = kept.slice(0, BATCH_SIZE);
+      const failure = await sendBatch(batch);
+      if (failure !== null && failure.message !== logged) log.warn({ because: failure.message }, 'traces do not arrive');
+      logged = failure?.message;
+      if (failure !== null && !failure.isRefused) return;
+      const sent = new Set(batch);
+      kept = kept.filter((span) => !sent.has(span));
+    }
+  }
+}

@@ -1,0 +1,181 @@
+/** The spans of members: a reload with the steps that its sidecar measured, and a replaced pod with the steps that Kubernetes tells. */
+
+import { hash } from 'node:crypto';
+import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
+import { shareOf } from '../../../lib/policy/status.ts';
+import { reach } from '../../plan/pods/limits.ts';
+import type { Member, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
+import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './span.ts';
+
+/** OpenTelemetry's own name. A span's name has no pod in it: stores make a list, and metrics, of all names. */
+const POD = 'k8s.pod.name';
+
+/** So many pods have spans in a wave that replaces them, and about so many in a wave that reloads them. */
+const PODS_MAX = 100;
+/** A sidecar may report any duration. Where this leader did not ask for the reload, no more than this is believed. */
+const LONGEST_RELOAD_MS = 3_600_000;
+
+/** `uid`: the policy's. `members`: how many the fleet has. `waves`: those that are open or passed. */
+type Asked = {
+  readonly uid: string;
+  readonly members: number;
+  readonly waves: readonly { readonly upTo: string | number }[];
+  readonly pod: Named;
+};
+/** `askedAt`: when this leader sent the assignment. */
+type Answered = Asked & { readonly askedAt: Millis | undefined; readonly now: Millis };
+
+/** A reload of one member, and its steps. None where it is of no rollout. A member that is not sampled has a span only if it refused, and no steps. */
+export function reloadSpans(answered: Answered, { attempt, revision, outcome, tookMs, stepsMs = {} }: Ack): readonly Span[] {
+  const { uid, waves, askedAt, pod, now } = answered;
+  const { rollout, isBack } = triedIn(attempt);
+  const hasSteps = isSampled(answered);
+  if (rollout === 0 || (outcome.kind === 'applied' && !hasSteps)) return [];
+  const of: Rollout = { uid, rollout };
+  const part = `${pod.uid} ${attempt}`;
+  const reload: Span = {
+    ...idsOf(of, part, isBack ? 'way back' : `wave ${Math.max(1, waves.length)}`),
+    name: 'reload',
+    start: askedAt ?? now - Math.min(tookMs ?? 0, LONGEST_RELOAD_MS),
+    end: now,
+    fields: {
+      [NAMESPACE]: pod.namespace,
+      [POD]: pod.name,
+      'fleetreload.revision': revision,
+      'fleetreload.attempt': attempt,
+      'fleetreload.proof': outcome.kind === 'applied' ? outcome.proof : undefined,
+    },
+    error: outcome.kind === 'refused' ? outcome.because : null,
+  };
+  const steps = hasSteps ? reloadSteps(stepsMs, now) : [];
+  return [reload, ...stepSpans(of, part, reload, steps, steps.findLast(({ name }) => name !== 'back')?.name)];
+}
+
+/** The sidecar reports durations, so no two clocks are compared: the last step ended as the ack came. */
+function reloadSteps(stepsMs: StepsMs, now: Millis): readonly Step[] {
+  const names = STEPS.filter((name) => stepsMs[name] !== undefined);
+  return names.map((name, i) => ({ name, end: names.slice(i + 1).reduce((end, later) => end - (stepsMs[later] ?? 0), now) }));
+}
+
+/** The header by which the app's own spans join that reload's. Null where it is of no rollout. */
+export function traceparentOf(asked: Asked, attempt: Attempt): string | null {
+  const { rollout } = triedIn(attempt);
+  if (rollout === 0) return null;
+  const { traceId, spanId } = idsOf({ uid: asked.uid, rollout }, `${asked.pod.uid} ${attempt}`, null);
+  return `00-${traceId}-${spanId}-${isSampled(asked) ? '01' : '00'}`;
+}
+
+/** `7.1`, or `7.r1` on the way back. */
+function triedIn(attempt: Attempt): { readonly rollout: number; readonly isBack: boolean } {
+  const [, rollout, back] = /^([0-9]+)\.(r?)/.exec(attempt) ?? [];
+  return { rollout: Number(rollout ?? 0), isBack: back === 'r' };
+}
+
+/** About 100 of the members that the open wave reaches: a canary is always sampled, also among 10,000. By the pod's uid, so that each leader picks the same ones. */
+function isSampled({ pod, members, waves }: Asked): boolean {
+  const reached = reach(shareOf(String(waves.at(-1)?.upTo ?? '100%')), members);
+  return Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < PODS_MAX / reached;
+}
+
+/** An old pod. `at`: when the leader first tried to replace it. */
+type OldPod = Replacement & { readonly owner: string; readonly at: Millis };
+/** The first pods that a wave has replaced. */
+export type Replaced = { readonly rollout: number; readonly wave: number; readonly pods: readonly OldPod[] };
+
+/** What to remember after a pass. Null between rollouts. */
+export function noteReplaced(
+  before: Replaced | null,
+  { progress, restarts }: Pick<Plan, 'progress' | 'restarts'>,
+  { fleet, now }: Situation,
+): Replaced | null {
+  const { rollout, waves, candidate } = progress;
+  if (candidate === null) return null;
+  const known = before?.rollout === rollout && before.wave === waves.length ? before.pods : [];
+  const added = (restarts?.replace ?? [])
+    .filter(({ uid }) => !known.some((pod) => pod.uid === uid))
+    .slice(0, PODS_MAX - known.length)
+    .map((it) => ({ ...it, owner: fleet.find(({ uid }) => uid === it.uid)?.pin?.owner ?? '', at: now }));
+  return { rollout, wave: waves.length, pods: [...known, ...added] };
+}
+
+export type Replacing = {
+  readonly policy: Named;
+  readonly situation: Situation;
+  /** As `noteReplaced` answered after the pass before. */
+  readonly replaced: Replaced | null;
+  /** By uid. */
+  readonly pods: ReadonlyMap<string, { readonly scheduledAt?: Millis }>;
+};
+
+/** The pods that the last wave of `progress` has made, each until it was Ready, and their steps. Those that are not Ready come first. */
+export function replaceSpans({ policy, situation, replaced, pods }: Replacing, progress: Progress): readonly Span[] {
+  const { fleet, now } = situation;
+  const { rollout, candidate, waves } = progress;
+  const of: Rollout = { uid: policy.uid, rollout };
+  const openedAt = waves.at(-1)?.openedAt ?? now;
+  const made = fleet
+    .filter(({ pin, bornAt }) => pin?.on?.includes(candidate ?? '') === true && bornAt >= wholeSecond(openedAt))
+    .toSorted((a, b) => a.bornAt - b.bornAt);
+  const predecessors = pairPods(made, replaced?.pods ?? []);
+  const sampled = made.toSorted((a, b) => Number(a.ready) - Number(b.ready)).slice(0, PODS_MAX);
+  return sampled.flatMap(({ uid, name, bornAt, pin, ready }) => {
+    const old = predecessors.get(uid);
+    const start = old?.at ?? Math.max(bornAt, openedAt);
+    const part = `${uid} wave ${waves.length}`;
+    const replace: Span = {
+      ...idsOf(of, part, `wave ${waves.length}`),
+      name: 'replace',
+      start,
+      end: Math.max(start, pin?.firstReadyAt ?? now),
+      fields: { [NAMESPACE]: policy.namespace, [POD]: name, 'fleetreload.replaces': old?.member, 'fleetreload.way': old?.way },
+      error: ready ? null : (pin?.trouble?.because ?? 'not Ready'),
+    };
+    const times = { evict: old && bornAt, scheduled: pods.get(uid)?.scheduledAt, started: pin?.begunAt, ready: pin?.firstReadyAt };
+    const all = Object.entries(times).map(([step, end]) => ({ name: step, end: end ?? null }));
+    const done = all.findLastIndex(({ end }) => end !== null);
+    // A pod that never was Ready is in the step after its last one. Without an old pod it is past `evict`.
+    const current = all[Math.max(1, done + 1)];
+    const steps = all.flatMap((step) => (step.end !== null || step === current ? { name: step.name, end: step.end ?? now } : []));
+    return [replace, ...stepSpans(of, part, replace, steps, current?.name)];
+  });
+}
+
+/** By the uid of a new pod: the pod that it replaces. In a StatefulSet that has the same name. Elsewhere Kubernetes does not say, and pods of one owner are paired in order. */
+function pairPods(made: readonly Member[], oldPods: readonly OldPod[]): ReadonlyMap<string, OldPod> {
+  const left = new Set(oldPods);
+  const pairs = new Map<string, OldPod>();
+  for (const { uid, name, bornAt, pin } of made) {
+    const isIt = ({ owner, member, at }: OldPod) =>
+      owner === pin?.owner && (pin.ordinal === null || member === name) && wholeSecond(at) <= bornAt;
+    const old = left.values().find(isIt);
+    if (old === undefined) continue;
+    left.delete(old);
+    pairs.set(uid, old);
+  }
+  return pairs;
+}
+
+/** Kubernetes tells the times of a pod in whole seconds. */
+function wholeSecond(at: Millis): Millis {
+  return Math.floor(at / 1000) * 1000;
+}
+
+type Step = { readonly name: string; readonly end: Millis };
+
+/** Each step begins where the one before ended, and stays inside `parent`, whatever a sidecar or a node's clock says. The step `failed` has the parent's error. */
+function stepSpans(of: Rollout, part: string, parent: Span, steps: readonly Step[], failed: string | undefined): readonly Span[] {
+  const spans: Span[] = [];
+  for (const { name, end } of steps) {
+    const start = spans.at(-1)?.end ?? parent.start;
+    spans.push({
+      ...idsOf(of, `${part} ${name}`, null),
+      parentId: parent.spanId,
+      name,
+      start,
+      end: Math.max(start, Math.min(end, parent.end)),
+      fields: {},
+      error: name === failed ? parent.error : null,
+    });
+  }
+  return spans;
+}

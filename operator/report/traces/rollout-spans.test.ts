@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aFleet, aPolicy, change, type Fleet } from '../../../test/fleet/index.ts';
+import { trace } from '../../../test/fleet/trace.ts';
+import type { Member } from '../../plan/situation.ts';
+import type { Span } from './span.ts';
+
+const WELL = { answer: () => ({ tookMs: 40 }) };
+const refusing = (refusal: string) => ({
+  answer: ({ asked }: Member) => (asked?.revision === 'r2' ? { tookMs: 40, refusal } : { tookMs: 40 }),
+});
+
+test('a rollout is one trace: its waves, with their gates, and the rollout above them', () => {
+  const fleet = begun();
+  const spans = trace(fleet, 60, WELL);
+  const wave = (reloads: number) => [
+    ...Array.from({ length: reloads }, () => '    reload'),
+    '    AwaitingMembers',
+    '    Baking',
+    '    gate smoke',
+  ];
+  assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', ...wave(1), '  wave 2', ...wave(3)]);
+  assert.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1);
+  assert.equal(new Set(spans.map(({ spanId }) => spanId)).size, spans.length);
+  assert.deepEqual(
+    spans.filter(({ error, end, start }) => error !== null || end < start),
+    [],
+  );
+  assert.equal(spans.at(-1)?.fields['fleetreload.outcome'], 'Succeeded');
+});
+
+test('a refusal is an error of the wave and of the rollout, and the way back has a span', () => {
+  const fleet = begun();
+  const spans = trace(fleet, 60, refusing('unknown key "timeot"'));
+  assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', '    reload', '    AwaitingMembers', '  way back']);
+  assert.match(spans.find(({ name }) => name === 'wave 1')?.error ?? '', /unknown key "timeot"/);
+  assert.equal(spans.at(-1)?.fields['fleetreload.outcome'], 'RolledBack');
+});
+
+test('each stage of a wave has a span, so that the time has a reason', () => {
+  const fleet = begun();
+  const spans = trace(fleet, 60, {
+    ...WELL,
+    happen: (second) => void (fleet.freeze = second > 2 && second < 22 ? 'incident 7' : null),
+  });
+  const hold = spans.find(({ name }) => name === 'Frozen');
+  assert.deepEqual([(hold?.end ?? 0) - (hold?.start ?? 0), hold?.parentId], [19_000, spans.find(({ name }) => name === 'wave 2')?.spanId]);
+  assert.match(String(hold?.fields['fleetreload.because']), /incident 7/);
+});
+
+test('a fleet at rest has no spans', () => {
+  const fleet = begun();
+  trace(fleet, 60, WELL);
+  assert.deepEqual(trace(fleet, 60, WELL), []);
+});
+
+test('a reload is part of its wave, or of the way back', () => {
+  const fleet = begun();
+  const spans = trace(fleet, 60, {
+    answer: ({ asked }) => ({ tookMs: 40, ...(asked?.revision === 'r2' && fleet.progress?.waves.length === 2 && { refusal: 'no' }) }),
+  });
+  const above = spans.filter(({ name }) => name === 'reload').map(({ parentId }) => spans.find(({ spanId }) => spanId === parentId)?.name);
+  assert.deepEqual([...new Set(above)], ['wave 1', 'wave 2', 'way back']);
+});
+
+/** On r1, and the sources say r2. */
+function begun(): Fleet {
+  const wave = { bakeMs: 1_000, approval: false, spread: null };
+  const waves = [
+    { ...wave, upTo: 1 },
+    { ...wave, upTo: '100%' },
+  ] as const;
+  const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'smoke' }] as never }));
+  fleet.reconcile();
+  for (const { name } of fleet.members.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
+  fleet.reconcile();
+  fleet.source = { kind: 'present', revision: 'r2' };
+  return fleet;
+}
+
+function tree(spans: readonly Span[], above: string | null = null, indent = ''): readonly string[] {
+  return spans
+    .filter(({ parentId }) => parentId === above)
+    .flatMap(({ name, spanId }) => [`${indent}${name}`, ...tree(spans, spanId, `${indent}  `)]);
+}

@@ -1,0 +1,110 @@
+import { judgeGates } from '../../plan/steps/measured-gates.ts';
+import { codeOf, sayReasons } from '../../plan/reasons.ts';
+import type { Millis, Progress, Situation } from '../../plan/situation.ts';
+import { viewOf } from '../../plan/view.ts';
+import { replaceSpans, type Replacing } from './pod-spans.ts';
+import { idsOf, type Named, NAMESPACE, type Part, type Rollout, type Span } from './span.ts';
+
+/** `stage`: as `stageOf` answered after the pass before. */
+type Step = Replacing & { readonly after: Progress; readonly stage: Stage | null };
+
+/** For as long as a rollout stands for one reason, such as Baking or AwaitingApproval. `wave`: the open one, from 1; 0 before the first. */
+export type Stage = { readonly rollout: number; readonly wave: number; readonly reason: string; readonly since: Millis };
+
+/** The same object as before where nothing changed. Null between rollouts. A new leader counts from its first pass. */
+export function stageOf({ rollout, waves, candidate, reasons }: Progress, before: Stage | null, now: Millis): Stage | null {
+  if (candidate === null) return null;
+  const [wave, reason] = [waves.length, codeOf(reasons)];
+  const isSame = before?.rollout === rollout && before.wave === wave && before.reason === reason;
+  return isSame ? before : { rollout, wave, reason, since: now };
+}
+
+/** What came to its end in this pass: a stage, a wave with its gates and the pods that it replaced, the way back, or the rollout. */
+export function rolloutSpans(step: Step): readonly Span[] {
+  const { policy, situation, after, stage } = step;
+  const { progress: before, now } = situation;
+  if (before === null || before.rollout === 0 || before.outcome !== null) return [];
+  const of: Rollout = { uid: policy.uid, rollout: before.rollout };
+  const isOver = after.rollout !== before.rollout || after.outcome !== null;
+  const { candidate } = before;
+  const hasTurned = candidate !== null && after.candidate !== candidate && after.stable !== candidate;
+  const error = hasTurned && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
+  const wave = before.waves.at(-1);
+  const isWaveOver = candidate !== null && (isOver || hasTurned || after.waves.length > before.waves.length);
+  const failing = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
+  return [
+    ...(stage !== null && stageOf(after, stage, now) !== stage ? [stageSpan(of, stage, before, now)] : []),
+    ...(wave !== undefined && isWaveOver
+      ? [...waveSpans(of, situation, before, { openedAt: wave.openedAt, error }), ...replaceSpans(step, before)]
+      : []),
+    ...(isOver && candidate === null && failing !== undefined
+      ? [{ ...idsOf(of, 'way back', 'rollout'), name: 'way back', start: failing.at, end: now, fields: {}, error: null }]
+      : []),
+    ...(isOver ? [rolloutSpan(of, policy, before, after, now)] : []),
+  ];
+}
+
+function stageSpan(of: Rollout, { wave, reason, since }: Stage, { reasons }: Progress, now: Millis): Span {
+  const fields = { 'fleetreload.because': sayReasons(reasons) };
+  return {
+    ...idsOf(of, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`),
+    name: reason,
+    start: since,
+    end: now,
+    fields,
+    error: null,
+  };
+}
+
+function rolloutSpan(of: Rollout, { namespace, name }: Named, before: Progress, after: Progress, now: Millis): Span {
+  const isSuperseded = after.rollout !== before.rollout;
+  const outcome = isSuperseded ? 'Superseded' : after.outcome;
+  const revision = before.candidate ?? before.quarantined.findLast(({ rollout }) => rollout === before.rollout)?.revision;
+  const because = isSuperseded ? `superseded by rollout ${after.rollout}` : sayReasons(after.reasons);
+  const isWell = outcome === 'Succeeded' || outcome === 'Superseded';
+  return {
+    ...idsOf(of, 'rollout', null),
+    name: `rollout ${namespace}/${name}`,
+    start: before.startedAt ?? now,
+    end: now,
+    fields: {
+      [NAMESPACE]: namespace,
+      'fleetreload.policy': name,
+      'fleetreload.rollout': before.rollout,
+      'fleetreload.revision': revision,
+      'fleetreload.outcome': outcome ?? undefined,
+      'fleetreload.because': because,
+    },
+    error: isWell ? null : because,
+  };
+}
+
+function waveSpans(
+  of: Rollout,
+  situation: Situation,
+  before: Progress,
+  { openedAt, error }: { readonly openedAt: Millis; readonly error: string | null },
+): readonly Span[] {
+  const { now } = situation;
+  const part: Part = `wave ${before.waves.length}`;
+  const { candidate, bakeStartedAt } = before;
+  const gates = bakeStartedAt === null ? [] : judgeGates(viewOf(situation, before));
+  return [
+    {
+      ...idsOf(of, part, 'rollout'),
+      name: part,
+      start: openedAt,
+      end: now,
+      fields: { 'fleetreload.revision': candidate ?? undefined, 'fleetreload.approved_by': before.waves.at(-1)?.approvedBy ?? undefined },
+      error,
+    },
+    ...gates.map(({ gate, kind, because }) => ({
+      ...idsOf(of, `${part} gate ${gate}`, part),
+      name: `gate ${gate}`,
+      start: bakeStartedAt ?? now,
+      end: now,
+      fields: { 'fleetreload.verdict': kind, 'fleetreload.because': because },
+      error: kind === 'fail' ? because : null,
+    })),
+  ];
+}

@@ -1,0 +1,126 @@
+import { text as textOf } from 'node:stream/consumers';
+import { handleKindIn, mountedFor, targetOf } from '../../crds/handles/handle.ts';
+import { firstLine, mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
+import type { Kube, Query } from '../../lib/kube/client.ts';
+import { hasSecret } from '../../lib/kube/references.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { openBuckets } from '../../lib/limits/rate-limits.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import type { Observed } from '../observe/observe.ts';
+import type { Member, Millis } from '../plan/situation.ts';
+import type { World } from './context.ts';
+import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
+import type { Watches } from './watches/watches.ts';
+
+/** Of many members that refuse an edit, these are asked. The others wrote the same. */
+const MOST_READ = 3;
+const MOST_BYTES = 64 * 1024;
+const LONGEST_LINE = 200;
+const PATIENCE_MS = 2000;
+const TROUBLE = /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
+/** A path may have such a word in it. */
+const REQUEST = /"[A-Z]+ \S+ HTTP\//;
+/** Not `stripVTControlCharacters`: it takes seconds for 64 KiB of escapes that never end. */
+const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}[A-Za-z]`, 'g');
+/** `2026/12/19 18:04:11 ` */
+const TIME = /^[-\d/:.,+TZ ]+ /;
+
+/**
+ * Members that refused an edit, with what their apps wrote since they were asked: an app that is told by a signal, or by its files, answers nothing, and says in its
+ * log alone what it dislikes. Where the log may not be read or quoted, the reason names the command that shows it.
+ */
+export async function withAppLogs(observed: Observed, world: Pick<World, 'kube' | 'policies' | 'recall' | 'now'>): Promise<Observed> {
+  const { policy, situation } = observed;
+  const { uid } = policy.metadata;
+  const refusing = handleKindIn(policy.spec.handle)?.kind.answers ? [] : situation.fleet.filter(({ refused }) => refused !== null);
+  if (refusing.length === 0) {
+    world.recall.appLogs.delete(uid);
+    return observed;
+  }
+  const before = world.recall.appLogs.get(uid);
+  let mayRead = MOST_READ;
+  const words = await Promise.all(
+    refusing.map(async (member) => {
+      const key = keyOf(member);
+      return [key, before?.get(key) ?? (await wordsFor(member, observed, mayRead-- > 0, world))] as const;
+    }),
+  );
+  const known = new Map(words);
+  // Read once for each try: the reason stays the same from pass to pass.
+  world.recall.appLogs.set(uid, known);
+  const fleet = situation.fleet.map((member) => {
+    const more = member.refused && known.get(keyOf(member));
+    return more ? { ...member, refused: { ...member.refused, because: `${member.refused.because}; ${more}` } } : member;
+  });
+  return { ...observed, situation: { ...situation, fleet } };
+}
+
+function keyOf({ uid, refused }: Member): string {
+  return `${uid} ${refused?.revision} ${refused?.attempt}`;
+}
+
+async function wordsFor(
+  { uid, name, refused }: Member,
+  { policy, pods }: Observed,
+  mayRead: boolean,
+  { kube, policies, now }: Pick<World, 'kube' | 'policies' | 'now'>,
+): Promise<string> {
+  const pod = pods.get(uid);
+  const container = targetOf(policy.spec.handle)?.container ?? pod?.containers[0]?.name ?? '';
+  const askedAt = refused?.askedAt;
+  const path = `/api/v1/namespaces/${policy.metadata.namespace}/pods/${name}/log`;
+  const mayRepeat = () =>
+    pod !== undefined && !hasSecret(pod) && policies.list(policy.metadata.namespace).every((entry) => givesNoSecret(entry, pod.labels));
+  const line = mayRead && askedAt !== undefined && mayRepeat() ? await troubleIn(kube, path, container, now() - askedAt) : null;
+  return line === null ? `kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} may say why` : `its log says: ${line}`;
+}
+
+/** Whoever has a Secret may write it into its log. A policy of the pod may have given it one over the network, or through its sidecar. */
+function givesNoSecret(entry: PolicyEntry, labels: Pod['labels']): boolean {
+  if (entry.kind === 'unreadable') return false;
+  const { targets, handle } = entry.policy.spec;
+  return !matches(targets.selector, labels) || (mayQuote(entry.policy) && mountedFor(handle).length === 0);
+}
+
+/** The first line that tells of trouble. An app that ended on its edit wrote it before its container started again. */
+async function troubleIn(kube: Pick<Kube, 'watch'>, path: string, container: string, agoMs: Millis): Promise<string | null> {
+  // By the node's own clock.
+  const query = { container, sinceSeconds: Math.ceil(agoMs / 1000) + 1, limitBytes: MOST_BYTES };
+  for (const previous of [false, true]) {
+    // Without the right, without such a container, or too late: nobody waits for a word.
+    const text = await logOf(kube, path, { ...query, previous }).catch(() => '');
+    const line = text.split('\n').find((it) => TROUBLE.test(it) && !REQUEST.test(it));
+    if (line !== undefined) return firstLine(line.replace(TIME, ''), LONGEST_LINE);
+  }
+  return null;
+}
+
+/** A log is a stream of lines, as a watch is. Some apps colour it, as Traefik does. */
+async function logOf(kube: Pick<Kube, 'watch'>, path: string, query: Query): Promise<string> {
+  const log = await kube.watch(path, { query: { ...query, watch: undefined }, signal: AbortSignal.timeout(PATIENCE_MS) });
+  return (await textOf(log)).replaceAll(COLOUR, '');
+}
+
+/** How many policies the refusals of one namespace may be compared with. 100,000 take up to 0.3 s. */
+const COMPARED = { perSecond: 20_000, burst: 100_000 };
+
+/**
+ * What may be repeated of a member's reason. Where no policy is known for it, nobody knows whether it has a Secret.
+ * In a flood of refusals the policies are not looked at, and the app is not quoted.
+ */
+export function openWords(
+  { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,
+  clock: Pick<Clock, 'now'>,
+): (address: string, because: string) => string {
+  const mayCompare = openBuckets(COMPARED, clock);
+  const isQuoted = (pod: Pod) => {
+    if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length)) return false;
+    const its = policiesOf(pod).map((key) => policies.get(key));
+    return its.length > 0 && its.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy));
+  };
+  return (address, because) => {
+    const pod = podAt(address);
+    return pod !== undefined && isQuoted(pod) ? because : withoutQuotes(because);
+  };
+}

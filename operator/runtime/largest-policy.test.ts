@@ -1,0 +1,218 @@
+/**
+ * The largest of each that the API server lets a tenant write, 1.5 MB an object, and how many there may be: what is made of it is small, and takes few
+ * steps. Steps are counted and never timed.
+ */
+
+import assert from 'node:assert/strict';
+import { mock, test } from 'node:test';
+import { RE2JS } from 're2js';
+import type { Reload } from '../../crds/reload.ts';
+import { expression, isLaborious } from '../../crds/re2.ts';
+import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
+import { stripBudget } from '../../lib/kube/disruption-budgets.ts';
+import { expressionOf } from '../../lib/gates/http/http.ts';
+import { slots } from '../../lib/limits/concurrency.ts';
+import { firstLine } from '../../lib/text/one-line.ts';
+import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
+import { stripWorkload } from '../../lib/kube/workloads.ts';
+import type { Selector } from '../../lib/kube/selector.ts';
+import { budgetsOver } from '../observe/selected-pods.ts';
+import { conflictOf } from '../observe/conflict.ts';
+import { MOST_CONDITIONS, MOST_SPEC_BYTES, type PolicyEntry, readPolicy } from '../../lib/policy/read-policy.ts';
+import { lastReloadOf, MOST_RELOADS, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
+import { aPolicy } from '../report/history/testing/a-shop.ts';
+import { sourceReader } from '../../lib/sources/read.ts';
+import { MOST_KEYS } from '../../lib/sources/source-kinds.ts';
+import { openTurns } from './leader/loop.ts';
+
+const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
+const many = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
+
+const raw = (spec: object) => ({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata, spec });
+const SPEC = {
+  sources: [{ configMap: { name: 'web' } }],
+  targets: { selector: { matchLabels: { app: 'web' } } },
+  handle: { http: { port: 80, path: '/' } },
+};
+const LARGE_SELECTOR: Selector = {
+  matchExpressions: many(16, (i) => ({ key: `k${i}`, operator: 'NotIn', values: many(64, (j) => `v${j}`) })),
+};
+
+test('a policy with the template of a Job as long as an object may be is kept without it, and says so', () => {
+  const job = { template: { spec: { containers: [{ name: 'a', args: ['x'.repeat(1_400_000)] }] } } };
+  const entry = readPolicy(raw({ ...SPEC, gates: { job } }));
+  assert.ok(entry.kind === 'policy' && JSON.stringify(entry).length < MOST_SPEC_BYTES);
+  assert.match(entry.refused ?? '', /^spec has 14\d{5} characters, and at most 65536 are served: shorten it/);
+});
+
+test('a policy with the largest selector that its definition allows selects nobody, and says so', () => {
+  const entry = readPolicy(raw({ ...SPEC, targets: { selector: LARGE_SELECTOR } }));
+  assert.match((entry.kind === 'policy' && entry.refused) || '', new RegExp(`has 1040 labels and values, and at most ${MOST_CONDITIONS}`));
+});
+
+test('to read a policy compiles none of its expressions', (t) => {
+  const compile = t.mock.method(RE2JS, 'compile');
+  assert.equal(
+    readPolicy(raw({ ...SPEC, gates: { http: [{ name: 'a', port: 80, path: '/', expect: { matches: 'ok' } }] } })).kind,
+    'policy',
+  );
+  assert.equal(compile.mock.callCount(), 0);
+});
+
+test('the policies of a namespace share their memory: a thousand usual ones fit, and a hundred with thousands of values do not', () => {
+  const refusals = (count: number, spec: object) => {
+    const kept: PolicyEntry[] = [];
+    while (kept.length < count) kept.push(readPolicy(raw(spec), undefined, () => kept));
+    return kept.flatMap((entry) => (entry.kind === 'policy' ? (entry.refused ?? []) : entry.because));
+  };
+  assert.deepEqual(refusals(1_000, ReloadPolicySpec.parse(SPEC)), []);
+  const refused = refusals(100, {
+    ...SPEC,
+    preflight: { jsonSchema: [{ source: 'web', key: 'a.json', schema: { enum: many(21_000, () => ({})) } }] },
+  });
+  assert.equal(refused.length, 89);
+  assert.match(refused[0] ?? '', /^the policies of this namespace need more than 16 MiB/);
+});
+
+test('a Deployment whose owner has a uid of a megabyte is kept without it', () => {
+  const ownerReferences = [{ controller: true, uid: 'x'.repeat(1_000_000) }];
+  assert.ok(JSON.stringify(stripWorkload('Deployment', { metadata: { ...metadata, ownerReferences } })).length < 1_000);
+});
+
+test('a spec that was read is not read again for each status', () => {
+  const before = readPolicy(raw(SPEC));
+  const after = readPolicy({ ...raw({}), metadata: { ...metadata, resourceVersion: '2' } }, before);
+  assert.ok(before.kind === 'policy' && after.kind === 'policy');
+  assert.equal(after.policy.spec, before.policy.spec);
+  assert.equal(after.policy.metadata.resourceVersion, '2');
+});
+
+test('of the 20,000 containers that a pod may have, none is looked for among the others', () => {
+  let reads = 0;
+  const container = (i: number) => ({
+    get name() {
+      reads++;
+      return `c${i}`;
+    },
+    restartPolicy: 'Always',
+    ready: true,
+  });
+  const containers = many(20_000, container);
+  const pod: RawPod = {
+    metadata,
+    spec: { initContainers: containers },
+    status: { initContainerStatuses: containers, containerStatuses: containers },
+  };
+  stripPod(pod, stripPod(pod));
+  assert.ok(reads < 30 * containers.length, `${reads} names were read`);
+});
+
+test('a pod that says why it takes no part in 256 KiB is kept with little of it', () => {
+  const annotations = { 'fleetreload.dev/left-out': 'x'.repeat(262_000), 'fleetreload.dev/unpinnable': 'x'.repeat(100) };
+  assert.ok(JSON.stringify(stripPod({ metadata: { ...metadata, annotations } })).length < 4_000);
+});
+
+test('a PodDisruptionBudget with a selector of a megabyte is compared with no pod, and lets none be disrupted', () => {
+  const budget = stripBudget({ metadata, spec: { selector: LARGE_SELECTOR }, status: { disruptionsAllowed: 5, observedGeneration: 1 } });
+  assert.deepEqual(budget, { name: 'web', namespace: 'shop', selector: {}, left: 0 });
+});
+
+test('of 10,000 PodDisruptionBudgets none is compared with any of 1,000 pods, and nobody may be disrupted', () => {
+  const fleet = many(1_000, (i) => stripPod({ metadata: { ...metadata, uid: `${i}` } }));
+  const budgets = many(10_000, (i) => ({ name: `b${i}`, namespace: 'shop', selector: {}, left: 1 }));
+  const [only, ...more] = budgetsOver(fleet, budgets);
+  assert.deepEqual([only?.left, only?.uids.size, more.length], [0, 1_000, 0]);
+});
+
+test('a ConfigMap with 150,000 keys holds its policy, and few of them are read', async () => {
+  const data = Object.fromEntries(many(150_000, (i) => [i.toString(36).padStart(4, 'a'), '']));
+  const buffers = mock.method(Buffer, 'allocUnsafeSlow');
+  const reader = sourceReader({ get: async () => ({ metadata, data }) as never }, () => '1', Buffer.alloc(32));
+  const reading = await reader.read('shop/web', [{ kind: 'ConfigMap', name: 'web', keys: null, optional: false }]);
+  assert.equal(
+    reading.kind === 'held' && reading.because,
+    `ConfigMap web has more than ${MOST_KEYS} keys, the limit for all sources of a policy together: remove keys`,
+  );
+  assert.equal(buffers.mock.callCount(), MOST_KEYS + 1);
+  buffers.mock.restore();
+});
+
+test('among 200,000 Reloads the highest number is found', () => {
+  const reloads = many(200_000, (i) => ({ metadata: { ...metadata, name: `web-${i + 1}` }, spec: { policy: 'web' } }) as Reload);
+  assert.equal(lastReloadOf(aPolicy({}), reloads, null), 200_000);
+});
+
+test('of 200,000 Reloads of a policy, a pass looks at the records of the last rollouts and at the oldest wishes', () => {
+  const reload = (name: string, minute: number) => {
+    const creationTimestamp = new Date(minute * 60_000).toISOString();
+    return { metadata: { ...metadata, name, creationTimestamp }, spec: { policy: 'web' } } as Reload;
+  };
+  // Half of the records are of rollouts that are not reached yet.
+  const reloads = many(100_000, (i) => [reload(`web-${i + 1}`, i), reload(`web-undo-${i}`, -i)]).flat();
+  const seen = reloadsOf(aPolicy({ rollout: 50_000 }), reloads);
+  const records = seen.map(rolloutOf).filter((rollout) => rollout !== null);
+  assert.deepEqual([records[0], records.length, seen.length], [50_000, MOST_RELOADS, 2 * MOST_RELOADS]);
+  assert.equal(seen[MOST_RELOADS]?.metadata.name, 'web-undo-99999');
+});
+
+test('of a megabyte that an app or Prometheus answers, only what is shown is looked at', () => {
+  const looks = mock.method(String.prototype, 'codePointAt');
+  assert.equal(firstLine('\u0001'.repeat(1024 * 1024), 160).length, 160);
+  assert.ok(looks.mock.callCount() <= 161);
+  looks.mock.restore();
+});
+
+for (const text of [
+  'a{0,1000}|'.repeat(25),
+  `(?:${'(|a)'.repeat(61)}){1000}`,
+  `(((${'(|b)'.repeat(50)}){9}){9}){9}`,
+  `(${'(|c)'.repeat(50)})\\Q\\E{1000}`,
+  `(${'(|d)'.repeat(50)})(?i){1000}`,
+  `(${'(|e)'.repeat(50)}[(]\\(\\Q(\\E){1000}`,
+  `(?i)${'\\pL'.repeat(80)}`,
+  `(?i)${'[A-𐐀]'.repeat(40)}`,
+  `(?i)${'[k-\\x{10ffff}]'.repeat(16)}`,
+  `(${'a?'.repeat(100)}[(-[:alpha:]){500}`,
+  `[+-[:alpha:]${'a{0,1000}|'.repeat(20)}]`,
+])
+  test(`an expression that takes long to read is not read: ${text.slice(0, 24)}`, () => {
+    assert.ok(text.length <= 256 && isLaborious(text));
+    assert.ok(expression('matches').safeParse(text).success, 'the API server has let it in');
+    const read = expressionOf(text, slots(1));
+    assert.match(typeof read === 'string' ? read : '', /^matches takes too long to read/);
+  });
+
+test('an expression that people write is read', () => {
+  for (const text of [
+    '^(ok|warm)$',
+    '(?i)^größe: \\d{1,6}$',
+    '"status":\\s*"(green|yellow)"',
+    '[0-9a-f]{64}',
+    '^[-[:alnum:]]{1,63}\\.[a-z]{2,6}$',
+    '^ok: (\\w|-){1,253}$',
+    '"status":\\s*"ok"(.|\\n){0,200}"db"',
+    '^"status":"ok","digest":"(?:[0-9a-f]{2}){64}"$',
+    '^(\\d{1,3}\\.){3}\\d{1,3}$',
+  ])
+    assert.equal(isLaborious(text), false);
+});
+
+test('an expression with a class that has no end is weighed in one look', () => {
+  for (const text of [`[+-[:alpha:]\\Q][${'\\d'.repeat(100)}`, `[${'\\d'.repeat(100)}`]) assert.equal(isLaborious(text), false);
+});
+
+test('a policy is compared with a thousand others in turns: whoever else waits goes first when one is over', async () => {
+  const policies = many(1_000, (i) => ({
+    kind: 'policy' as const,
+    policy: { ...aPolicy({}), metadata: { ...metadata, uid: `${i}`, name: `a${i}` } },
+  }));
+  const mine = { ...aPolicy({}), metadata: { ...metadata, uid: 'mine', name: 'z' } };
+  let [clock, turns] = [0, 0];
+  // Each look at the clock finds it a millisecond later.
+  const turn = openTurns(
+    () => clock++,
+    async () => void turns++,
+  );
+  await conflictOf(mine, [], { policies: { get: () => undefined, list: () => policies }, turns: () => turn });
+  assert.ok(turns >= 80, `${turns} turns`);
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { until } from '../../../test/support/until.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { openChangedPods } from './changed-pods.ts';
+
+const WEB = { app: 'web' };
+const aPod = (name: string, labels: Pod['labels'] = WEB) => ({ name, namespace: 'shop', labels }) as Pod;
+
+test('a thousand pods with the same labels cost one search for policies, and later news cost another', async () => {
+  const touched: string[] = [];
+  const changed = openChangedPods(({ name }) => touched.push(name));
+  for (let i = 0; i < 1_000; i++) changed(aPod(`web-${i}`));
+  changed(aPod('api', { app: 'api' }));
+  await until('both workloads are touched', () => touched.length >= 2);
+  changed(aPod('later'));
+  await until('the later pod is touched', () => touched.length >= 3);
+  assert.deepEqual(touched, ['web-999', 'api', 'later']);
+});
+
+test('news that comes while the pods are worked through is not lost', async () => {
+  const touched: string[] = [];
+  const changed = openChangedPods(({ name }) => {
+    if (touched.push(name) === 1) changed(aPod('meanwhile'));
+  });
+  changed(aPod('first'));
+  await until('both are touched', () => touched.length === 2);
+  assert.deepEqual(touched, ['first', 'meanwhile']);
+});

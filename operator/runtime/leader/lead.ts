@@ -1,0 +1,152 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Ack } from '../../../lib/protocol/protocol.ts';
+import type { Kube } from '../../../lib/kube/client.ts';
+import { pathOf } from '../../../lib/kube/paths.ts';
+import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
+import type { Pod as LinkPod } from '../../link/authenticate.ts';
+import type { Places } from '../../webhook/slots/slots.ts';
+import type { Listener } from '../watches/watch-objects.ts';
+import type { Watches } from '../watches/watches.ts';
+import { openCaPublisher } from './ca.ts';
+import { openReign, type Reign, type ReignOptions } from './leadership.ts';
+
+type LeadOptions = Pick<ReignOptions, 'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'traces' | 'log'> & {
+  /** The own pod, which is labelled while it leads; null: none is. */
+  readonly podName: string | null;
+  /** Null, or why it was refused. */
+  readonly publishCa: (namespace: string) => Promise<string | null>;
+};
+
+type Begin = Pick<ReignOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;
+
+/** Passes on what happens to the present reign. While another replica leads there is none: the next reign looks all up in the watches. */
+type Lead = {
+  readonly listener: Listener;
+  readonly linkChanged: (address: string) => void;
+  readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
+  /** Members should trust other CAs from now on. */
+  readonly caChanged: () => void;
+  readonly begin: (options: Begin) => void;
+  readonly end: () => Promise<void>;
+  /** To be called when the Lease was released: other replicas follow our pods, and look at the Lease as the label goes. */
+  readonly resign: () => Promise<void>;
+  /** What new pods start with; null while another replica leads. */
+  readonly places: () => Places | null;
+};
+
+/** The API server refused the label, or did not answer. No event tells when it would take it. */
+const LABEL_AGAIN_MS = 2_000;
+/** The copy of all pods has the label a moment after it was set. */
+const LOOK_MS = 20;
+
+export function openLead({ podName, publishCa, ...options }: LeadOptions): Lead {
+  const { kube, namespace: own, metrics, log } = options;
+  let reign: Reign | null = null;
+  let watches: Watches | null = null;
+  let hasLed = false;
+  const ca = openCaPublisher({
+    write: publishCa,
+    versionOf: (namespace) => watches?.versionOf('ConfigMap', namespace, CA_CONFIG_MAP) ?? null,
+    log,
+  });
+
+  return {
+    listener: {
+      policyTouched: (key) => reign?.touch(key),
+      policySelects: (key) => reign?.reclaim(namespaceIn(key)),
+      policyGone: (key, uid) => {
+        const [namespace = '', policy = ''] = key.split('/');
+        metrics.gone(namespace, policy);
+        reign?.forgetPolicy(key, uid);
+        reign?.reclaim(namespace);
+      },
+      podGone: (pod) => reign?.forgetPod(pod),
+      podUnclaimed: (pod) => reign?.forgetPod(pod),
+      podLeftAlone: (key) => reign?.podLeftAlone(key),
+      // A freeze of the operator's own namespace is one of the cluster.
+      freezeTurned: (namespace) => reign?.touchAll(namespace === own ? null : namespace),
+    },
+    linkChanged: (address) => reign?.linkChanged(address),
+    acked: (pod, ack, askedAt) => reign?.acked(pod, ack, askedAt),
+    caChanged: () => {
+      ca.forget();
+      reign?.touchAll(null);
+    },
+    begin: (begun) => {
+      log.info({ epoch: begun.transitions }, 'leading');
+      metrics.leads(true);
+      hasLed = true;
+      ({ watches } = begun);
+      reign = openReign({ ...options, ...begun, publishCa: ca.publish });
+      if (podName !== null) void keepLabelling(reign, podName);
+    },
+    end: async () => {
+      log.info({}, 'leading no more');
+      metrics.leads(false);
+      const last = reign;
+      reign = null;
+      await last?.end();
+      metrics.forget();
+    },
+    resign: async () => {
+      if (podName === null || !hasLed) return;
+      await labelPod(kube, own, podName, null).catch((error: unknown) =>
+        log.debug({ because: String(error) }, 'the leader label was not taken off'),
+      );
+    },
+    places: () => reign?.places ?? null,
+  };
+
+  /** Until the label is set, or the reign is over. */
+  async function keepLabelling(during: Reign, name: string): Promise<void> {
+    while (reign === during) {
+      try {
+        const isNew = !isLabelled(name);
+        await takeLeaderLabel(kube, own, name);
+        if (isNew && options.rights.namespaces === null) await untilLabelled(during, name);
+        return;
+      } catch (error) {
+        log.warn({ because: String(error) }, 'the leader label could not be set: sidecars may not find this pod yet');
+        await sleep(LABEL_AGAIN_MS);
+      }
+    }
+  }
+
+  /** All pods' changes come in one stream, in order: after our label, nothing is to come of what the leader before did. */
+  async function untilLabelled(during: Reign, name: string): Promise<void> {
+    while (reign === during && !isLabelled(name)) await sleep(LOOK_MS);
+    if (reign === during) during.caughtUp();
+  }
+
+  function isLabelled(name: string): boolean {
+    return watches?.pods.get(`${own}/${name}`)?.labels[LEADER_LABEL] !== undefined;
+  }
+}
+
+function namespaceIn(key: string): string {
+  return key.slice(0, key.indexOf('/'));
+}
+
+/** The Service that sidecars dial selects the pod with this label. */
+const LEADER_LABEL = 'fleetreload.dev/leader';
+const PODS = { apiVersion: 'v1', plural: 'pods' };
+
+/** Puts the label on our own pod, and takes it off every other one: a leader that was killed could not do that itself. */
+async function takeLeaderLabel(kube: Pick<Kube, 'list' | 'patch'>, namespace: string, podName: string): Promise<void> {
+  const query = { labelSelector: LEADER_LABEL };
+  const takeOthersOff = async () => {
+    const { items } = await kube.list<{ metadata: { name: string } }>(pathOf(PODS, { namespace }), { query });
+    const others = items.filter(({ metadata }) => metadata.name !== podName);
+    await Promise.all(others.map(({ metadata }) => labelPod(kube, namespace, metadata.name, null).catch(ignoreGone)));
+  };
+  await Promise.all([labelPod(kube, namespace, podName, 'true'), takeOthersOff()]);
+}
+
+async function labelPod(kube: Pick<Kube, 'patch'>, namespace: string, name: string, value: 'true' | null): Promise<void> {
+  await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { labels: { [LEADER_LABEL]: value } } }, 'merge');
+}
+
+/** A pod that is gone has no label. */
+function ignoreGone(error: unknown): void {
+  if ((error as { status?: number }).status !== 404) throw error;
+}

@@ -1,0 +1,264 @@
+import type { Ack } from '../../../lib/protocol/protocol.ts';
+import { openAsk } from '../../../lib/http/ask.ts';
+import { openGates } from '../../gates/measuring.ts';
+import { sidecarOf } from '../../../lib/inject/claim.ts';
+import { keyOf } from '../../../lib/kube/cache.ts';
+import type { Kube } from '../../../lib/kube/client.ts';
+import type { Election } from '../../../lib/kube/lease.ts';
+import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { openQueue, type Queue } from '../../../lib/kube/queue.ts';
+import type { Pod as LinkPod } from '../../link/authenticate.ts';
+import { type Log, machineClock } from '../../../lib/process/process.ts';
+import type { Link } from '../../link/link.ts';
+import { openMessenger } from '../../report/messages/messenger.ts';
+import { type Messages, readAddress } from '../../report/messages/receivers.ts';
+import type { Metrics } from '../../report/metrics/registry.ts';
+import { sidecarsIn } from '../../observe/selected-pods.ts';
+import type { World } from '../context.ts';
+import { openChecks } from '../../../lib/preflight/preflight.ts';
+import { openCollector } from '../../report/history/collect.ts';
+import { openDiscovery } from '../../observe/discover.ts';
+import { openPlaces, type Places } from '../../webhook/slots/slots.ts';
+import { openHeld } from '../../act/hold-pods.ts';
+import { openReleased } from '../../act/restart.ts';
+import { openRefusals } from '../../../lib/kube/refusals.ts';
+import { openScales } from '../../../lib/kube/scales.ts';
+import type { SourceReader } from '../../../lib/sources/read.ts';
+import type { Revisions } from '../../../lib/sources/revisions.ts';
+import type { Stables } from '../../../lib/sources/stable.ts';
+import { reloadSpans } from '../../report/traces/pod-spans.ts';
+import { policyWithUid } from '../../../lib/policy/read-policy.ts';
+import type { Rights } from '../../observe/rights.ts';
+import type { Watches } from '../watches/watches.ts';
+import { openEpoch } from './epoch.ts';
+import { openLoop, openTurns } from './loop.ts';
+import { openChangedPods } from './changed-pods.ts';
+import { openRecall } from '../leader-cache.ts';
+import { openWebhookPods } from './webhook-pods.ts';
+
+export type ReignOptions = {
+  readonly kube: Kube;
+  /** The operator's own. */
+  readonly namespace: string;
+  readonly rights: Rights;
+  readonly metrics: Metrics;
+  readonly log: Log;
+  readonly publishCa: World['publishCa'];
+  readonly messages: Messages;
+  readonly traces: World['traces'];
+  /** How often the Lease had changed hands when this reign began. */
+  readonly transitions: number;
+  readonly watches: Watches;
+  readonly link: Link;
+  readonly sources: SourceReader;
+  readonly revisions: Revisions & Stables;
+  readonly election: Pick<Election, 'isLeading' | 'raise'>;
+};
+
+/** All that one replica does between taking the Lease and losing it. The next leader knows nothing of it but what the cluster says. */
+export type Reign = {
+  readonly places: Places;
+  /** Passes over the policy soon. */
+  readonly touch: (key: string) => void;
+  /** Passes over all policies of a namespace; null: of all namespaces. */
+  readonly touchAll: (namespace: string | null) => void;
+  /** Policies of the namespace came, went or select other pods: finds out again which pods are whose. */
+  readonly reclaim: (namespace: string) => void;
+  readonly forgetPolicy: (key: string, uid: string) => void;
+  /** The pod is gone, or no policy selects it: what was assigned must not reach it later. */
+  readonly forgetPod: (pod: Pod) => void;
+  /** Its ReplicaSet has let go of the pod, or no scheduler takes it: somebody has to end that. */
+  readonly podLeftAlone: (key: string) => void;
+  /** The copies have all that the leader before did to pods. */
+  readonly caughtUp: () => void;
+  readonly linkChanged: (address: string) => void;
+  readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
+  readonly end: () => Promise<void>;
+};
+
+/** A pass over a policy that is at rest takes about a millisecond. */
+const REST_MS_A_POLICY = 5;
+
+export function openReign(options: ReignOptions): Reign {
+  const { kube, metrics, log, watches, link, sources, election } = options;
+  const touch = (key: string) => loop.touch(key);
+  let hasCaughtUp = false;
+  const recall = openRecall();
+  const epoch = openEpoch({ transitions: options.transitions, election, link, log, clock: machineClock });
+  const gates = openGates({ kube, podOf: watches.podOf, askMember: link.ask, onNews: touch, clock: machineClock, log });
+  const checks = openChecks({ kube, onNews: touch, log });
+  const places = openPlaces({
+    now: Date.now,
+    look: (uid) => {
+      const policy = policyWithUid(watches.policies.list(), uid);
+      if (policy !== undefined) touch(keyOf(policy));
+      return policy !== undefined;
+    },
+  });
+  const webhookPods = openWebhookPods({ kube, namespace: options.namespace, onTurn: () => touchAll(null), log });
+  const world: World = {
+    webhookPods,
+    kube,
+    namespace: options.namespace,
+    rights: options.rights,
+    sees: watches.sees,
+    policies: watches.policies,
+    reloads: watches.reloads,
+    pods: watches.pods,
+    freezes: watches.freezes,
+    nodes: watches.nodes,
+    budgets: watches.budgets,
+    limitRanges: watches.limitRanges,
+    workloadOf: watches.workloadOf,
+    templatesOf: watches.templatesOf,
+    isLabelled: watches.isLabelled,
+    scales: openScales(kube),
+    refusals: openRefusals(kube),
+    discovery: openDiscovery(kube, watches.versionOf, watches.sees, openTurns),
+    places,
+    gates,
+    checks,
+    link,
+    sources,
+    revisions: options.revisions,
+    recall,
+    receivers: options.messages.receivers.map(({ name }) => name),
+    publishCa: options.publishCa,
+    metrics,
+    traces: options.traces,
+    log,
+    now: Date.now,
+    turns: openTurns,
+    lead: {
+      transitions: epoch.value,
+      since: Date.now(),
+      hasCaughtUp: () => hasCaughtUp,
+      holds: election.isLeading,
+      raiseAbove: epoch.raiseAbove,
+    },
+  };
+  // The sidecars hear of this epoch before the first pass tells them anything.
+  link.lead(options.transitions);
+  const loop = openLoop(world, forgetPolicy);
+  const podChanged = openChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
+  const claims = openClaims();
+  const collector = openCollector(world);
+  const released = openReleased(world);
+  const held = openHeld(world);
+  const messenger = openMessenger({
+    ...world,
+    messages: options.messages,
+    ask: openAsk(machineClock),
+    addressOf: readAddress,
+    onAnswer: metrics.told,
+  });
+
+  return {
+    places,
+    touch: (key) => {
+      touch(key);
+      messenger.touch();
+    },
+    touchAll,
+    reclaim: claims.add,
+    forgetPolicy,
+    forgetPod: (pod) => {
+      for (const { address } of sidecarsIn(pod)) link.forget(address);
+    },
+    podLeftAlone: (key) => {
+      released.touch(key);
+      held.touch(key);
+    },
+    caughtUp: () => {
+      hasCaughtUp = true;
+      touchAll(null);
+    },
+    linkChanged: (address) => {
+      const pod = watches.podAt(address);
+      if (pod === undefined) return;
+      podChanged(pod);
+      epoch.hear();
+    },
+    acked: ({ uid: address, namespace }, ack, askedAt) => {
+      const { outcome, firedAt, tookMs } = ack;
+      // The files were there already, or were there before the app: that is no reload.
+      if (outcome.kind === 'applied' && firedAt === null) return;
+      const pod = watches.podAt(address);
+      if (pod === undefined) return;
+      const container = sidecarsIn(pod).find((sidecar) => sidecar.address === address)?.container ?? SIDECAR_CONTAINER;
+      const policy = policyOfSidecar(pod, container)?.split('/')[1];
+      if (policy === undefined) return;
+      const isApplied = outcome.kind === 'applied';
+      metrics.reloaded(namespace, policy, isApplied, isApplied ? outcome.proof : 'refused', tookMs);
+      trace(`${namespace}/${policy}`, pod, ack, askedAt);
+    },
+    end: async () => {
+      epoch.stop();
+      link.follow();
+      gates.stop();
+      const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
+      await Promise.all([loop, claims, collector, released, held, checks, webhookPods, messenger].map((part) => part.stop()));
+      // A replica that does not lead would not hear that a policy is deleted.
+      for (const key of keys) forgetSources(key);
+    },
+  };
+
+  function forgetPolicy(key: string, uid: string): void {
+    for (const memory of [recall, places, gates, checks]) memory.forget(uid);
+    forgetSources(key);
+    collector.touch();
+  }
+
+  function forgetSources(key: string): void {
+    sources.forget(key);
+    options.revisions.forgetStable(key);
+  }
+
+  function trace(key: string, pod: Pod, ack: Ack, askedAt: number | undefined): void {
+    const entry = watches.policies.get(key);
+    if (options.traces === null || entry?.kind !== 'policy') return;
+    const { metadata, status } = recall.newest(entry.policy);
+    const of = { uid: metadata.uid, waves: status?.waves ?? [], members: status?.members?.total ?? 1 };
+    options.traces.add(reloadSpans({ ...of, askedAt, pod, now: Date.now() }, ack));
+  }
+
+  function touchAll(namespace: string | null): void {
+    for (const entry of watches.policies.list(namespace ?? undefined)) if (entry.kind === 'policy') touch(keyOf(entry.policy));
+  }
+
+  /** Edits that come one after another are looked at once: each look goes over every pod and every policy of the namespace. */
+  function openClaims(): Queue {
+    return openQueue({
+      workers: 1,
+      work: async (namespace) => {
+        await forgetUnclaimed(namespace);
+        // A conflict with another policy may begin or end.
+        touchAll(namespace);
+      },
+      restMs: (namespace) => watches.policies.list(namespace).length * REST_MS_A_POLICY,
+      onError: (namespace, error) => log.error({ namespace, err: error }, 'whose pods are whose could not be found out: looking again'),
+    });
+  }
+
+  /** Members that no policy claims any more stay as they are: what was assigned to them must not reach them later. */
+  async function forgetUnclaimed(namespace: string): Promise<void> {
+    const turn = openTurns();
+    for (const pod of watches.pods.list(namespace)) {
+      const claimed = new Set(watches.policiesOf(pod).map((key) => sidecarIn(pod, key)));
+      for (const { container, address } of sidecarsIn(pod)) if (!claimed.has(container)) link.forget(address);
+      await turn();
+    }
+  }
+
+  /** The `namespace/name` of the policy that the sidecar in that container serves. */
+  function policyOfSidecar(pod: Pod, container: string): string | undefined {
+    return watches.policiesOf(pod).find((key) => sidecarIn(pod, key) === container);
+  }
+
+  /** The container of the policy's sidecar in the pod. Null where it has none there. */
+  function sidecarIn(pod: Pod, key: string): string | null {
+    const entry = watches.policies.get(key);
+    return entry?.kind === 'policy' ? sidecarOf(entry.policy)(pod) : null;
+  }
+}

@@ -1,0 +1,168 @@
+import { X509Certificate } from 'node:crypto';
+import { CA, type Secret, SECRETS, servingIn, type Texts, textsIn, TOKEN } from '../../webhook/keys.ts';
+import type { Kube } from '../../../lib/kube/client.ts';
+import { pathIn, pathOf } from '../../../lib/kube/paths.ts';
+import { openQueue } from '../../../lib/kube/queue.ts';
+import type { Trusted } from '../../../lib/pki/authority.ts';
+import { EARLY_MS, issue } from '../../../lib/pki/certificates.ts';
+import { LABELS } from '../../../lib/pki/ca-secret.ts';
+import type { Clock, Log } from '../../../lib/process/process.ts';
+import { reflect } from '../../../lib/kube/reflector.ts';
+import type { KubeObject } from '../../../lib/kube/watch-events.ts';
+
+export type WebhookKeysOptions = {
+  readonly kube: Pick<Kube, 'get' | 'create' | 'replace'>;
+  /** The operator's own. */
+  readonly namespace: string;
+  /** Of the Secret. */
+  readonly name: string;
+  /** Of the Service that the API server asks. */
+  readonly dnsNames: readonly string[];
+  /** The CA that signs now, and those to trust. */
+  readonly trusted: () => Promise<Trusted>;
+  readonly token: string;
+  readonly lifeMs: number;
+  /** By the clock: a process that was frozen writes nothing old. */
+  readonly isLeading: () => boolean;
+  readonly clock: Clock;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+  /** Ends with our reign. */
+  readonly signal: AbortSignal;
+};
+
+export type WebhookKeys = {
+  /** The CA is another one. */
+  readonly look: () => void;
+};
+
+/** Somebody may have deleted the Secret. */
+const LOOK_MS = 60_000;
+
+/**
+ * The leader signs the webhook's certificate, and keeps it in a Secret that the webhook reads. So the webhook has no part in the key of our CA: whoever has
+ * that key can play the operator.
+ */
+export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
+  const { kube, namespace, name, dnsNames, trusted, token, lifeMs, isLeading, clock, log, signal } = options;
+  const queue = openQueue({
+    workers: 1,
+    work: async () => {
+      const { authority, bundle } = await trusted();
+      const found = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
+      const isGood = found !== null && isCurrent(textsIn(found), { authority, bundle, token, now: clock.now() });
+      if (isGood || !isLeading()) return;
+      const { cert, key } = await issue(authority, dnsNames, clock.now(), lifeMs);
+      const secret = secretOf(
+        { 'tls.crt': cert, 'tls.key': key, [CA]: bundle, [TOKEN]: token },
+        found?.metadata ?? { name, namespace, labels: LABELS },
+      );
+      if (found === null) await kube.create(pathIn(SECRETS, namespace), secret);
+      // With its resourceVersion: who wrote in between is looked at again.
+      else await kube.replace(pathOf(SECRETS, { namespace, name }), secret);
+      log.info({ secret: name }, 'the webhook has a new certificate');
+    },
+    onError: (_name, error) => log.warn({ secret: name, because: String(error) }, 'the webhook could not be given a certificate yet'),
+  });
+  const look = () => queue.add(name);
+  const stop = clock.every(LOOK_MS, look);
+  signal.addEventListener(
+    'abort',
+    () => {
+      stop();
+      void queue.stop();
+    },
+    { once: true },
+  );
+  look();
+  return { look };
+}
+
+type Current = Trusted & { readonly token: string; readonly now: number };
+
+/** Signed by the present CA, and good for a third of its life at least. */
+function isCurrent(texts: Texts, { authority, bundle, token, now }: Current): boolean {
+  const serving = servingIn(texts);
+  if (serving === null || texts[CA] !== bundle || texts[TOKEN] !== token) return false;
+  const { validFromDate, validToDate, verify } = certificateOf(serving.cert);
+  const [from, until] = [validFromDate.getTime() + EARLY_MS, validToDate.getTime()];
+  return now < from + ((until - from) * 2) / 3 && verify(authority.cert);
+}
+
+function certificateOf(cert: string) {
+  const certificate = new X509Certificate(cert);
+  const { validFromDate, validToDate } = certificate;
+  return { validFromDate, validToDate, verify: (ca: string) => certificate.verify(new X509Certificate(ca).publicKey) };
+}
+
+function secretOf(texts: Texts, metadata: object): object {
+  const data = Object.entries(texts).map(([key, text = '']) => [key, Buffer.from(text).toString('base64')]);
+  return { apiVersion: 'v1', kind: 'Secret', type: 'Opaque', metadata, data: Object.fromEntries(data) };
+}
+
+/** What is looked at of a MutatingWebhookConfiguration. */
+export type WebhookConfiguration = KubeObject & {
+  readonly webhooks?: readonly { readonly clientConfig: { readonly caBundle?: string; readonly service?: object } }[];
+};
+
+export type CaBundleOptions = {
+  readonly kube: Pick<Kube, 'list' | 'watch' | 'patch'>;
+  /** Of the configuration. */
+  readonly name: string;
+  /** The PEMs to trust now: more than one while a CA is changed. */
+  readonly trusted: () => Promise<Pick<Trusted, 'bundle'>>;
+  /** By the clock: a process that was frozen writes nothing old. */
+  readonly isLeading: () => boolean;
+  readonly log: Log;
+  /** Ends with our reign. */
+  readonly signal: AbortSignal;
+};
+
+export type CaBundle = {
+  /** The bundle is another one. */
+  readonly look: () => void;
+};
+
+const CONFIGURATIONS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
+
+/** The API server trusts whom the configuration names: the leader keeps our CA there, whoever else writes to it. */
+export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: CaBundleOptions): CaBundle {
+  const queue = openQueue({
+    workers: 1,
+    work: async () => {
+      const { bundle } = await trusted();
+      const patch = bundlePatch(configurations.get(name), bundle);
+      if (patch.length === 0 || !isLeading()) return;
+      await kube.patch(pathOf(CONFIGURATIONS, { name }), patch, 'json');
+      log.info({ configuration: name }, 'the API server is told our CA');
+    },
+    onError: (_name, error) => log.warn({ configuration: name, because: String(error) }, 'the API server could not be told our CA yet'),
+  });
+  const look = () => queue.add(name);
+  const configurations = reflect<WebhookConfiguration, WebhookConfiguration>({
+    kube,
+    path: pathOf(CONFIGURATIONS),
+    query: { fieldSelector: `metadata.name=${name}` },
+    strip: (configuration) => configuration,
+    onChange: look,
+    log,
+    signal,
+  });
+  signal.addEventListener('abort', () => void queue.stop(), { once: true });
+  return { look };
+}
+
+/** Nothing where all is well, or there is no such configuration. Of the version that was looked at: who wrote in between is looked at again. */
+export function bundlePatch(configuration: WebhookConfiguration | undefined, bundle: string): readonly Step[] {
+  const caBundle = Buffer.from(bundle).toString('base64');
+  const steps = (configuration?.webhooks ?? []).flatMap(({ clientConfig }, i): Step[] =>
+    // One by URL is somebody else's.
+    clientConfig.service === undefined || clientConfig.caBundle === caBundle
+      ? []
+      : [{ op: 'add', path: `/webhooks/${i}/clientConfig/caBundle`, value: caBundle }],
+  );
+  if (configuration === undefined || steps.length === 0) return [];
+  return [{ op: 'test', path: '/metadata/resourceVersion', value: configuration.metadata.resourceVersion }, ...steps];
+}
+
+/** Of a JSON patch. */
+type Step = { readonly op: 'add' | 'test'; readonly path: string; readonly value: unknown };

@@ -1,0 +1,364 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import jsonPatch from 'fast-json-patch';
+import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { openRecall } from './leader-cache.ts';
+import { reconcile } from './reconcile.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../observe/rights.ts';
+import type { RevisionContent } from '../../lib/sources/content.ts';
+import { contentOf } from '../../lib/sources/testing/a-store.ts';
+import { type Pod, stripPod } from '../../lib/kube/pods.ts';
+import { openLoop, openTurns } from './leader/loop.ts';
+import type { World } from './context.ts';
+
+const NOW = Date.parse('2026-02-01T00:00:00Z');
+const [r1, r2] = [contentOf('one'), contentOf('two')];
+const kept = (content: RevisionContent) => ({
+  name: content.name,
+  sources: content.sources.map(({ kind, name, digest }) => ({ kind, name, digest: digest ?? '' })),
+});
+
+/** Its sources say again what is stable, and it has no members: its rollout goes back with the next pass, and ends with the one after. */
+const ENDING = ReloadPolicy.parse({
+  apiVersion: 'fleetreload.dev/v1alpha1',
+  kind: 'ReloadPolicy',
+  metadata: { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 },
+  spec: {
+    sources: [{ configMap: { name: 'web' } }],
+    targets: { selector: { matchLabels: { app: 'web' } } },
+    handle: { http: { port: 8080, path: '/reload' } },
+  },
+  status: {
+    phase: 'Progressing',
+    stableRevision: r1.name,
+    candidateRevision: r2.name,
+    rollout: 3,
+    startedAt: '2026-01-31T23:59:00.000Z',
+    revisions: [kept(r1), kept(r2)],
+  },
+});
+
+const RECORD = {
+  metadata: { name: 'web-3', namespace: 'shop', uid: 'u3', resourceVersion: '1', creationTimestamp: '2026-01-31T23:59:00Z' },
+  spec: { policy: 'web', rollout: 3, revision: r2.name, because: 'the sources changed' },
+};
+
+test('a rollout’s end is counted once, though its Reload cannot be written at first', async () => {
+  const { pass, counted, refuse } = open();
+  await pass();
+  refuse(true);
+  await assert.rejects(pass(), /no answer/);
+  refuse(false);
+  await pass();
+  assert.deepEqual(counted, ['web RolledBack']);
+});
+
+test('a rollout’s end is told by its Event, though somebody wrote its Reload in between', async () => {
+  const { pass, refuse, events } = open();
+  await pass();
+  refuse(true);
+  await assert.rejects(pass(), /no answer/);
+  refuse(false);
+  await pass();
+  assert.deepEqual(events, ['CalledBack', 'RolledBack']);
+});
+
+test('of a policy that was deleted meanwhile nothing is counted: nobody would take it away again', async () => {
+  const { pass, counted, forget } = open();
+  await pass();
+  await pass({ recorded: forget });
+  assert.deepEqual(counted, []);
+});
+
+test('what another operator’s key named is not looked for: the policy begins anew, above the epoch that members have seen', async () => {
+  const revisions = [{ name: 'f'.repeat(16), sources: [{ kind: 'ConfigMap' as const, name: 'web', digest: 'f'.repeat(16) }] }];
+  const status = {
+    ...ENDING.status,
+    stableRevision: 'f'.repeat(16),
+    candidateRevision: undefined,
+    revisions,
+    digestKey: 'deadbeef',
+    epoch: 7,
+  };
+  const { pass, status: recorded, raised } = open({ ...ENDING, status });
+  await pass();
+  const { phase, stableRevision, because, digestKey } = recorded() ?? {};
+  assert.deepEqual([phase, stableRevision, digestKey, raised], ['Healthy', r1.name, '01234567', [7]]);
+  assert.match(String(because), /^the sources say /);
+});
+
+test('a policy that comes back after it has left begins anew: what was kept for it is deleted', async () => {
+  const revisions = [{ name: 'f'.repeat(16), sources: [{ kind: 'ConfigMap' as const, name: 'web', digest: 'f'.repeat(16) }] }];
+  const reasons = [{ reason: 'Left' }];
+  const status = { phase: 'Paused' as const, stableRevision: 'f'.repeat(16), revisions, reasons, digestKey: '01234567', epoch: 7 };
+  const { pass, status: recorded, raised } = open({ ...ENDING, status });
+  await pass();
+  const { phase, stableRevision, because } = recorded() ?? {};
+  assert.deepEqual([phase, stableRevision, raised], ['Healthy', r1.name, [7]], because);
+});
+
+test('pods that refer to more objects than a policy may have as sources hold it, in a status that the API server takes', async () => {
+  const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
+  const found = Array.from({ length: 65 }, (_, i) => ({ kind: 'ConfigMap', name: `app-${i}`, keys: null, optional: false }));
+  const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+    places: { expected: () => new Set(), offer() {} },
+    discovery: { sourcesFor: async () => found },
+    isLabelled: () => true,
+  });
+  await pass();
+  const { phase, reasons, observedSources } = status() ?? {};
+  assert.deepEqual([phase, reasons?.[0]?.reason, observedSources], ['Paused', 'SourceTooLarge', []]);
+  assert.match(reasons?.[0]?.text ?? '', /refer to 65 ConfigMaps and Secrets, and a policy has at most 64 sources: name those that matter/);
+});
+
+test('among a quarter of a million references no sources are looked for, and the policy says so', async () => {
+  const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
+  const pods = aFleet(1_000, 1).map((pod, i) => ({ ...pod, refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`) }));
+  const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+    places: { expected: () => new Set(), offer() {} },
+    discovery: { sourcesFor: () => assert.fail('sources were looked for') },
+    pods: { list: () => pods },
+    workloadOf: () => undefined,
+  });
+  await pass();
+  assert.match(status()?.reasons?.[0]?.text ?? '', /refer to more than 20000 ConfigMaps and Secrets/);
+});
+
+for (const [what, more] of [
+  ['rolls back', {}],
+  ['proves releases', { releases: 'Canary' }],
+  ['pins its pods', { pin: true }],
+  ['leaves', { leave: true }],
+] as const)
+  test(`a policy that ${what} with 1,000 workloads does not look at all pods for each workload`, async () => {
+    const pods = aFleet(1_000, 1_000);
+    const steps = await countSteps(async () => {
+      const policy = ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, handle: { restart: {} }, ...more } });
+      const workload = { wanted: 1, surge: 0, unavailable: 1, firstOrdinal: 0, minReadyMs: 0, stuck: null };
+      const templates = pods.flatMap(({ owner, labels }, i) =>
+        [1, 2].map((number) => ({ name: `web-${i}-${number}`, owner, labels, number, spec: `v${number}`, isBack: false, since: NOW })),
+      );
+      const { pass } = open(policy, {
+        places: { offer() {}, hold() {} },
+        pods: { list: () => pods },
+        workloadOf: (_: string, owner: string) => ({ ...workload, owner }),
+        templatesOf: () => templates,
+      });
+      for (let i = 0; i < 3; i++) await pass();
+    });
+    assert.ok(steps < 500 * pods.length, `${steps} steps`);
+  });
+
+/** Ready pods of so many StatefulSets. Each has a place, so that the policy counts it as its own. */
+function aFleet(pods: number, workloads: number): readonly Pod[] {
+  return Array.from({ length: pods }, (_, i) => {
+    const labels = { app: 'web', 'fleetreload.dev/inject': 'true' };
+    const pod = stripPod({ metadata: { name: `web-${i}-0`, namespace: 'shop', uid: `${i}`, resourceVersion: '1', labels } });
+    return {
+      ...pod,
+      owner: `StatefulSet web-${i % workloads}`,
+      templateHash: `web-${i}-1`,
+      place: `${i}`,
+      readySince: 1,
+      refersTo: ['ConfigMap/web'],
+    };
+  });
+}
+
+/** How many items the searches in lists look at while `run` runs. */
+async function countSteps(run: () => Promise<void>): Promise<number> {
+  let steps = 0;
+  const searches = (['filter', 'find', 'some'] as const).map((name) => [name, Array.prototype[name]] as const);
+  for (const [name, search] of searches)
+    Reflect.set(Array.prototype, name, function (this: unknown[], test: (...args: unknown[]) => boolean) {
+      return Reflect.apply(search, this, [(...args: unknown[]) => (steps++, test(...args))]);
+    });
+  try {
+    await run();
+  } finally {
+    for (const [name, search] of searches) Reflect.set(Array.prototype, name, search);
+  }
+  return steps;
+}
+
+test('preflight is told to forget its edit while the policy only observes', async () => {
+  const edits: unknown[] = [];
+  const checks = { verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }) };
+  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), { checks, places: { offer() {} } }).pass();
+  assert.deepEqual(edits, [null]);
+});
+
+test('a policy that is deleted during its pass is forgotten again when the pass ends', async () => {
+  const { world, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { passed() {}, waited() {}, queue() {} } });
+  const forgotten = Promise.withResolvers<readonly string[]>();
+  const loop = openLoop(world, (...policy) => forgotten.resolve(policy));
+  loop.touch('shop/web');
+  assert.deepEqual(await forgotten.promise, ['shop/web', 'u']);
+  await loop.stop();
+});
+
+test('where a policy has gained a source, nobody else says what pods start on in its place', async () => {
+  const sources = [{ configMap: { name: 'web' } }, { configMap: { name: 'new', optional: true } }];
+  const written: (readonly [string, string | null])[] = [];
+  const writeStable = async (_: unknown, { sources: its }: RevisionContent) => {
+    written.push(...its.map(({ name, digest }) => [name, digest] as const));
+    return null;
+  };
+  const { pass } = open(
+    { ...ENDING, spec: { ...ENDING.spec, sources } } as ReloadPolicy,
+    {},
+    { writeStable, isStableWritten: () => false },
+  );
+  await pass();
+  assert.deepEqual(written, [
+    ['web', r1.sources[0]?.digest],
+    ['new', null],
+  ]);
+});
+
+test("in the operator's own namespace no pod takes part in restarts, and the status says why", async () => {
+  const times = { bornAt: 0, begunAt: 0, readySince: 0, unreadySince: null };
+  const [namespace, labels, owner] = ['shop', { app: 'web' }, 'Deployment web'];
+  const pod = { uid: 'a', name: 'a', namespace, labels, owner, phase: 'Running', containers: [], refersTo: ['ConfigMap/web'], ...times };
+  const spec = { targets: { selector: { matchLabels: labels } }, sources: [{ configMap: { name: 'web' } }] };
+  const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+    namespace,
+    pods: { list: () => [pod] },
+    workloadOf: () => ({ namespace, owner, wanted: 1, surge: 1, unavailable: 0, firstOrdinal: 0, stuck: null }),
+    places: { expected: () => new Set(), offer() {} },
+    isLabelled: () => true,
+  });
+  await pass();
+  assert.match(JSON.stringify(status()), /pods of namespace shop are never replaced/);
+});
+
+test('a policy that only observes writes nothing but its status, and says what an edit did', async () => {
+  const pod = (name: string, at: number, more: object = {}) => {
+    const [namespace, labels, owner] = ['shop', { app: 'web' }, 'Deployment web'];
+    const times = { bornAt: at, begunAt: at, unreadySince: null };
+    return { uid: name, name, namespace, labels, owner, phase: 'Running', containers: [], refersTo: ['ConfigMap/web'], ...times, ...more };
+  };
+  const ready = { readySince: NOW - 60_000, firstReadyAt: NOW - 60_000 };
+  const pods = [pod('old', NOW - 60_000, ready)];
+  const said = { kind: 'present', observed: [], changedBy: null, editedAt: new Map() };
+  let content = r1;
+  const forbidden = async () => assert.fail('it only observes');
+  const spec = { mode: 'Observe', targets: { selector: { matchLabels: { app: 'web' } } }, sources: [{ configMap: { name: 'web' } }] };
+  const { pass, status, events } = open(
+    ReloadPolicy.parse({ ...ENDING, spec, status: {} }),
+    {
+      pods: { list: () => pods },
+      sources: { read: async () => ({ ...said, revision: content }) },
+      workloadOf: () => ({ namespace: 'shop', owner: 'Deployment web', wanted: 2, surge: 1, unavailable: 0, firstOrdinal: 0, stuck: null }),
+      places: { expected: () => new Set(), offer: forbidden },
+      publishCa: forbidden,
+    },
+    { store: forbidden, writeStable: forbidden, isStableWritten: () => false },
+  );
+  await pass();
+  content = r2;
+  await pass();
+  pods.push(pod('new', NOW, { trouble: { cause: 'config', because: 'no such key', words: null } }));
+  await pass();
+  assert.deepEqual([status()?.phase, status()?.reasons?.[0]?.reason, events], ['Healthy', 'Observing', []]);
+  const because = `new failed on ${r2.name}: no such key; 1 of 1 pods on stable are well`;
+  const at = '2026-02-01T00:00:00.000Z';
+  assert.deepEqual(status()?.edits, [
+    { revision: r1.name, at, first: true, pods: 0, ready: 0 },
+    { revision: r2.name, at, pods: 1, ready: 0, wave: 1, because },
+  ]);
+});
+
+type Operation = { readonly op: string; readonly path: string; readonly value: unknown };
+
+function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object = {}) {
+  let policy: ReloadPolicy | undefined = given;
+  const raised: number[] = [];
+  let recorded = () => {};
+  let refusing = false;
+  const counted: string[] = [];
+  const events: string[] = [];
+  const patch = async (path: string, body: unknown) => {
+    if (path.includes('/reloadpolicies/')) return recordStatus(body as readonly Operation[]);
+    if (refusing) throw new KubeError('no answer', { status: 503, reason: 'ServiceUnavailable' });
+    return undefined;
+  };
+  const recordStatus = (operations: readonly Operation[]) => {
+    const tests = operations.filter(({ op, path }) => op === 'test' && path.startsWith('/status'));
+    assert.ok(tests.length > 0, 'the write tests the status');
+    for (const { path, value } of tests)
+      assert.equal(value, jsonPatch.getValueByPointer(policy, path) ?? null, `${path} is what the API server has`);
+    const status = operations.find(({ op }) => op === 'add')?.value as ReloadPolicy['status'];
+    const written = { ...given, metadata: { ...given.metadata, resourceVersion: '2' }, status };
+    policy = written;
+    recorded();
+    return written;
+  };
+  const kube = {
+    list: async () => ({ items: [] }),
+    create: async (_: string, { reason }: { readonly reason: string }) => void events.push(reason),
+    patch,
+  };
+  const world = {
+    kube,
+    namespace: 'fleet-reload-system',
+    rights: ALL_RIGHTS,
+    sees: SEES_ALL,
+    policies: { get: () => policy && { kind: 'policy', policy }, list: () => [] },
+    reloads: { get: () => RECORD, list: () => [RECORD] },
+    pods: { list: () => [] },
+    freezes: { get: () => null },
+    nodes: { get: () => undefined },
+    budgets: { list: () => [] },
+    limitRanges: { list: () => [] },
+    templatesOf: () => [],
+    gates: { keep() {}, measured: () => null },
+    webhookPods: { areAway: () => false },
+    checks: { verdictOn: () => ({ kind: 'passed' }) },
+    link: { report: () => undefined, assign() {}, withdraw() {} },
+    sources: { read: async () => ({ kind: 'present', revision: r1, observed: [], changedBy: null, editedAt: new Map() }) },
+    revisions: {
+      load: async (_: string, [ref]: readonly { readonly digest: string }[]) =>
+        [r1, r2].find((it) => it.sources[0]?.digest === ref?.digest) ?? 'it is gone',
+      digestKey: '01234567',
+      loadStable: async () => null,
+      store: async () => null,
+      isStableWritten: () => true,
+      writeStable: async () => null,
+      ...revisions,
+    },
+    recall: openRecall(),
+    receivers: [],
+    traces: { add() {} },
+    publishCa: async () => {},
+    metrics: { stands() {}, heard() {}, rolledOut: (_: string, name: string, outcome: string) => void counted.push(`${name} ${outcome}`) },
+    log: { debug() {}, info() {}, warn() {}, error() {} },
+    now: () => NOW,
+    turns: openTurns,
+    scales: { workloadFor: async () => null },
+    isLabelled: () => false,
+    refusals: { completed: async (workload: unknown) => workload },
+    lead: {
+      transitions: () => 1,
+      since: NOW - 600_000,
+      holds: () => true,
+      hasCaughtUp: () => false,
+      raiseAbove: async (seen: number) => void raised.push(seen),
+    },
+    ...more,
+  };
+  return {
+    world: world as unknown as World,
+    counted,
+    events,
+    raised,
+    status: () => policy?.status,
+    pass: (on: { readonly recorded?: () => void } = {}) => {
+      recorded = on.recorded ?? (() => {});
+      return reconcile('shop/web', world as unknown as World);
+    },
+    refuse: (yes: boolean) => (refusing = yes),
+    forget: () => (policy = undefined),
+  };
+}

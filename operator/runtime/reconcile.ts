@@ -1,0 +1,181 @@
+import { isDeepStrictEqual } from 'node:util';
+import { earliest } from '../plan/words.ts';
+import { bootAssignments } from '../plan/replace/replace.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
+import { standingOf } from '../report/metrics/policy-standing.ts';
+import { forgetKept } from '../report/history/forget-kept.ts';
+import { keepHistory } from '../report/history/history.ts';
+import { emit } from '../../lib/kube/emit-event.ts';
+import { ownerOf } from '../observe/contents.ts';
+import { type Observed, observe } from '../observe/observe.ts';
+import { withAppLogs } from './app-log.ts';
+import { plan } from '../plan/plan.ts';
+import { codeOf, sayReasons } from '../plan/reasons.ts';
+import type { Millis, Plan, Progress } from '../plan/situation.ts';
+import { newlyHeard, tellLeftOut, transitionsOf } from '../report/events.ts';
+import { exemptionsOf, removeFailed } from '../act/exempt.ts';
+import { publish } from '../act/publish.ts';
+import { record } from '../act/record.ts';
+import { holdPods } from '../act/hold-pods.ts';
+import { offer, restart } from '../act/restart.ts';
+import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
+import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
+import { noteReplaced } from '../report/traces/pod-spans.ts';
+import { rolloutSpans, stageOf } from '../report/traces/rollout-spans.ts';
+import type { World } from './context.ts';
+
+/** Kept objects stay while a pod that is ending refers to them. The next pass looks again after this time. */
+const FORGET_AGAIN_MS: Millis = 2_000;
+
+/** One pass over one policy: observe, plan, record, publish. Answers when to look again. */
+export async function reconcile(key: string, world: World): Promise<Millis | null> {
+  const seen = await observe(key, world);
+  if (seen === null) return null;
+  const observed = await withAppLogs(seen, world);
+  const planned = withCpuCost(observed, await planAndKeep(observed, world), world);
+  const hasLeft = isLeft(planned);
+  const exempting = world.recall.cpuCosts.count(observed.policy.metadata.uid, () => exemptionsOf(observed, planned, world));
+
+  // This process may have been frozen since the pass began. If another replica took the Lease, the next step is for that one.
+  if (!world.lead.holds()) return null;
+  const isNews = !isLeft(observed.situation);
+  if (hasLeft && isNews && !(await forgetKept(observed.policy, world))) return observed.situation.now + FORGET_AGAIN_MS;
+  // Before the record: a new pod gets its sidecar when the status says that the policy was looked at, and the sidecar trusts the operator by the CA.
+  const isObserving = observed.situation.isObserving === true;
+  if (!hasLeft && !isObserving) await world.publishCa(observed.policy.metadata.namespace);
+  // Record comes before publish: a crash between them repeats an assignment, and never forgets a wave.
+  const { policy, lookAgainAt } = await record(observed, planned, exempting.exemptions, world);
+  if (!world.lead.holds()) return null;
+  // Before pods get places: a new pod waits for this answer, too.
+  const holdAgainAt = await holdPods(observed, planned.holding, world);
+  const tryAgainAt = isObserving ? null : await assign(observed, planned, world);
+  if (!world.lead.holds()) return null;
+  world.gates.keep(policy, planned.measure);
+  // If the policy was deleted meanwhile, nothing would remove its metrics again.
+  if (world.policies.get(key) !== undefined) updateMetrics(observed, planned, world);
+  trace(observed, planned, world);
+  // Events come before the steps that may fail: the next pass repeats those steps, and does not see this change any more.
+  await reportChange(observed, planned, world);
+  // After a policy has left, nothing is kept for it.
+  if (hasLeft) return null;
+
+  await removeFailed(observed, exempting, world);
+  await keepHistory(observed, policy, planned, world);
+  if (!isObserving) await makeBootable(observed, planned.progress, world);
+  await tellLeftOut(observed.policy, observed.selected, world);
+  return earliest([planned.wakeAt, lookAgainAt, holdAgainAt, tryAgainAt, exempting.wakeAt]);
+}
+
+function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, recall }: World): void {
+  if (traces === null) return;
+  const { uid } = policy.metadata;
+  const stage = recall.stages.get(uid) ?? null;
+  const replaced = recall.replaced.get(uid) ?? null;
+  traces.add(rolloutSpans({ policy: policy.metadata, situation, after: planned.progress, stage, replaced, pods }));
+  recall.stages.set(uid, stageOf(planned.progress, stage, situation.now));
+  recall.replaced.set(uid, noteReplaced(replaced, planned, situation));
+}
+
+/** Brings members the revision that they are assigned: sidecars are told, or pods are replaced. Answers when to try again, if the API server refused it. */
+async function assign(observed: Observed, planned: Plan, world: World): Promise<Millis | null> {
+  const { policy, situation } = observed;
+  const { progress, restarts } = planned;
+  if (policy.spec.handle.restartOn === undefined || situation.isLeaving === true) {
+    if (restarts !== null) return await restart(observed, planned, restarts, world);
+    await publish(observed, planned, world);
+    return null;
+  }
+  // Whether an edit replaces pods is known only for revisions that this pass has observed. The next pass, which comes at once, knows the new one.
+  const { stable = null, candidate = null } = situation.progress ?? {};
+  if (progress.stable !== stable || progress.candidate !== candidate) return null;
+  if (restarts === null) offer(observed, planned, 0, world);
+  const tryAgainAt = restarts === null ? null : await restart(observed, planned, restarts, world);
+  await publish(observed, { progress, assignments: restarts === null ? planned.assignments : bootAssignments(situation, progress) }, world);
+  return tryAgainAt;
+}
+
+function isLeft({ progress }: { readonly progress: Progress | null }): boolean {
+  return progress?.reasons.some(({ reason }) => reason === 'Left') ?? false;
+}
+
+/**
+ * Plans, and keeps stable and the candidate as objects: a revision exists as objects before a member runs it. An edit that cannot be kept is held. Of a burst
+ * of edits, only the one that begins a rollout is kept.
+ */
+async function planAndKeep({ policy, contents, situation }: Observed, { revisions, recall }: World): Promise<Plan> {
+  const planned = recall.cpuCosts.count(policy.metadata.uid, () => plan(situation));
+  if (isLeft(planned)) return planned;
+  const { stable, candidate } = planned.progress;
+  for (const content of contents) {
+    if (content.name !== stable && content.name !== candidate) continue;
+    const because = await revisions.store(policy.metadata.namespace, content);
+    if (because !== null) return plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', because } });
+  }
+  return planned;
+}
+
+/** If the passes over a policy take too much CPU, it is set aside, and its status says so. */
+function withCpuCost({ policy }: Observed, planned: Plan, { recall }: World): Plan {
+  const { progress } = planned;
+  const isSetAside = recall.cpuCosts.settle(policy.metadata.uid, progress);
+  const others = progress.reasons.filter(({ reason }) => reason !== 'PolicyTooCostly');
+  if (!isSetAside && others.length === progress.reasons.length) return planned;
+  return { ...planned, progress: { ...progress, reasons: isSetAside ? [...others, { reason: 'PolicyTooCostly' }] : others } };
+}
+
+/** Called right after the record: the next pass does not see this change any more, and so would not count it. */
+function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics }: World): void {
+  const { namespace, name } = policy.metadata;
+  const before = situation.progress;
+  const { progress } = planned;
+  metrics.stands(namespace, name, standingOf(situation, planned));
+  if (before !== null && before.candidate !== null && progress.rollout > before.rollout) metrics.rolledOut(namespace, name, 'Superseded');
+  if (progress.outcome !== null && before?.outcome === null && before.rollout === progress.rollout)
+    metrics.rolledOut(namespace, name, progress.outcome);
+  for (const heard of newlyHeard(before, progress)) metrics.heard(namespace, name, heard);
+}
+
+/** Writes what changed in this pass to the log, and as Events. */
+async function reportChange(
+  { policy, reading, situation }: Observed,
+  { progress, answer }: Plan,
+  { kube, log, now, lead }: World,
+): Promise<void> {
+  const { namespace, name } = policy.metadata;
+  const before = situation.progress;
+  const { rollout, candidate, stable, reasons } = progress;
+  const fields = { namespace, policy: name, rollout, candidate, stable, reason: codeOf(reasons), because: sayReasons(reasons) };
+  const events = transitionsOf(before, progress, answer, editorOfRevision(reading, candidate));
+  // A new reason to wait is no Event, and an engineer looks for it in the log.
+  if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons)) log.info(fields, 'the reason changed');
+  for (const event of events) {
+    log.info({ ...fields, event: event.reason }, event.message);
+    await emit(kube, policy, event, now(), `epoch-${lead.transitions()}`);
+  }
+}
+
+/** Writes `<source>-stable`, on which pods start while no operator answers. */
+async function makeBootable({ policy, contents, reading }: Observed, { stable }: Progress, world: World): Promise<void> {
+  const { revisions, recall, log } = world;
+  const { uid, namespace, name } = policy.metadata;
+  const revision = contents.find((it) => it.name === stable);
+  const content = revision && { ...revision, sources: [...revision.sources, ...gainedSince(revision, policy, reading)] };
+  const owner = ownerOf(policy, world);
+  if (content === undefined || (recall.bootable(uid) === content.name && revisions.isStableWritten(owner, content))) return;
+  const because = await revisions.writeStable(owner, content);
+  // The next pass tries a refused write again. The log has each reason once.
+  if (because === null) recall.madeBootable(uid, content.name);
+  else if (recall.unbootable.get(uid) !== because) log.error({ namespace, policy: name, stable, because }, 'pods cannot boot on stable');
+  if (because === null) recall.unbootable.delete(uid);
+  else recall.unbootable.set(uid, because);
+}
+
+/** Sources that the policy names and the revision lacks. An empty object takes their names, so that nobody else can make it. */
+function gainedSince({ sources }: RevisionContent, policy: ReloadPolicy, { renewed = [] }: Reading): readonly SourceContent[] {
+  const isNew = ({ kind, name }: Source) =>
+    !sources.some((it) => it.kind === kind && it.name === name) && !renewed.some(({ source }) => source === `${kind}/${name}`);
+  return sourcesOfPolicy(policy)
+    .filter(isNew)
+    .map(({ kind, name }) => ({ kind, name, digest: null, files: [] }));
+}

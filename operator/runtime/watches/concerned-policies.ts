@@ -1,0 +1,61 @@
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { type Source, sourcesOfPolicy } from '../../../crds/source.ts';
+import { keyOf } from '../../../lib/kube/cache.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Copy } from '../../../lib/kube/reflector.ts';
+import { matches } from '../../../lib/kube/selector.ts';
+import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
+import { isStableOf } from '../../../lib/sources/revisions.ts';
+import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
+
+type Keys = readonly string[];
+
+/** Which policies a change in the cluster concerns, as `namespace/name`. */
+export type ConcernedPolicies = {
+  /** Without a namespace, policies of all namespaces are tried. */
+  readonly matching: (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean) => Keys;
+  readonly selecting: (pod: Pod) => Keys;
+  /** Policies that select at least one of these pods of the namespace. */
+  readonly selectingAny: (namespace: string, pods: readonly Pod[]) => Iterable<string>;
+  /** Policies that have the object for a source, or whose pods start on it. `key`: its `namespace/name`. */
+  readonly reading: (kind: Source['kind'], key: string) => Keys;
+};
+
+/** Above this number of pairs of a policy and a pod, all policies of the namespace are looked at: that costs less than to compare them. */
+const MOST_PAIRS = 10_000;
+
+/** `policies` is called for each question, since the copy of the policies is opened last. */
+export function openConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 'list'>): ConcernedPolicies {
+  const matching = (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean): Keys => {
+    const keys: string[] = [];
+    for (const entry of policies().list(namespace))
+      if (entry.kind === 'policy' && isConcerned(entry.policy)) keys.push(keyOf(entry.policy));
+    return keys;
+  };
+  const selecting = ({ namespace, labels }: Pod): Keys => matching(namespace, ({ spec }) => matches(spec.targets.selector, labels));
+
+  return {
+    matching,
+    selecting,
+    selectingAny: (namespace, pods) => {
+      // Pods with the same labels are selected by the same policies.
+      const distinct = [...new Map(pods.map((pod) => [pod.labels, pod])).values()];
+      if (distinct.length * policies().list(namespace).length > MOST_PAIRS) return matching(namespace, () => true);
+      return new Set(distinct.flatMap(selecting));
+    },
+    reading: (kind, key) => {
+      const [namespace, object = ''] = key.split('/');
+      // The CA is of the whole namespace: one pass over any policy puts it right.
+      if (kind === 'ConfigMap' && object === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);
+      const isRead = (source: string | undefined) => source !== undefined && (source === object || isStableOf(source, object));
+      // Each edit in a namespace asks this of all its policies, so nothing is allocated for sources that the spec names.
+      const isReadBy = ({ configMap, secret }: ReloadPolicy['spec']['sources'][number]) =>
+        isRead((kind === 'Secret' ? secret : configMap)?.name);
+      return matching(namespace, (policy) =>
+        policy.spec.sources.length > 0
+          ? policy.spec.sources.some(isReadBy)
+          : sourcesOfPolicy(policy).some((source) => source.kind === kind && isRead(source.name)),
+      );
+    },
+  };
+}

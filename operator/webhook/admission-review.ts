@@ -1,0 +1,89 @@
+import { isDeepStrictEqual } from 'node:util';
+import jsonPatch, { type Operation } from 'fast-json-patch';
+import { z } from 'zod';
+import { cut } from '../../lib/text/cut.ts';
+
+/** The API server's question about a pod that somebody creates. The pod is as it was sent. */
+export type Asked = {
+  readonly uid: string;
+  /** The request's namespace: the pod itself often has none yet. */
+  readonly namespace: string;
+  /** We may only answer, and change nothing ourselves. */
+  readonly dryRun: boolean;
+  readonly pod: Readonly<Record<string, unknown>>;
+};
+
+const API_VERSION = 'admission.k8s.io/v1';
+const KIND = 'AdmissionReview';
+
+/** `z.array` would make an issue of each wrong element, and a stranger sends a hundred thousand. */
+const Containers = z.custom((value) => Array.isArray(value) && value.every(isObject));
+
+const Review = z.object({
+  apiVersion: z.literal(API_VERSION),
+  kind: z.literal(KIND),
+  request: z.object({
+    uid: z.string().min(1).max(128),
+    resource: z.object({ group: z.literal(''), version: z.literal('v1'), resource: z.literal('pods') }),
+    subResource: z.literal('').optional(),
+    operation: z.literal('CREATE'),
+    namespace: z.string().min(1).max(63),
+    dryRun: z.boolean().optional(),
+    // The API server has checked that this is a pod. A stranger who reaches us has not.
+    object: z.looseObject({ metadata: z.looseObject({}), spec: z.looseObject({ containers: Containers }) }),
+  }),
+});
+
+/** Reads a review. A string says what is wrong with it, and quotes nothing: the pod may have secrets in its environment. */
+export function askedIn(body: string): Asked | string {
+  const parsed = Review.safeParse(jsonIn(body));
+  if (!parsed.success) return `no review of a new pod: ${parsed.error.issues.map(({ path }) => path.join('.') || 'the body').join(', ')}`;
+  const { uid, namespace, dryRun = false, object } = parsed.data.request;
+  return { uid, namespace, dryRun, pod: object };
+}
+
+/** Where there are several warnings, no more is shown of each. */
+const WARNING_MAX = 1024;
+
+/** The answer always allows the pod: it can run without a sidecar. */
+export function answerTo({ uid }: Asked, patch: readonly Operation[], warning: string | null): string {
+  const response = {
+    uid,
+    allowed: true,
+    ...(patch.length > 0 && { patchType: 'JSONPatch', patch: Buffer.from(JSON.stringify(patch)).toString('base64') }),
+    ...(warning !== null && { warnings: [cut(warning, WARNING_MAX)] }),
+  };
+  return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
+}
+
+function jsonIn(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch {
+    return null;
+  }
+}
+
+/** Each operation repeats its path, so a small pod could make a patch of 100 MB. */
+const MAX_OPERATIONS = 1_000;
+const MAX_PATH_LENGTH = 256;
+
+/**
+ * The JSON Patch from one pod to another; empty if they are equal. Equal fields are not written again, so a number that is too large for JavaScript stays as
+ * the API server has it. If the patch would be too large, it replaces whole fields, such as `/spec/initContainers`.
+ */
+export function patchOf(before: object, after: object): readonly Operation[] {
+  const patch = jsonPatch.compare(before, after);
+  if (patch.length <= MAX_OPERATIONS && patch.every(({ path }) => path.length <= MAX_PATH_LENGTH)) return patch;
+  return jsonPatch.compare(blankChangedFields(before, after, 2) as object, after);
+}
+
+/** Copies `before`, with NaN for each changed field at `depth`. No JSON value equals NaN, so `compare` replaces such a field as a whole. */
+function blankChangedFields(before: unknown, after: unknown, depth: number): unknown {
+  if (depth === 0 || !isObject(before) || !isObject(after)) return isDeepStrictEqual(before, after) ? before : Number.NaN;
+  return Object.fromEntries(Object.entries(before).map(([key, value]) => [key, blankChangedFields(value, after[key], depth - 1)]));
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { heldBytes } from '../../test/support/held-bytes.ts';
+import { turnedClock } from '../link/testing/turned-clock.ts';
+import { openPatience } from './find-policies.ts';
+
+test('a wait in vain keeps nothing of a long name', async () => {
+  const wait = openPatience(turnedClock());
+  const before = heldBytes();
+  for (let i = 0; i < 40; i++) await wait('shop', `${'h'.repeat(1_000_000)}-a-name-of-some-length-${i}`.slice(1_000_000), 0, () => false);
+  const grownMb = (heldBytes() - before) / 1e6;
+  assert.ok(grownMb < 10, `${grownMb} MB`);
+  await wait('shop', 'last', 0, () => true);
+});

@@ -1,0 +1,143 @@
+import { copyOf } from '../../lib/text/cut.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isJob } from '../../lib/kube/pods.ts';
+import { openBucket, openExpiring } from '../../lib/limits/rate-limits.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { claimsOf, isReplacing } from '../../lib/inject/claim.ts';
+import type { Pod } from '../../lib/inject/pod-spec.ts';
+import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+
+/** Finds the policies of a new pod's namespace. Throws where they cannot be read: then the webhook's failurePolicy decides. */
+export type Claimants = (namespace: string, pod: Pod, isHurried?: boolean) => Promise<readonly ReloadPolicy[]>;
+
+export type ClaimantsOptions = {
+  /** The policies that the watch knows. */
+  readonly known: (namespace: string) => readonly ReloadPolicy[];
+  /** The policies that the API server has now. Null where they are too many to list. */
+  readonly list: (namespace: string) => Promise<readonly ReloadPolicy[] | null>;
+  readonly clock: Pick<Clock, 'now' | 'after'>;
+};
+
+/** A limit for lists of all namespaces together, since a stranger may send reviews too. */
+const LISTS = { perSecond: 10, burst: 50 };
+/** The watch almost always brings a new policy within this time. */
+const MOMENT_MS = 300;
+/** The API server waits 5 s for the webhook. After this wait there must be time to ask the leader. */
+const PATIENCE_MS = 3_000;
+/** A policy counts as new for so long. Its creationTimestamp has whole seconds. */
+const NEW_MS = 3_000;
+
+/**
+ * Answers with the policies that the watch knows. If none of them selects the pod, the API server is asked, since the watch may be late.
+ *
+ * Helm creates a chart's policy after its Deployment. So a pod may have to wait up to 3 s, for two things:
+ * - its policy: without it, the pod would never get a sidecar;
+ * - the operator's first pass over the policy. It puts the CA into the namespace, without which the sidecar could not connect for a minute, and finds out how
+ *   much room the sources need.
+ */
+export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
+  const mayList = openBucket(LISTS, clock);
+  const wait = openPatience(clock);
+  const moment = () => new Promise<void>((resolve) => clock.after(MOMENT_MS, resolve));
+  const listed = oneAtATime(async (namespace) => {
+    const found = mayList() ? await list(namespace) : null;
+    if (found !== null) return found;
+    await moment();
+    return known(namespace);
+  });
+  const isNew = ({ metadata }: ReloadPolicy) => clock.now() - Date.parse(metadata.creationTimestamp ?? '') < NEW_MS;
+  return async (namespace, pod, isHurried = false) => {
+    if (isHurried) return known(namespace);
+    const end = clock.now() + PATIENCE_MS;
+    const selecting = (policies: readonly ReloadPolicy[]) => claimsOf(pod.metadata?.labels ?? {}, policies);
+    let policies = known(namespace);
+    if (selecting(policies).length === 0) policies = await listed(namespace);
+    if (selecting(policies).length === 0 && !isJob(pod.spec)) {
+      await wait(namespace, makerOf(pod), end, () => selecting(known(namespace)).length > 0);
+      policies = known(namespace);
+    }
+    // A new policy may be the first of several that are created together.
+    while (selecting(policies).some(isNew) && clock.now() < end) {
+      await moment();
+      if (selecting(known(namespace)).length <= selecting(policies).length) break;
+      policies = known(namespace);
+    }
+    if (selecting(policies).every(isReplacing)) return policies;
+    const unseen = selecting(policies).filter((policy) => !isReplacing(policy) && isUnseen(policy));
+    for (const { metadata } of unseen)
+      await wait(namespace, metadata.uid, end, () =>
+        known(namespace).some((policy) => policy.metadata.uid === metadata.uid && !isUnseen(policy)),
+      );
+    return unseen.length === 0 ? policies : newest(policies, known(namespace));
+  };
+}
+
+/** The operator has not made its first pass over the policy. */
+function isUnseen({ status }: ReloadPolicy): boolean {
+  return status?.observedGeneration === 0;
+}
+
+function newest(policies: readonly ReloadPolicy[], known: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
+  return policies.map((policy) => known.find(({ metadata }) => metadata.uid === policy.metadata.uid) ?? policy);
+}
+
+/** The same for all pods of a workload, such as `web-`, whatever their template. */
+function makerOf({ metadata: { name, generateName, labels } = {} }: Pod): string {
+  const hash = labels?.[TEMPLATE_HASH];
+  const maker = generateName ?? name ?? '';
+  return hash === undefined ? maker : maker.replace(`${hash}-`, '');
+}
+
+/** Calls `read` once at a time for each key. All who ask meanwhile share the next call, which begins after they asked. So a thousand pods cost two or three calls. */
+function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Promise<T> {
+  const running = new Map<string, Promise<unknown>>();
+  const next = new Map<string, Promise<T>>();
+  const begin = (key: string): Promise<T> => {
+    const result = read(key);
+    const over = result.then(
+      () => {},
+      () => {},
+    );
+    running.set(key, over);
+    void over.then(() => running.get(key) === over && running.delete(key));
+    return result;
+  };
+  return (key) => {
+    const under = running.get(key);
+    if (under === undefined) return begin(key);
+    const shared =
+      next.get(key) ??
+      under.then(() => {
+        next.delete(key);
+        return begin(key);
+      });
+    next.set(key, shared);
+    return shared;
+  };
+}
+
+/** Waits until `holds` is true, or until `end`. After a wait in vain, the same `whose` does not wait again for an hour. */
+export type Patience = (namespace: string, whose: string, end: number, holds: () => boolean) => Promise<void>;
+
+const STEP_MS = 50;
+/** Each wait keeps a connection of the API server's busy, and other reviews need some, too. */
+const MOST_AT_ONCE = { ofAll: 64, ofNamespace: 32 };
+const IN_VAIN = { most: 10_000, forMs: 3_600_000 };
+/** A namespace and a name. Whoever reaches the webhook may send longer ones, which nobody has. */
+const LONGEST = 512;
+
+export function openPatience(clock: Pick<Clock, 'now' | 'after'>): Patience {
+  const inVain = openExpiring<true>(IN_VAIN.most, clock.now);
+  const waiting: string[] = [];
+  const isFull = (namespace: string) =>
+    waiting.length >= MOST_AT_ONCE.ofAll || waiting.filter((it) => it === namespace).length >= MOST_AT_ONCE.ofNamespace;
+  return async (namespace, whose, end, holds) => {
+    const key = `${namespace}/${whose}`;
+    if (holds() || isFull(namespace) || key.length > LONGEST || inVain.get(key)) return;
+    waiting.push(namespace);
+    while (clock.now() < end && !holds()) await new Promise<void>((resolve) => clock.after(STEP_MS, resolve));
+    waiting.splice(waiting.indexOf(namespace), 1);
+    // `whose` may be a piece of a long text, and would keep all of it in memory.
+    if (!holds()) inVain.set(copyOf(key), true, clock.now() + IN_VAIN.forMs);
+  };
+}

@@ -1,0 +1,114 @@
+/** `releases: Canary`: new pods of a release wait for the first one. Nothing may wait for long where nobody leads. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { HELD_LABEL, TEMPLATE_HASH, WAVE_GATE } from '../../lib/kube/pod-marks.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { templateOf } from '../../lib/kube/workloads.ts';
+import type { Clock, Log } from '../../lib/process/process.ts';
+import { provesReleases, provingPolicy } from '../../lib/inject/claim.ts';
+import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { AskHold } from './slots/ask-slot.ts';
+
+/**
+ * Whether a new pod has to wait for the first one of its release. The leader knows. If it does not answer, pods wait of which the status says so. If nobody leads, these
+ * are only pods of a release that failed.
+ */
+export function openHolding(
+  askHold: AskHold,
+  nobodyLeads: () => boolean,
+): (pod: Pod, policies: readonly ReloadPolicy[], isHurried?: boolean) => Promise<boolean> {
+  return async ({ metadata = {}, spec }, policies, isHurried = false) => {
+    const policy = provingPolicy(metadata.labels ?? {}, policies);
+    const template = templateOf(metadata);
+    // The API server takes no pod that has both a node and a gate.
+    if (policy === null || template === null || spec.nodeName !== undefined || !isOfDeployment(metadata)) return false;
+    const answer = await askHold({ policy: policy.metadata.uid, template, ...(isHurried && { isHurried }) });
+    if (answer !== 'away') return answer;
+    return heldIn(policy).some((held) => held.template === template && (held.state === 'Failed' || !nobodyLeads()));
+  };
+}
+
+export function heldPod(pod: Pod): Pod {
+  const { metadata, spec } = pod;
+  const others = (spec.schedulingGates ?? []).filter(({ name }) => name !== WAVE_GATE);
+  return {
+    ...pod,
+    metadata: { ...metadata, labels: { ...metadata?.labels, [HELD_LABEL]: 'true' } },
+    spec: { ...spec, schedulingGates: [...others, { name: WAVE_GATE }] },
+  };
+}
+
+function isOfDeployment({ ownerReferences = [] }: NonNullable<Pod['metadata']>): boolean {
+  return ownerReferences.some(({ kind, controller }) => kind === 'ReplicaSet' && controller === true);
+}
+
+function heldIn({ status }: ReloadPolicy) {
+  return (status?.releases ?? []).filter(({ state }) => state !== 'Passed');
+}
+
+type FreeingOptions = {
+  readonly askHold: AskHold;
+  readonly policies: () => readonly ReloadPolicy[];
+  readonly kube: Pick<Kube, 'remove'>;
+  readonly clock: Pick<Clock, 'now' | 'after'>;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+};
+
+const NOT_FREED = 'pods that wait for a release could not be freed yet';
+const EVERY_MS = 10_000;
+/** Another leader comes sooner than that. */
+const AWAY_MS = 120_000;
+
+/**
+ * If nobody has led for two minutes, deletes the pods that wait: no node has them yet, and their ReplicaSet makes others, which do not wait. So the webhook needs no
+ * right to read pods. Pods of a release that failed go on waiting.
+ */
+export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: FreeingOptions): {
+  readonly nobodyLeads: () => boolean;
+  readonly stop: () => void;
+} {
+  /** A policy may be deleted while nobody leads. */
+  const namespaces = new Set<string>();
+  let awaySince: number | null = null;
+  let isStopped = false;
+  let cancel = clock.after(EVERY_MS, look);
+  const nobodyLeads = () => awaySince !== null && clock.now() >= awaySince + AWAY_MS;
+  return {
+    nobodyLeads,
+    stop: () => {
+      isStopped = true;
+      cancel();
+    },
+  };
+
+  function look(): void {
+    void lookOnce()
+      .catch((error: unknown) => log.warn({ because: String(error) }, NOT_FREED))
+      .then(() => {
+        if (!isStopped) cancel = clock.after(EVERY_MS, look);
+      });
+  }
+
+  async function lookOnce(): Promise<void> {
+    const proving = policies().filter(provesReleases);
+    for (const { metadata } of proving) namespaces.add(metadata.namespace);
+    if (namespaces.size === 0) return;
+    const isLed = (await askHold({ policy: '', template: null })) !== 'away';
+    awaySince = isLed ? null : (awaySince ?? clock.now());
+    if (!nobodyLeads()) return;
+    for (const namespace of namespaces) {
+      const failed = proving
+        .filter(({ metadata }) => metadata.namespace === namespace)
+        .flatMap(heldIn)
+        .filter(({ state }) => state === 'Failed');
+      const hashes = failed.map(({ owner, template }) => template.slice(owner.replace('Deployment ', '').length + 1));
+      const labelSelector = [HELD_LABEL, ...(hashes.length > 0 ? [`${TEMPLATE_HASH} notin (${hashes.join(',')})`] : [])].join(',');
+      // A refusal in one namespace does not stop the others.
+      await kube.remove(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {}, { query: { labelSelector } }).then(
+        () => log.info({ namespace }, 'the operator has no leader: new pods no longer wait for the first pod of their release'),
+        (error: unknown) => log.warn({ namespace, because: String(error) }, NOT_FREED),
+      );
+    }
+  }
+}

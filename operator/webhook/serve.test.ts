@@ -1,0 +1,235 @@
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { Agent, request } from 'node:https';
+import { connect as connectTcp, type Socket } from 'node:net';
+import { connect, type TLSSocket } from 'node:tls';
+import { after, test } from 'node:test';
+import { testCa } from '../../sidecar/test/certificate.ts';
+import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
+import { type Clock, machineClock } from '../../lib/process/process.ts';
+import { until } from '../link/testing/a-link.ts';
+import { turnedClock } from '../link/testing/turned-clock.ts';
+
+import { bodies, type Body, serveWebhook } from './serve.ts';
+import { aReview } from '../../lib/inject/testing/a-review.ts';
+
+const authority = await makeAuthority(Date.now());
+const [first, second] = [await issue(authority, ['localhost'], Date.now()), await issue(authority, ['localhost'], Date.now())];
+
+test('reviews are answered over TLS, all on one connection as the API server keeps it', async () => {
+  const { ask, agent, sockets } = await aWebhook();
+  for (let i = 0; i < 3; i++) assert.deepEqual(await ask(aReview()), { status: 200, body: `${aReview().length} characters`, close: false });
+  assert.equal(sockets.size, 1);
+  agent.destroy();
+});
+
+const asked: [what: Parameters<Awaited<ReturnType<typeof aWebhook>>['ask']>, status: number, because: string][] = [
+  [['', { path: '/' }], 404, 'another path'],
+  [['', { method: 'GET' }], 405, 'no review'],
+  [['{', {}], 400, 'malformed'],
+  [['x'.repeat((4 << 20) + 1), {}], 413, 'more than any object has'],
+  [[`[${'{},'.repeat(100_000)}{}]`, {}], 413, 'a short text with more values than any pod has'],
+];
+
+for (const [what, status, because] of asked) {
+  test(`${status}: ${because}; the connection ends, and the next review is answered`, async () => {
+    const { ask } = await aWebhook();
+    assert.partialDeepStrictEqual(await ask(...what), { status, close: true });
+    assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
+  });
+}
+
+test('before the policies were read there is no answer, so that failurePolicy decides', async () => {
+  const { ask, state } = await aWebhook();
+  state.unready = 'waiting for the first list of policies';
+  assert.deepEqual(await ask(aReview()), { status: 503, body: 'waiting for the first list of policies', close: true });
+  state.unready = null;
+  assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
+});
+
+test('who says nothing sensible, breaks off, or hangs up in the middle harms nobody else', async () => {
+  const { ask, dial } = await aWebhook();
+  for (const words of ['garbage\r\n\r\n', 'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 100\r\n\r\n{"half":', '']) {
+    const socket = await dial();
+    const closed = once(socket, 'close');
+    socket.end(words);
+    socket.resume();
+    await closed;
+  }
+  assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
+});
+
+test('of bodies that are too much together the one that has been coming for longest is cut off, and the others are read', async () => {
+  const whileHeld = bodies(100, 150);
+  const read = (request: Parameters<typeof whileHeld>[0]) => whileHeld(request, async (body) => body);
+  const [slow, quick, next] = [gated('x'.repeat(90)), gated('x'.repeat(90)), gated('x'.repeat(60))];
+  const [, readsQuick, readsNext] = [read(slow.request).catch(() => null), read(quick.request), read(next.request)];
+  slow.send();
+  await until(() => slow.isRead());
+  assert.equal(slow.isCut(), false);
+  quick.send();
+  await until(() => quick.isRead());
+  assert.equal(slow.isCut(), true);
+  next.send();
+  for (const each of [quick, next]) each.end();
+  assert.partialDeepStrictEqual(await readsQuick, { kind: 'whole', text: 'x'.repeat(90) });
+  assert.partialDeepStrictEqual(await readsNext, { kind: 'whole', text: 'x'.repeat(60) });
+});
+
+test('reviews that wait take half of the room at most: the next ones are answered without a wait', async () => {
+  const whileHeld = bodies(100, 400);
+  const hurried: boolean[] = [];
+  const waitIfAllowed = async (body: Body) => {
+    assert.equal(body.kind, 'whole');
+    hurried.push(body.isHurried);
+    if (!body.isHurried) await new Promise(() => {});
+  };
+  for (let count = 1; count <= 6; count++) {
+    const { request, send, end } = gated('x'.repeat(100));
+    void whileHeld(request, waitIfAllowed);
+    send();
+    end();
+    await until(() => hurried.length === count);
+  }
+  assert.deepEqual(hurried, [false, false, true, true, true, true]);
+});
+
+test('strangers who hold hundreds of connections, without a word, in a handshake or in a body, keep no review from its answer', async () => {
+  const { ask, port } = await aWebhook(machineClock);
+  const sockets: Socket[] = [];
+  after(() => {
+    for (const socket of sockets) socket.destroy();
+  });
+  for (const localAddress of ['127.0.0.2', '127.0.0.3', '127.0.0.4'])
+    for (const words of ['', '\x16\x03\x01\x02\x00\x01', 'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 4000000\r\n\r\n{'])
+      for (let i = 0; i < 100; i++) {
+        const to = { port, host: '127.0.0.1', localAddress };
+        const socket = words.startsWith('POST') ? connect({ ...to, rejectUnauthorized: false }) : connectTcp(to);
+        socket.on('error', () => {}).write(words);
+        sockets.push(socket);
+      }
+  await Promise.all(sockets.filter(({ connecting }) => connecting).map((socket) => once(socket, 'connect')));
+  for (let i = 0; i < 3; i++) assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
+});
+
+test('who is answered and stays is kept up to a hundred times from one address; the next ones are answered, and dial again', async () => {
+  const { port } = await aWebhook();
+  const agent = new Agent({ keepAlive: true, ca: authority.cert });
+  after(() => agent.destroy());
+  const answers = await Promise.all(
+    Array.from({ length: 110 }, async () => {
+      const asking = request({ host: 'localhost', port, path: '/inject', method: 'POST', agent });
+      asking.end(aReview());
+      const [response] = await once(asking, 'response');
+      response.resume();
+      return `${response.statusCode} ${response.headers.connection}`;
+    }),
+  );
+  assert.equal(answers.filter((it) => it === '200 keep-alive').length, 100);
+  assert.equal(answers.filter((it) => it === '200 close').length, 10);
+});
+
+test('where the API server has a certificate of its own, nobody is answered without one, also after the webhook changed its own', async () => {
+  const [clients, strangers] = [await testCa(), await testCa()];
+  const { port, webhook } = await aWebhook(turnedClock(), clients.ca);
+  const ask = async (shown: object) => {
+    const asking = request({ host: 'localhost', port, path: '/inject', method: 'POST', ca: authority.cert, agent: false, ...shown });
+    asking.end(aReview());
+    const [response] = await once(asking, 'response');
+    response.resume();
+    return response.statusCode as number;
+  };
+  for (const _time of ['before', 'after']) {
+    assert.equal(await ask(await clients.issue(['apiserver'])), 200);
+    await assert.rejects(ask({}), /alert|reset|hang up/i);
+    await assert.rejects(ask(await strangers.issue(['apiserver'])), /alert|reset|hang up/i);
+    const stranger = connect({ host: 'localhost', port, ca: authority.cert });
+    const [session] = await once(stranger, 'session');
+    stranger.destroy();
+    await assert.rejects(ask({ session }), /alert|reset|hang up/i);
+    webhook.serve(second);
+  }
+});
+
+test('another certificate is for those who connect from now on; who is connected stays so', async () => {
+  const { ask, agent, webhook, dial, sockets } = await aWebhook();
+  await ask(aReview());
+  webhook.serve(second);
+  assert.equal(serialOf(await dial()), new X509Certificate(second.cert).serialNumber);
+  assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
+  assert.equal(sockets.size, 1);
+  agent.destroy();
+});
+
+test('a replica that ends answers a while longer, so that no review is lost on its way to it, and lets go of each connection', async () => {
+  const { ask, webhook, turn } = await aWebhook();
+  assert.partialDeepStrictEqual(await ask(aReview()), { status: 200, close: false });
+  const closed = webhook.close();
+  assert.partialDeepStrictEqual(await ask(aReview()), { status: 200, close: true });
+  assert.partialDeepStrictEqual(await ask(aReview()), { status: 200, close: true });
+  turn(3_000);
+  await closed;
+  await assert.rejects(ask(aReview()), /ECONNREFUSED/);
+});
+
+async function aWebhook(clock: Clock & { readonly turn?: (ms: number) => void } = turnedClock(), clientCa: string | null = null) {
+  const state = { unready: null as string | null };
+  const webhook = await serveWebhook({
+    port: 0,
+    serving: first,
+    clientCa,
+    answer: (body) => (body === '{' ? { status: 400, body: 'malformed' } : { status: 200, body: `${body.length} characters` }),
+    unready: () => state.unready,
+    clock,
+  });
+  const { port } = webhook;
+  const turn = (ms: number) => clock.turn?.(ms);
+  const agent = new Agent({ keepAlive: true, ca: authority.cert });
+  const sockets = new Set<unknown>();
+  after(async () => {
+    agent.destroy();
+    const closed = webhook.close();
+    turn(3_000);
+    await closed;
+  });
+  const ask = async (body: string, { path = '/inject', method = 'POST' } = {}) => {
+    const asking = request({ host: 'localhost', port, path, method, agent, headers: { 'content-length': Buffer.byteLength(body) } });
+    // Whoever sends too much may be answered, and cut off, before it has sent it all.
+    asking.on('socket', (socket) => sockets.add(socket)).on('error', () => {});
+    asking.end(body);
+    const [response] = await once(asking, 'response');
+    let text = '';
+    for await (const chunk of response) text += chunk;
+    return { status: response.statusCode as number, body: text, close: response.headers.connection === 'close' };
+  };
+  const dial = async () => {
+    const socket = connect({ host: 'localhost', port, ca: authority.cert });
+    socket.on('error', () => {});
+    await once(socket, 'secureConnect');
+    return socket;
+  };
+  return { webhook, port, turn, state, agent, sockets, ask, dial };
+}
+
+function serialOf(socket: TLSSocket): string {
+  const { serialNumber } = socket.getPeerCertificate();
+  socket.destroy();
+  return serialNumber;
+}
+
+/** A request whose body comes, and ends, when the test says so. */
+function gated(text: string) {
+  const { promise: sent, resolve: send } = Promise.withResolvers<void>();
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+  let [isRead, isCut] = [false, false];
+  async function* body() {
+    await sent;
+    yield Buffer.from(text);
+    isRead = true;
+    await ended;
+  }
+  const request = Object.assign(body(), { destroy: () => (isCut = true) }) as unknown as IncomingMessage;
+  return { request, send, end, isRead: () => isRead, isCut: () => isCut };
+}

@@ -1,0 +1,172 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer } from 'node:https';
+import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { openWeighing } from '../../lib/kube/json-weight.ts';
+import type { Serving } from '../../lib/pki/certificates.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { type Limits, openFront } from '../../lib/http/listener.ts';
+import type { Answer } from './webhook.ts';
+
+export type ServeOptions = {
+  /** 0 takes a free one. */
+  readonly port: number;
+  readonly serving: Serving;
+  /** CAs in PEM. The API server must show a certificate of one of them. Null: everybody who reaches the port is answered. */
+  readonly clientCa: string | null;
+  /** `isHurried`: the review must not wait for a policy or for a pass of the leader. */
+  readonly answer: (body: string, isHurried: boolean) => Promise<Answer> | Answer;
+  /** Why reviews cannot be answered yet; null where they can. */
+  readonly unready: () => string | null;
+  readonly clock: Clock;
+};
+
+export type Served = {
+  readonly port: number;
+  /** Shows another certificate to those who connect from now on. */
+  readonly serve: (serving: Serving) => void;
+  /** Answers for 3 s more, until the Service sends nobody here any more. */
+  readonly close: () => Promise<void>;
+};
+
+const PATH = '/inject';
+/**
+ * These limits hold for a connection until its first review is answered. An API server that creates hundreds of pods at once dials as often, and waits 5 s for
+ * each answer.
+ */
+export const WEBHOOK_LIMITS: Limits = {
+  perSecond: 400,
+  burst: 800,
+  atOnce: 256,
+  atOnceFromOne: 128,
+  waiting: 4096,
+  waitingFromOne: 1024,
+  withinMs: 5_000,
+  unhurriedMs: 500,
+};
+/** So many connections stay open. An API server keeps 25. Where a connection is not kept, the API server dials again. */
+const KEPT = { most: 300, fromOne: 100 };
+/** The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be lost. */
+const TIMES = { headersTimeout: 5_000, requestTimeout: 5_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 120_000 };
+const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: 5_000 } as const;
+/** After this time no node sends connections to a pod that ends. */
+const LINGER_MS = 3_000;
+
+/**
+ * Serves `POST /inject` for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
+ * gets in without a sidecar while the policies are not read yet.
+ */
+export async function serveWebhook({ port, serving, clientCa, answer, unready, clock }: ServeOptions): Promise<Served> {
+  const whileHeld = bodies();
+  let isEnding = false;
+  const tls = { ...TLS, ...(clientCa !== null && { ca: clientCa, requestCert: true, rejectUnauthorized: false }) };
+  const server = createServer({ ...TIMES, ...tls, ...serving }, (request, response) => {
+    if (clientCa !== null && !(request.socket as TLSSocket).authorized) return void request.socket.destroy();
+    respond(request).then(
+      (answered) => say(request, response, answered),
+      // The body was cut off.
+      () => response.destroy(),
+    );
+  });
+  server.on('tlsClientError', (_error, socket) => socket.destroy());
+  // The server does not listen itself, and only this event starts its timers.
+  server.emit('listening');
+  const kept = keeper(KEPT);
+  const front = await openFront({ port, limits: WEBHOOK_LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
+  return {
+    port: front.port,
+    serve: (next) => server.setSecureContext({ ...tls, ...next }),
+    close: async () => {
+      isEnding = true;
+      await new Promise<void>((resolve) => clock.after(LINGER_MS, resolve));
+      server.close();
+      await front.close();
+    },
+  };
+
+  async function respond(request: IncomingMessage): Promise<{ readonly status: number; readonly body: string }> {
+    if (request.url?.replace(/\?.*/, '') !== PATH) return { status: 404, body: `there is ${PATH}\n` };
+    if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
+    const because = unready();
+    if (because !== null) return { status: 503, body: because };
+    return await whileHeld(request, async (body) =>
+      body.kind === 'whole' ? await answer(body.text, body.isHurried) : { status: body.status, body: body.because },
+    );
+  }
+
+  /** Sends the answer. The connection is kept for the next review, unless there was an error, we are ending, or too many are kept. */
+  function say(
+    { socket }: IncomingMessage,
+    response: ServerResponse,
+    { status, body }: { readonly status: number; readonly body: string },
+  ) {
+    const isKept = status === 200 && !isEnding && kept(socket);
+    if (isKept) response.once('finish', () => front.entered(socket));
+    const close = isKept ? {} : { connection: 'close' };
+    response.writeHead(status, { 'content-type': status === 200 ? 'application/json' : 'text/plain', ...close }).end(body);
+  }
+}
+
+/** Decides whether a connection is kept. One address may have fewer than all together. */
+function keeper({ most, fromOne }: typeof KEPT): (socket: Socket) => boolean {
+  const kept = new Map<Socket, string>();
+  return (socket) => {
+    if (kept.has(socket)) return true;
+    const from = socket.remoteAddress ?? '';
+    if (kept.size >= most || [...kept.values()].filter((other) => other === from).length >= fromOne) return false;
+    kept.set(socket, from);
+    socket.once('close', () => kept.delete(socket));
+    return true;
+  };
+}
+
+export type Body =
+  | { readonly kind: 'whole'; readonly text: string; readonly isHurried: boolean }
+  | { readonly kind: 'refused'; readonly status: 413 | 503; readonly because: string };
+
+/** By `weighJson`. The API server accepts objects of up to 3 MiB, and a pod with 3,000 variables weighs about 1 MiB. */
+const MOST = 4 << 20;
+/** Of all that are being read or answered: whoever reaches the port may send some, and an answer may wait for the leader. */
+const MOST_HELD = 16 << 20;
+
+type Held = { readonly isRead: boolean; readonly size: number };
+
+/**
+ * Reads bodies that are bounded, each and together, until each is answered. Where all are too much, the one that has been coming for longest is cut off; where
+ * none is coming, the new one is. Reviews that wait get only half of the room: else four of them could keep all others out.
+ */
+export function bodies(most = MOST, mostHeld = MOST_HELD) {
+  /** The oldest first. */
+  const held = new Map<IncomingMessage, Held>();
+  const heldBytes = () => [...held.values()].reduce((sum, { size }) => sum + size, 0);
+
+  return async <T>(request: IncomingMessage, answer: (body: Body) => Promise<T>): Promise<T> => {
+    held.set(request, { isRead: false, size: 0 });
+    try {
+      return await answer(await read(request));
+    } finally {
+      held.delete(request);
+    }
+  };
+
+  async function read(request: IncomingMessage): Promise<Body> {
+    const chunks: Buffer[] = [];
+    const weigh = openWeighing();
+    let size = 0;
+    for await (const chunk of request as AsyncIterable<Buffer>) {
+      size = weigh(chunk);
+      if (size > most) return { kind: 'refused', status: 413, because: `a review may take at most ${most} bytes of memory` };
+      held.set(request, { isRead: false, size });
+      // An API server sends all at once, within a few ms: whoever is slow makes room for it.
+      while (heldBytes() > mostHeld) {
+        const [slowest] = [...held].find(([, { isRead }]) => !isRead) ?? [request];
+        held.delete(slowest);
+        if (slowest === request) return { kind: 'refused', status: 503, because: 'too many reviews at once' };
+        slowest.destroy();
+      }
+      chunks.push(chunk);
+    }
+    held.set(request, { isRead: true, size });
+    return { kind: 'whole', text: Buffer.concat(chunks).toString('utf8'), isHurried: heldBytes() > mostHeld / 2 };
+  }
+}

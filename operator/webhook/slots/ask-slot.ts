@@ -1,0 +1,125 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Agent, request } from 'undici';
+import type { z } from 'zod';
+import { HOLD_PATH, HoldAnswer, type HoldQuestion, PLACE_PATH, PlaceAnswer, type PlaceQuestion } from './slot-question.ts';
+
+export type LeaderOptions = {
+  /** The leader's port for places: `https://fleet-reload.fleet-reload-system.svc:9443`. */
+  readonly origin: string;
+  /** The name in its certificate. */
+  readonly servername: string;
+  /** Who signs that certificate, and the token by which the leader knows the webhook. Null: not known yet. */
+  readonly access: () => { readonly ca: string; readonly token: string } | null;
+  readonly timeoutMs: number;
+};
+
+/** The leader's answer; `away` where none comes in time. `isForRollout`: the pod may have a place in a wave, and waits while the leader changes. */
+export type AskPlace = (question: PlaceQuestion, isForRollout?: boolean) => Promise<PlaceAnswer | 'away'>;
+export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
+
+/** As many pods as wait for a place at the same time: a new template waits for the leader's next pass. */
+const CONNECTIONS = 64;
+
+/**
+ * The first pod of a new template waits for the leader's next pass: else a release may reach all pods, or begin with old config. In the middle of a rollout a pod waits
+ * for another leader, too: a pod that starts on stable is replaced once more. The API server waits longer still.
+ */
+const PATIENT_TIMES = 3.5;
+/** Without this answer, a release may reach all pods. */
+const HOLD_TIMES = 2.5;
+/** Between two tries while no replica leads. */
+const AGAIN_MS = 100;
+/** If nobody has led for so long, no pod waits for a leader. */
+const CHANGE_MS = 10_000;
+
+type Asking<T> = {
+  readonly path: string;
+  readonly question: object;
+  readonly answers: z.ZodType<T>;
+  readonly withinMs: number;
+  /** Asks until somebody leads. */
+  readonly isPatient: boolean;
+};
+
+type Line = { readonly ca: string; readonly agent: Agent };
+
+/** Asks the leader, who alone gives places, and knows which new pods wait. */
+export function openLeaderAsking({ origin, servername, access, timeoutMs }: LeaderOptions): {
+  readonly askPlace: AskPlace;
+  readonly askHold: AskHold;
+} {
+  let line: Line | null = null;
+  let awaySince: number | null = null;
+  /** Until then, a review whose first question took all its time may ask the second one. */
+  let hurriedUntil = 0;
+  return {
+    askPlace: (question, isForRollout = false) => {
+      const isPatient = isForRollout && (awaySince === null || performance.now() < awaySince + CHANGE_MS);
+      return askLeader({
+        path: PLACE_PATH,
+        question,
+        answers: PlaceAnswer,
+        withinMs: timeoutMs * (isPatient || awaySince === null ? PATIENT_TIMES : 1),
+        isPatient,
+      });
+    },
+    askHold: (question) => askLeader({ path: HOLD_PATH, question, answers: HoldAnswer, withinMs: holdMs(), isPatient: false }),
+  };
+
+  /** One review may ask for a place and then this, and the API server waits for 5 s in all. */
+  function holdMs(): number {
+    return timeoutMs * (performance.now() < hurriedUntil ? 1 : HOLD_TIMES);
+  }
+
+  async function askLeader<T>(asking: Asking<T>): Promise<T | 'away'> {
+    const signal = AbortSignal.timeout(asking.withinMs);
+    // The first try may go to a replica that leads no more.
+    for (let tries = 0; (tries < 2 || asking.isPatient) && !signal.aborted; tries++) {
+      const known = access();
+      if (known === null) return 'away';
+      const present = lineFor(known.ca);
+      const answer = await ask(present, known.token, asking, signal).catch(() => 'away' as const);
+      if (answer !== 'away') {
+        awaySince = null;
+        return answer === 'busy' ? 'away' : answer;
+      }
+      // Connections stay with the pod that they were made to. New ones go to the leader.
+      hangUp(present);
+      if (asking.isPatient) await sleep(AGAIN_MS);
+    }
+    awaySince ??= performance.now();
+    if (asking.withinMs > timeoutMs * HOLD_TIMES) hurriedUntil = performance.now() + timeoutMs;
+    return 'away';
+  }
+
+  /** `busy`: the leader is there, and the policy's namespace has asked too often. */
+  async function ask<T>(
+    { agent }: Line,
+    token: string,
+    { path, question, answers }: Asking<T>,
+    signal: AbortSignal,
+  ): Promise<T | 'away' | 'busy'> {
+    const { statusCode, body } = await request(`${origin}${path}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
+      body: JSON.stringify(question),
+      dispatcher: agent,
+      signal,
+    });
+    const text = await body.text();
+    if (statusCode === 429) return 'busy';
+    return statusCode === 200 ? answers.parse(JSON.parse(text)) : 'away';
+  }
+
+  function lineFor(ca: string): Line {
+    if (line?.ca === ca) return line;
+    if (line !== null) hangUp(line);
+    line = { ca, agent: new Agent({ connect: { ca, servername, timeout: timeoutMs }, connections: CONNECTIONS }) };
+    return line;
+  }
+
+  function hangUp(old: Line): void {
+    if (line === old) line = null;
+    void old.agent.close().catch(() => {});
+  }
+}

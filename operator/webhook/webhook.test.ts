@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Injection } from '../../lib/inject/inject.ts';
+import type { Pinning } from './pinning.ts';
+import type { Pod } from '../../lib/inject/pod-spec.ts';
+import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { aPod, aReview, answerIn } from '../../lib/inject/testing/a-review.ts';
+import { openWebhook } from './webhook.ts';
+
+const injected = { ...aPod, spec: { ...aPod.spec, shareProcessNamespace: true } };
+
+test('a pod that a policy has is answered with the patch that injects it, and its maker is told what shared processes mean', async () => {
+  const { answer, results, logged } = aWebhook({ kind: 'injected', policy: 'web', pod: injected });
+  const { status, body } = await answer(aReview());
+  assert.equal(status, 200);
+  const { warnings, ...said } = answerIn(body);
+  assert.match(String(warnings), /^fleet-reload set shareProcessNamespace: true, for the signal of its policy: /);
+  assert.deepEqual(said, {
+    uid: 'review-1',
+    allowed: true,
+    patchType: 'JSONPatch',
+    patch: [{ op: 'add', path: '/spec/shareProcessNamespace', value: true }],
+  });
+  assert.deepEqual(results, ['injected']);
+  assert.deepEqual(logged, [{ level: 'info', result: 'injected', namespace: 'shop', pod: 'web-7d9c5b-…', policy: 'web', tookMs: 0 }]);
+});
+
+test('a pod that is injected already is asked about once more where another webhook changed it, and stays as it is', async () => {
+  const { answer, results } = aWebhook({ kind: 'injected', policy: 'web', pod: aPod });
+  assert.equal(answerIn((await answer(aReview())).body).patch, null);
+  assert.deepEqual(results, ['unchanged']);
+});
+
+test('a pod that is refused is let in as it is, with a warning, and a line in the log', async () => {
+  const { answer, results, logged } = aWebhook({ kind: 'refused', policy: 'web', because: 'container nginx mounts by subPath' });
+  const { allowed, patch, warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata: { name: 'web-1' } } }))).body);
+  assert.equal(allowed, true);
+  const marked = { 'fleetreload.dev/left-out': 'web: container nginx mounts by subPath' };
+  assert.deepEqual(patch, [{ op: 'add', path: '/metadata/annotations', value: marked }], 'status repeats the reason');
+  assert.deepEqual(warnings, ['fleet-reload leaves this pod as it is: container nginx mounts by subPath']);
+  assert.deepEqual(results, ['refused']);
+  assert.equal(logged[0]?.level, 'warn');
+});
+
+test('a pod that asks for injection and that no policy selects: its maker is told', async () => {
+  const { answer, results } = aWebhook({ kind: 'none', because: 'no ReloadPolicy selects the pod' });
+  assert.deepEqual(answerIn((await answer(aReview())).body).warnings, [
+    'fleet-reload leaves this pod as it is: no ReloadPolicy selects the pod',
+  ]);
+  assert.deepEqual(results, ['none']);
+});
+
+test('policies of other namespaces are not asked', async () => {
+  const { answer, asked } = aWebhook({ kind: 'none', because: 'nobody' });
+  await answer(aReview({ namespace: 'garden' }));
+  assert.deepEqual(asked, ['garden']);
+});
+
+test('what is no review of a new pod is a bad request', async () => {
+  const { answer, results } = aWebhook({ kind: 'none', because: 'nobody' });
+  assert.deepEqual(await answer('{'), { status: 400, body: 'no review of a new pod: the body' });
+  assert.deepEqual(results, ['malformed']);
+});
+
+test('a fault of ours is an HTTP status, so that failurePolicy decides; it is logged, and the next review is answered', async () => {
+  const { answer, results, logged } = aWebhook(() => {
+    throw new TypeError('cannot read');
+  });
+  for (const _time of ['once', 'again']) assert.deepEqual(await answer(aReview()), { status: 500, body: 'injection failed' });
+  assert.deepEqual(results, ['failed', 'failed']);
+  assert.equal(logged[0]?.level, 'error');
+});
+
+test('what a pod and its containers are called steers no terminal', async () => {
+  const { answer, logged } = aWebhook({ kind: 'refused', policy: 'web', because: 'container a\u001b[2Jb\nc is odd' });
+  const { warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata: { name: 'p\u001b[31m' } } }))).body);
+  assert.deepEqual(warnings, ['fleet-reload leaves this pod as it is: container a\\u{1b}[2Jb\\u{a}c is odd']);
+  assert.partialDeepStrictEqual(logged, [{ pod: 'p\\u{1b}[31m', because: 'container a\\u{1b}[2Jb\\u{a}c is odd' }]);
+});
+
+test('a pod that cannot be pinned is let in as it is, and is marked with the reason', async () => {
+  const because = 'container app takes its variable A from the key c of ConfigMap web';
+  const { answer, results } = aWebhook({ kind: 'none', because: 'nobody' }, { kind: 'refused', because });
+  const metadata = {
+    labels: { app: 'web', 'controller-revision-hash': 'web-1' },
+    ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', controller: true }],
+  };
+  const { patch, warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata } }))).body);
+  assert.deepEqual(patch, [{ op: 'add', path: '/metadata/annotations', value: { 'fleetreload.dev/unpinnable': because } }]);
+  assert.deepEqual([warnings, results], [[`fleet-reload leaves this pod as it is: ${because}`], ['refused']]);
+});
+
+test('a pod that nobody makes again is never pinned: it would stay on that config for ever', async () => {
+  const { answer, results } = aWebhook({ kind: 'none', because: 'nobody' }, { kind: 'refused', because: 'it would have been pinned' });
+  const metadata = {
+    labels: { app: 'web' },
+    ownerReferences: [{ apiVersion: 'agones.dev/v1', kind: 'GameServer', name: 'match-1', controller: true }],
+  };
+  assert.deepEqual(answerIn((await answer(aReview({ object: { ...aPod, metadata } }))).body).patch, null);
+  assert.deepEqual(results, ['none']);
+});
+
+test('a pod that has to wait for the first one of its release gets a gate and a label, beside its own', async () => {
+  const { answer } = aWebhook({ kind: 'none', because: 'none' }, undefined, true);
+  const object = { ...aPod, spec: { ...aPod.spec, schedulingGates: [{ name: 'example.com/quota' }] } };
+  const { patch } = answerIn((await answer(aReview({ object }))).body);
+  assert.deepEqual(patch, [
+    { op: 'add', path: '/spec/schedulingGates/1', value: { name: 'fleetreload.dev/wave' } },
+    { op: 'add', path: '/metadata/labels/fleetreload.dev~1held', value: 'true' },
+  ]);
+});
+
+/** `pinning`: the policy restarts its pods, and this is what becomes of one. */
+function aWebhook(injection: Injection | (() => never), pinning?: Pinning, isHeld = false) {
+  const results: string[] = [];
+  const asked: string[] = [];
+  const logged: { readonly level: string }[] = [];
+  const log = (level: string) => (fields: object) => void logged.push({ level, ...fields });
+  const answer = openWebhook({
+    inject: (_pod: Pod) => [typeof injection === 'function' ? injection() : injection],
+    holds: async () => isHeld,
+    pin: async () => pinning ?? { kind: 'none', because: 'no pod restarts here' },
+    policiesFor: async (namespace) => {
+      asked.push(namespace);
+      const handle = pinning ? { restart: {} } : { signal: { process: 'nginx' } };
+      return [aPolicy({ sources: [{ configMap: { name: 'web-config' } }], handle })];
+    },
+    onAnswer: (result) => void results.push(result),
+    log: { debug: log('debug'), info: log('info'), warn: log('warn'), error: log('error') },
+    now: () => 0,
+  });
+  return { answer, results, asked, logged };
+}

@@ -1,0 +1,170 @@
+import { cut } from '../../lib/text/cut.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { escaped, firstLine } from '../../lib/text/one-line.ts';
+import type { Log } from '../../lib/process/process.ts';
+import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
+import type { Asking, Pinning } from './pinning.ts';
+import { isMadeAgain, isReplacing, replacingPolicy } from '../../lib/inject/claim.ts';
+import type { Claimants } from './find-policies.ts';
+import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
+import { heldPod } from './hold-releases.ts';
+import { answerTo, type Asked, askedIn, patchOf } from './admission-review.ts';
+import type { Pod } from '../../lib/inject/pod-spec.ts';
+import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
+import { INJECT_LABEL, LEFT_OUT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+
+export type WebhookOptions = {
+  readonly inject: (pod: Pod, policies: readonly ReloadPolicy[]) => readonly Injection[];
+  readonly policiesFor: Claimants;
+  /** Pins a pod for a policy that replaces its pods. */
+  readonly pin: (asking: Asking) => Promise<Pinning>;
+  /** Whether the pod waits for the first one of its release. */
+  readonly holds: (pod: Pod, policies: readonly ReloadPolicy[], isHurried: boolean) => Promise<boolean>;
+  readonly onAnswer: (result: Result, tookMs: number) => void;
+  readonly log: Log;
+  /** Monotonic, in ms. */
+  readonly now: () => number;
+};
+
+/**
+ * `pinned`: the pod refers to one revision's objects. `unchanged`: the pod has all it needs. `none`: no policy selects the pod. `malformed`: the request is no
+ * review of a new pod. `failed`: we made an error.
+ */
+export type Result = 'injected' | 'pinned' | 'unchanged' | 'refused' | 'none' | 'malformed' | 'failed';
+
+export type Answer = { readonly status: 200 | 400 | 500; readonly body: string };
+
+/** Answers a review, with a patch of the pod, or with the reason why it stays as it is. */
+export function openWebhook(options: WebhookOptions): (body: string, isHurried?: boolean) => Promise<Answer> {
+  const { log, onAnswer, now } = options;
+  return async (body, isHurried = false) => {
+    const since = now();
+    const { answer, result, level, fields } = await verdictOn(body, isHurried, options);
+    const tookMs = now() - since;
+    onAnswer(result, tookMs);
+    log[level]({ result, ...fields, tookMs: Math.round(tookMs * 10) / 10 }, 'pod reviewed');
+    return answer;
+  };
+}
+
+type Verdict = { readonly answer: Answer; readonly result: Result; readonly level: 'info' | 'warn' | 'error'; readonly fields: object };
+
+async function verdictOn(body: string, isHurried: boolean, options: WebhookOptions): Promise<Verdict> {
+  const asked = askedIn(body);
+  if (typeof asked === 'string')
+    return { answer: { status: 400, body: asked }, result: 'malformed', level: 'warn', fields: { because: asked } };
+  const { namespace, dryRun } = asked;
+  const pod = nameOf(asked);
+  const fields = { namespace, pod, ...(dryRun && { dryRun }) };
+  try {
+    return await injected(asked, isHurried, fields, options);
+  } catch (err) {
+    return { answer: { status: 500, body: 'injection failed' }, result: 'failed', level: 'error', fields: { ...fields, err } };
+  }
+}
+
+async function injected(
+  asked: Asked,
+  isHurried: boolean,
+  fields: object,
+  { inject, pin, policiesFor, holds }: WebhookOptions,
+): Promise<Verdict> {
+  const newPod = asked.pod as Pod;
+  const labels = newPod.metadata?.labels ?? {};
+  const policies = await policiesFor(asked.namespace, newPod, isHurried);
+  const injections = inject(newPod, policies);
+  const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
+  // One policy may pin the pod, while others give it sidecars.
+  const selecting = labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(labels, policies);
+  const claiming = selecting && isMadeAgain(newPod.metadata, selecting) ? selecting : null;
+  // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
+  const replacing = claiming && (isReplacing(claiming) || hasSidecarOf(claiming, withSidecars)) ? claiming : null;
+  const mayWait = !asked.dryRun && labels[INJECT_LABEL] !== 'false';
+  const [pinning, isHeld] = await Promise.all([
+    replacing && pin({ policy: replacing, pod: withSidecars, dryRun: asked.dryRun, isHurried }),
+    mayWait && holds(newPod, policies, isHurried),
+  ]);
+
+  const steps = [...(replacing && pinning ? [pinnedBy(replacing, pinning)] : []), ...injections.filter(isOfPolicy).map(injectedBy)];
+  const refused = steps.filter(({ result }) => result === 'refused');
+  const done = steps.find(({ result }) => result === 'pinned' || result === 'injected');
+  const none = steps.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.because) : []));
+  const left = [...none, ...steps.flatMap(({ because }) => because ?? [])];
+  const made = marked(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refused);
+  const pod = isHeld ? heldPod(made) : made;
+  const patch = patchOf(asked.pod, pod);
+  return {
+    answer: { status: 200, body: answerTo(asked, patch, done ? besides(refused, newPod, pod) : whyNone()) },
+    result: refused.length > 0 ? 'refused' : done === undefined ? 'none' : patch.length > 0 ? done.result : 'unchanged',
+    level: refused.length > 0 ? 'warn' : 'info',
+    fields: {
+      ...fields,
+      ...(steps.length > 0 && { policy: steps.map(({ policy }) => policy).join(', ') }),
+      ...(pinning?.kind === 'pinned' && { revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION] }),
+      ...(isHeld && { waits: true }),
+      ...(left.length > 0 && { because: left.join('; ') }),
+    },
+  };
+
+  /** Only a pod with our label, or one that a policy selects, gets a warning. Most pods of a namespace are neither. */
+  function whyNone(): string | null {
+    const isAsking = labels[INJECT_LABEL] === 'true' || refused.length > 0;
+    return isAsking ? `fleet-reload leaves this pod as it is: ${left.join('; ')}` : null;
+  }
+}
+
+/** What one policy did with the pod. */
+type Step = {
+  readonly policy: string;
+  /** The policy reloads the pod by a sidecar. Else it pins the pod. */
+  readonly reloads: boolean;
+  readonly result: 'injected' | 'pinned' | 'refused' | 'none';
+  readonly because?: string;
+};
+
+function pinnedBy({ metadata: { name: policy } }: ReloadPolicy, pinning: Pinning): Step {
+  const step = { policy, reloads: false, result: pinning.kind };
+  return pinning.kind === 'pinned' ? step : { ...step, because: cut(escaped(pinning.because), LONGEST_REASON) };
+}
+
+type OfPolicy = Exclude<Injection, { kind: 'none' }>;
+
+function isOfPolicy(injection: Injection): injection is OfPolicy {
+  return injection.kind !== 'none';
+}
+
+function injectedBy(injection: OfPolicy): Step {
+  const step = { policy: injection.policy, reloads: true, result: injection.kind };
+  return injection.kind === 'injected' ? step : { ...step, because: cut(escaped(injection.because), LONGEST_REASON) };
+}
+
+/** Warnings about a pod that gets a sidecar or a pin. */
+function besides(refused: readonly Step[], asked: Pod, pod: Pod): string | null {
+  const isSwitchedOn = asked.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
+  const without = refused.map(({ policy, because }) => `fleet-reload leaves policy ${policy} out of this pod: ${because}`);
+  return [...without, ...(isSwitchedOn ? [SHARED_PROCESSES] : [])].join('; ') || null;
+}
+
+/** Writes the reasons to annotations of the pod, from where they reach the status of each policy. */
+function marked(pod: Pod, refused: readonly Step[]): Pod {
+  if (refused.length === 0) return pod;
+  const unpinnable = refused.find(({ reloads }) => !reloads)?.because;
+  const leftOut = refused.flatMap(({ policy, reloads, because }) => (reloads ? `${policy}: ${because}` : [])).join('\n');
+  const annotations = {
+    ...pod.metadata?.annotations,
+    ...(unpinnable !== undefined && { [UNPINNABLE_ANNOTATION]: unpinnable }),
+    ...(leftOut !== '' && { [LEFT_OUT_ANNOTATION]: leftOut }),
+  };
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+}
+
+const NAME_MAX = 253;
+/** A reason may quote parts of the pod, which can be long. */
+const LONGEST_REASON = 1024;
+
+/** The pod's name for the log. A pod of a controller has no name yet: then `web-7d9c5b-…`. The API server has not checked it yet. */
+function nameOf({ pod }: Asked): string {
+  const { name, generateName } = (pod['metadata'] ?? {}) as { readonly name?: unknown; readonly generateName?: unknown };
+  if (typeof name === 'string' && name !== '') return firstLine(name, NAME_MAX);
+  return typeof generateName === 'string' ? `${firstLine(generateName, NAME_MAX)}…` : 'without a name';
+}

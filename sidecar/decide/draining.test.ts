@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { replaced, servingIn } from './draining.ts';
+import { findTarget } from '../handles/signal/target.ts';
+import { lookAtWorkers } from '../handles/verify-workers.ts';
+import { EMPTY_JOURNAL, type Seen } from '../state/journal.ts';
+import { addProcess, aProc } from '../test/proc.ts';
+import type { Member } from '../state/work.ts';
+
+for (const [who, title] of [
+  ['nginx, which renames its workers', 'nginx: worker process is shutting down'],
+  ['a master whose workers keep their name, as haproxy’s do', 'worker'],
+] as const)
+  test(`the third reload is proved as the first was, though each left workers that drain: ${who}`, (t) => {
+    const proc = aProc(t, [{ pid: 7, comm: 'app' }]);
+    const worker = (pid: number, cmdline = 'worker') => addProcess(proc, { pid, comm: 'app', parent: 7, cmdline });
+    const verdict = (before: Seen) => lookAtWorkers(before, 'SIGHUP', 3000, proc).kind;
+    let member: Member = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
+    let serving = [10, 11, 12];
+    serving.forEach((pid) => worker(pid));
+    for (const next of [[20, 21], [30], [40, 41]]) {
+      const found = findTarget({ signal: 'SIGHUP', process: 'app', container: null }, null, proc, 1);
+      const before = servingIn(member.journal, found.kind === 'seen' ? found.before : null);
+      assert.ok(before);
+      assert.deepEqual(
+        before.workers.map(({ pid }) => pid),
+        serving,
+      );
+      assert.equal(verdict(before), 'not yet');
+      // Each of them keeps a visitor.
+      for (const pid of serving) worker(pid, title);
+      next.forEach((pid) => worker(pid));
+      assert.equal(verdict(before), 'proved');
+      member = replaced(member, before);
+      serving = next;
+    }
+  });

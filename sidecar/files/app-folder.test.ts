@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import { test, type TestContext } from 'node:test';
+import { recover } from '../runtime/boot.ts';
+import { collect, deleteOld } from './placed-files.ts';
+import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
+import { areInPlace, swap } from './swap.ts';
+import { aVolume } from '../test/volume.ts';
+import { until } from '../../test/support/until.ts';
+
+const web = (a: string) => ({ 'configmaps/web': { a, b: 'the same' } });
+const runs = (placed: Placed): Journal => ({
+  ...EMPTY_JOURNAL,
+  booted: true,
+  good: { ...placed, proof: 'Confirmed', at: 5, attempt: '1.1', firedAt: null, tookMs: null },
+});
+const say = () => undefined;
+
+test('a program that walks the app’s folder finds each file once, though the last good ones are kept', (t) => {
+  const { put, folders, at, kept } = aVolume(t);
+  const [one, two] = [put('r1', web('1')), put('r2', web('2'))];
+  swap(folders, one);
+  swap(folders, two);
+  deleteOld(folders);
+  const walk = spawnSync('find', ['-L', at('configmaps/web'), '-name', 'a', '-not', '-path', '*/..*'], { encoding: 'utf8' });
+  assert.deepEqual(walk.stdout.trim().split('\n'), [at('configmaps/web', 'a')]);
+  assert.equal(fs.readdirSync(at('configmaps/web')).filter((name) => /^\.\.\d/.test(name)).length, 1);
+  collect(folders, [one, two]);
+  assert.equal(kept('configmaps/web').length, 2);
+});
+
+test('who watches a file itself hears that it was deleted, as with the kubelet, also of one that did not change', async (t) => {
+  const { put, folders, at } = aVolume(t);
+  const one = put('r1', web('1'));
+  swap(folders, one);
+  const gone = ['a', 'b'].map((key) => whenDeleted(t, at('configmaps/web', key)));
+  swap(folders, put('r2', web('2'), [one]));
+  assert.deepEqual(
+    gone.map((isGone) => isGone()),
+    [false, false],
+  );
+  deleteOld(folders);
+  await until('both were heard of', () => gone.every((isGone) => isGone()));
+});
+
+test('after a restart, an app’s file that was harmed is there again, from what was kept', (t) => {
+  const { put, folders, at, read } = aVolume(t);
+  const placed = put('r1', web('1'));
+  swap(folders, placed);
+  fs.writeFileSync(at('configmaps/web', 'a'), 'X');
+  const { good, unsure } = recover(runs(placed), folders, say);
+  assert.deepEqual([good?.revision, unsure, read('configmaps/web', 'a'), areInPlace(folders, placed)], ['r1', true, '1', true]);
+});
+
+/** Tells whether the watcher heard that the file went: of one that has another name left, or is moved, it would not. */
+function whenDeleted(t: TestContext, file: string): () => boolean {
+  let heard = false;
+  const watcher = fs.watch(file, (event) => (heard ||= event === 'rename'));
+  t.after(() => watcher.close());
+  return () => heard;
+}

@@ -1,0 +1,90 @@
+import fs from 'node:fs';
+import { digestOf, eachPiece, writePiece, writeWhole } from './file-bytes.ts';
+import { inVolume } from './disk-errors.ts';
+import { alongPath, type Folder, isCode, pathIn } from './folder.ts';
+import { atPlace, type Folders, folderOf, placesIn } from './volume-folders.ts';
+import type { Placed } from '../state/journal.ts';
+import type { Place } from './layout.ts';
+
+/*
+ * A container that mounts one path of a volume by subPath holds the file itself, whatever takes its name later. So these files have a folder of their
+ * own in the volume, and are written in place. Nobody promises that who reads meanwhile sees a file whole: they are written just before the app is told.
+ */
+
+/** In the volume, beside the app's folder. */
+const ALONE = 'alone';
+
+/** Writes what differs. A file that is no more stays as it was: it cannot be taken out of a container that runs. */
+export function writeAlone(folders: Folders, placed: Placed): void {
+  for (const place of mountedAlone(folders, placed)) {
+    const volume = folderOf(folders, place.volume);
+    inVolume(place.volume, () =>
+      alongNewPath(volume, `${ALONE}/${place.path}`, (into, name) => {
+        if (digestAt(into, name) === place.file.sha256) return;
+        atPlace(folders, placed, place, (from, kept) => writeInPlace(into, name, place.mode, (write) => eachPiece(from, kept, write)));
+      }),
+    );
+  }
+}
+
+export function isAloneShown(folders: Folders, placed: Placed): boolean {
+  return mountedAlone(folders, placed).every(({ volume, path, file }) => {
+    try {
+      return alongPath(folderOf(folders, volume), `${ALONE}/${path}`, digestAt) === file.sha256;
+    } catch {
+      return false;
+    }
+  });
+}
+
+function mountedAlone(folders: Folders, placed: Placed): Place[] {
+  const isIn = (path: string, mounted: string) => path === mounted || path.startsWith(`${mounted}/`);
+  return placesIn(folders, placed).filter(({ volume, path }) => folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)));
+}
+
+function alongNewPath<T>(folder: Folder, path: string, work: (into: Folder, name: string) => T): T {
+  const names = path.split('/');
+  for (let i = 1; i < names.length; i++)
+    alongPath(folder, names.slice(0, i).join('/'), (into, name) => {
+      try {
+        fs.mkdirSync(pathIn(into, name), 0o755);
+      } catch (error) {
+        if (!isCode(error, 'EEXIST')) throw error;
+      }
+    });
+  return alongPath(folder, path, work);
+}
+
+function digestAt(folder: Folder, name: string): string | null {
+  try {
+    return digestOf(folder, name);
+  } catch (error) {
+    if (isCode(error, 'ENOENT')) return null;
+    throw error;
+  }
+}
+
+/** Cut last, and only where it gets shorter: a program that maps the file would be ended by the kernel for reading beyond its end. */
+function writeInPlace(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
+  // Its owner may write to it again.
+  const writable = mode | 0o200;
+  let fd: number;
+  try {
+    fd = fs.openSync(pathIn(folder, name), fs.constants.O_WRONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK);
+  } catch (error) {
+    if (isCode(error, 'ENOENT')) return writeWhole(folder, name, writable, fill);
+    throw error;
+  }
+  try {
+    let bytes = 0;
+    fill((piece) => {
+      writePiece(fd, piece);
+      bytes += piece.length;
+    });
+    fs.ftruncateSync(fd, bytes);
+    fs.fchmodSync(fd, writable);
+    fs.fsyncSync(fd);
+  } finally {
+    fs.closeSync(fd);
+  }
+}

@@ -1,0 +1,127 @@
+import fs from 'node:fs';
+import { isAloneShown, writeAlone } from './subpath-files.ts';
+import { copyForApp, handOver } from './app-folder.ts';
+import { damageOf } from './damage.ts';
+import { inVolume } from './disk-errors.ts';
+import { eachName, type Folder, isCode, isFolder, linkTarget, pathIn, remove, removeAll } from './folder.ts';
+import { asSeen, DATA, type Folders, folderOf, placesIn } from './volume-folders.ts';
+import type { Placed } from '../state/journal.ts';
+import { topOf, type Volume } from './layout.ts';
+import { REVISION_FILE } from './staging.ts';
+
+const DATA_TMP = '..data_tmp';
+
+/** A link that is about to take its name. */
+type Link = { readonly folder: Volume & Folder; readonly temporary: string; readonly name: string; readonly target: string };
+
+/**
+ * Points every volume at these files, one right after the other. The kubelet's layout, so an app cannot tell the difference:
+ * `..data` → the timestamped folder, `key` → `..data/key`. A key that is no more really goes. A volume that shows these files already
+ * is left alone: whoever watches it would be told a second time.
+ */
+export function swap(folders: Folders, placed: Placed): void {
+  const seen = asSeen(folders);
+  const volumes = placed.folders.map((each) => ({
+    name: each.name,
+    kept: folderOf(folders, each.volume),
+    folder: folderOf(seen, each.volume),
+    tops: topsOf(folders, placed, each.volume),
+    isShown: isShown(seen, placed, each),
+  }));
+  const copied = volumes.filter(({ isShown }) => !isShown);
+  const data = volumes
+    .filter(({ folder, name }) => linkTarget(folder, DATA) !== name)
+    .map(({ folder, name }) => ({ folder, temporary: DATA_TMP, name: DATA, target: name }));
+  const keys = volumes.flatMap(({ folder, tops }) => inVolume(folder.name, () => keyLinks(folder, tops)));
+  // All that may fail for want of space comes before the first rename.
+  for (const { kept, name } of copied) inVolume(kept.name, () => copyForApp(kept, name));
+  prepare([...data, ...keys]);
+  for (const { kept, name } of copied) inVolume(kept.name, () => handOver(kept, name));
+  // Keys come last, so that none is seen before what it points at.
+  for (const link of [...data, ...keys]) inVolume(link.folder.name, () => put(link));
+  for (const { folder, tops } of volumes) {
+    inVolume(folder.name, () => {
+      removeOld(folder, tops);
+      fs.fsyncSync(folder.fd);
+    });
+  }
+  writeAlone(folders, placed);
+}
+
+/** Is it these files that every volume shows? */
+export function areInPlace(folders: Folders, placed: Placed): boolean {
+  const seen = asSeen(folders);
+  return placed.folders.every((each) => isShown(seen, placed, each)) && isAloneShown(folders, placed);
+}
+
+function isShown(seen: Folders, placed: Placed, each: Placed['folders'][number]): boolean {
+  const folder = seen.get(each.volume);
+  if (folder === undefined) return false;
+  return inVolume(each.volume, () => linkTarget(folder, DATA) === each.name && damageOf(seen, { ...placed, folders: [each] }) === null);
+}
+
+/** What a swap that was cut off leaves. */
+export function isHalfDone(name: string): boolean {
+  return name === DATA_TMP || /^\.\.key\d+_tmp$/.test(name);
+}
+
+function topsOf(folders: Folders, placed: Placed, volume: string): ReadonlySet<string> {
+  const shown = topOf(placesIn(folders, placed, volume).map(({ path }) => path));
+  // What is mounted at such a name hides what is shown there, as with the kubelet.
+  const tops = shown.difference(topOf(folderOf(folders, volume).mountPoints ?? []));
+  return placed.revision === null ? tops : tops.add(REVISION_FILE);
+}
+
+function keyLinks(folder: Volume & Folder, tops: ReadonlySet<string>): Link[] {
+  const present = new Set<string>();
+  eachName(folder, (name) => present.add(name));
+  return [...tops]
+    .map((name) => ({ folder, name, target: `${DATA}/${name}` }))
+    .filter(({ name, target }) => !present.has(name) || linkTarget(folder, name) !== target)
+    .map((link, i) => ({ ...link, temporary: `..key${i}_tmp` }));
+}
+
+function prepare(links: readonly Link[]): void {
+  const made: Link[] = [];
+  try {
+    for (const link of links) {
+      inVolume(link.folder.name, () => make(link));
+      made.push(link);
+    }
+  } catch (error) {
+    for (const { folder, temporary } of made) removeAll(folder, temporary);
+    throw error;
+  }
+}
+
+function make(link: Link): void {
+  const { folder, temporary, target } = link;
+  clearFolder(link);
+  const at = pathIn(folder, temporary);
+  try {
+    fs.symlinkSync(target, at);
+  } catch (error) {
+    if (!isCode(error, 'EEXIST')) throw error;
+    removeAll(folder, temporary);
+    fs.symlinkSync(target, at);
+  }
+}
+
+function put({ folder, temporary, name }: Link): void {
+  fs.renameSync(pathIn(folder, temporary), pathIn(folder, name));
+}
+
+/** A link takes the place of anything but a folder. One at a name that no key may have is nobody's; another one may be somebody's. */
+function clearFolder({ folder, name }: Link): void {
+  if (!isFolder(folder, name)) return;
+  if (name.startsWith('..')) return removeAll(folder, name);
+  throw new Error(
+    `volume ${JSON.stringify(folder.name)}: a folder that is not the sidecar's is in the place of ${JSON.stringify(name)}: remove it`,
+  );
+}
+
+function removeOld(folder: Folder, tops: ReadonlySet<string>): void {
+  eachName(folder, (name) => {
+    if (!tops.has(name) && linkTarget(folder, name) === `${DATA}/${name}`) remove(folder, name);
+  });
+}

@@ -1,0 +1,143 @@
+import { type Fields, integer, list, object, path, sourcePath, string } from '../handles/frame-fields.ts';
+import { PLAIN, readAccess } from '../handles/access.ts';
+import { readHandle } from '../handles/index.ts';
+import {
+  type Assign,
+  contentOf,
+  type Epoch,
+  type FileEntry,
+  type FromOperator,
+  type Handle,
+  MAX_LIST_BYTES,
+  MAX_REVISION_BYTES,
+  MAX_REVISION_FILES,
+  MAX_TEXT_BYTES,
+  type Question,
+  type Verify,
+} from '../../lib/protocol/protocol.ts';
+
+/**
+ * A text frame of the operator. Null for a kind that this version does not know; what is malformed throws a sentence for the close frame.
+ * Keys are judged where files are made, so that a bad one is a refusal.
+ */
+export function fromOperator(text: string): FromOperator | null {
+  if (text.length > MAX_TEXT_BYTES) throw new Error(`a text frame of more than ${MAX_TEXT_BYTES} bytes`);
+  const frame = object(json(text), 'frame');
+  switch (frame['type']) {
+    case 'assign':
+      return assign(frame);
+    case 'question':
+      return question(frame);
+    case 'ca':
+      return { type: 'ca', pem: string(frame['pem'], 'pem', MAX_TEXT_BYTES) };
+  }
+  return null;
+}
+
+/** Node's own words would quote the frame. */
+function json(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new Error('a text frame that is no JSON');
+  }
+}
+
+function assign(frame: Fields): Assign {
+  const content = string(frame['content'], 'content', 128);
+  const files = frame['list'] === undefined ? filesOf(frame['files'], content) : [];
+  return {
+    type: 'assign',
+    epoch: epoch(frame['epoch']),
+    revision: string(frame['revision'], 'revision', 253),
+    content,
+    attempt: string(frame['attempt'], 'attempt', 64),
+    sources: list(frame['sources'], 'sources', 64).map(sourcePath),
+    files,
+    ...(frame['list'] !== undefined && { list: whereListed(object(frame['list'], 'list')) }),
+    ...(frame['enclosed'] !== undefined && { enclosed: enclosed(object(frame['enclosed'], 'enclosed')) }),
+    handle: handle(object(frame['handle'], 'handle')),
+    timeoutMs: integer(frame['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
+    containerId: frame['containerId'] === null ? null : string(frame['containerId'], 'containerId', 256),
+    appRuns: frame['appRuns'] !== false,
+  };
+}
+
+/** The list that an assignment named, as it came. */
+export function filesIn(text: string, content: string): readonly FileEntry[] {
+  return filesOf(json(text), content);
+}
+
+function filesOf(value: unknown, content: string): readonly FileEntry[] {
+  const files = list(value, 'files', MAX_REVISION_FILES).map(file);
+  if (contentOf(files) !== content) throw new Error('content is not that of the files');
+  return files;
+}
+
+function whereListed(fields: Fields): NonNullable<Assign['list']> {
+  return { sha256: digest(fields), bytes: integer(fields['bytes'], 'bytes', 1, MAX_LIST_BYTES) };
+}
+
+function digest(fields: Fields): string {
+  const sha256 = string(fields['sha256'], 'sha256', 64);
+  if (!/^[0-9a-f]{64}$/.test(sha256)) throw new Error('sha256 is not 64 hex digits');
+  return sha256;
+}
+
+function question(frame: Fields): Question {
+  return {
+    type: 'question',
+    id: integer(frame['id'], 'id', 0, Number.MAX_SAFE_INTEGER),
+    port: integer(frame['port'], 'port', 1, 65535),
+    path: path(frame['path']),
+    access: readAccess(frame).access ?? PLAIN,
+    timeoutMs: integer(frame['timeoutMs'], 'timeoutMs', 1, 60_000),
+  };
+}
+
+function file(value: unknown): FileEntry {
+  const fields = object(value, 'file');
+  return {
+    source: sourcePath(fields['source']),
+    key: string(fields['key'], 'key', 1024),
+    sha256: digest(fields),
+    bytes: integer(fields['bytes'], 'bytes', 0, MAX_REVISION_BYTES),
+    mode: integer(fields['mode'], 'mode', 0, 0o777),
+  };
+}
+
+/** Whether they are the bytes that they should be is found out where they are written. */
+function enclosed(fields: Fields): Assign['enclosed'] {
+  return Object.fromEntries(Object.entries(fields).map(([sha256, bytes]) => [sha256, string(bytes, 'enclosed', MAX_TEXT_BYTES)]));
+}
+
+/** One that this version does not know is no malformed frame: the stream stays, and the assignment is refused with what to do. */
+function handle(fields: Fields): Handle {
+  const verify = fields['verify'] === null ? null : verifyOf(object(fields['verify'], 'verify'));
+  return verify === 'unknown' ? { kind: verify, verify: null } : readHandle(fields, verify);
+}
+
+function verifyOf(fields: Fields): Verify | 'unknown' {
+  switch (fields['kind']) {
+    case 'workers':
+      return { kind: 'workers' };
+    case 'http': {
+      const equals = fields['equals'];
+      const from = equals === 'Revision' || equals === null ? equals : object(equals, 'equals');
+      return {
+        kind: 'http',
+        port: integer(fields['port'], 'port', 1, 65535),
+        path: path(fields['path']),
+        jsonPath: fields['jsonPath'] === null ? null : string(fields['jsonPath'], 'jsonPath', 1024),
+        equals: from === 'Revision' || from === null ? from : { source: sourcePath(from['source']), key: string(from['key'], 'key', 253) },
+        ...readAccess(fields),
+      };
+    }
+  }
+  return 'unknown';
+}
+
+function epoch(value: unknown): Epoch {
+  const [transitions, sequence] = list(value, 'epoch', 2);
+  return [integer(transitions, 'epoch', 0, Number.MAX_SAFE_INTEGER), integer(sequence, 'epoch', 0, Number.MAX_SAFE_INTEGER)];
+}

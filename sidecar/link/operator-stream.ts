@@ -1,0 +1,181 @@
+import { isIP } from 'node:net';
+import { type ConnectionOptions, connect as connectByTls, type TLSSocket } from 'node:tls';
+import { type ClientOptions, WebSocket } from 'ws';
+import { pauseBefore, pauseForLeader } from './backoff.ts';
+import { fromOperator } from './operator-frames.ts';
+import type { Log } from '../log/json-log.ts';
+import {
+  CHUNK_BYTES,
+  type FromOperator,
+  type FromSidecar,
+  type Hello,
+  LINK_PATH,
+  MAX_TEXT_BYTES,
+  NOT_LEADER,
+  PING_MS,
+  SUBPROTOCOL,
+} from '../../lib/protocol/protocol.ts';
+import { oneLine, reasonOf, seconds } from '../../lib/text/sentence.ts';
+
+export type Session = {
+  /** False where nobody is connected. */
+  send(frame: FromSidecar): boolean;
+  close(): void;
+};
+
+export type Link = {
+  /** HOST:PORT */
+  readonly operator: string;
+  /** Which of the pod's sidecars this is; null where it has one. */
+  readonly container: string | null;
+  /** As `ca`, read at each dial: the kubelet renews them. */
+  readonly token: () => string;
+  readonly ca: () => readonly string[];
+  readonly hello: () => Hello;
+  readonly onFrame: (frame: FromOperator) => void;
+  readonly onBytes: (piece: Uint8Array) => void;
+  readonly onLost: () => void;
+  readonly log: Log;
+  readonly random: () => number;
+  readonly silenceMs?: number;
+  readonly connectMs?: number;
+};
+
+/** An operator that came back lets its fleet in one by one, which takes 10,000 members half a minute: who dials again waits anew. */
+const HANDSHAKE_MS = 30_000;
+/** Before that, the kernel of its node answers at once. To the address of a pod that has just gone, each repetition of the first packet is lost as well. */
+const CONNECT_MS = 4_000;
+/**
+ * The operator pings. When one is so late, the stream is given up: not sooner than another leader could have taken the Lease, or the next dial
+ * would be answered by nobody.
+ */
+const SILENCE_MS = PING_MS + 20_000;
+/** A stream that ended sooner was a try in vain. */
+const LASTED_MS = 15_000;
+
+/** One stream to the operator, dialled again for as long as the sidecar runs. */
+export function session(link: Link): Session {
+  let socket: WebSocket | null = null;
+  let waiting: NodeJS.Timeout | null = null;
+  let triesInVain = 0;
+  let said = '';
+  let closed = false;
+
+  const dial = (): void => {
+    waiting = null;
+    try {
+      socket = connect(link);
+    } catch (error) {
+      return later(reasonOf(error), pauseBefore(triesInVain++, link.random()));
+    }
+    follow(socket);
+  };
+  const follow = (mine: WebSocket): void => {
+    let trouble = '';
+    let connected = false;
+    let isAstray = false;
+    const silenceMs = link.silenceMs ?? SILENCE_MS;
+    const since = performance.now();
+    let silence: NodeJS.Timeout | undefined;
+    const alive = () => {
+      silence?.refresh();
+      said = '';
+      if (!connected) link.log('info', 'connected to the operator', { event: 'Connected', operator: link.operator });
+      connected = true;
+    };
+    mine.on('open', () => {
+      silence = setTimeout(() => {
+        trouble = `the operator was silent for ${seconds(silenceMs)}`;
+        mine.terminate();
+      }, silenceMs);
+      mine.send(JSON.stringify(link.hello()));
+    });
+    mine.on('ping', alive);
+    mine.on('error', (error) => (trouble ||= oneLine(error.message)));
+    mine.on('unexpected-response', (_, response) => {
+      response.once(
+        'data',
+        (body: Buffer) => (trouble = `the operator answered ${response.statusCode}: ${oneLine(body.toString('utf8'))}`),
+      );
+      response.once('close', () => mine.terminate());
+      response.once('end', () => mine.terminate());
+      trouble = `the operator answered ${response.statusCode}`;
+      isAstray = response.statusMessage === NOT_LEADER;
+    });
+    mine.on('message', (data: Buffer, isBinary) => {
+      alive();
+      receive(link, mine, data, isBinary);
+    });
+    mine.on('close', (code, reason) => {
+      clearTimeout(silence);
+      socket = null;
+      link.onLost();
+      if (performance.now() - since > LASTED_MS) triesInVain = 0;
+      const because = oneLine(reason.toString()) || trouble || `closed with code ${code}`;
+      if (isAstray) return later(because, pauseForLeader(link.random()));
+      later(because, pauseBefore(triesInVain++, link.random()));
+    });
+  };
+  const later = (because: string, ms: number): void => {
+    if (closed) return;
+    // Once for each reason, not once for each try.
+    if (because !== said) link.log('warn', `not connected to the operator: ${because}`, { event: 'Disconnected', operator: link.operator });
+    said = because;
+    waiting = setTimeout(dial, ms);
+  };
+
+  dial();
+  return {
+    send(frame) {
+      if (socket?.readyState !== WebSocket.OPEN) return false;
+      socket.send(JSON.stringify(frame));
+      return true;
+    },
+    close() {
+      closed = true;
+      if (waiting !== null) clearTimeout(waiting);
+      socket?.terminate();
+    },
+  };
+}
+
+function connect({ operator, container, token, ca, connectMs = CONNECT_MS }: Link): WebSocket {
+  const trusted = ca();
+  if (trusted.length === 0) throw new Error('no CA yet: the ConfigMap fleetreload-ca is not mounted, or not there');
+  return new WebSocket(`wss://${operator}${LINK_PATH}${container === null ? '' : `/${container}`}`, [SUBPROTOCOL], {
+    ca: [...trusted],
+    headers: { authorization: `Bearer ${token()}` },
+    maxPayload: Math.max(CHUNK_BYTES, MAX_TEXT_BYTES),
+    maxFragments: 64,
+    perMessageDeflate: false,
+    handshakeTimeout: HANDSHAKE_MS,
+    minVersion: 'TLSv1.2',
+    // Of the ways to call it that node has, ws uses this one.
+    createConnection: ((options: ConnectionOptions) => connectWithin(connectMs, options)) as NonNullable<ClientOptions['createConnection']>,
+  });
+}
+
+/** The time begins when the name has its address: a name server may be slow. */
+function connectWithin(ms: number, options: ConnectionOptions): TLSSocket {
+  const { host = '' } = options;
+  const socket = connectByTls({ ...options, path: undefined, servername: isIP(host) ? '' : host });
+  socket.once('connectionAttempt', () => {
+    const late = setTimeout(() => socket.destroy(new Error(`nobody answers there within ${seconds(ms)}`)), ms);
+    socket.once('connect', () => clearTimeout(late));
+    socket.once('close', () => clearTimeout(late));
+  });
+  return socket;
+}
+
+function receive({ onFrame, onBytes, log }: Link, socket: WebSocket, data: Buffer, isBinary: boolean): void {
+  let frame: FromOperator | null;
+  try {
+    if (isBinary) return onBytes(data);
+    frame = fromOperator(data.toString('utf8'));
+  } catch (error) {
+    const because = reasonOf(error);
+    log('error', `a frame of the operator was not understood: ${because}`);
+    return socket.close(1008, because.slice(0, 120));
+  }
+  if (frame !== null) onFrame(frame);
+}

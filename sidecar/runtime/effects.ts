@@ -1,0 +1,186 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { damageOf } from '../files/damage.ts';
+import { collect, deleteOld } from '../files/placed-files.ts';
+import type { Folders } from '../files/volume-folders.ts';
+import { kindOf, type World } from '../handles/index.ts';
+import { verify } from '../handles/verify.ts';
+import type { Placed } from '../state/journal.ts';
+import { type Ack, type Assign, type FileEntry, inOrder, type Want } from '../../lib/protocol/protocol.ts';
+import { quoting } from '../log/quote.ts';
+import { receive, type Receiver } from '../files/receive.ts';
+import { oneLine, reasonOf, seconds } from '../../lib/text/sentence.ts';
+import { discard, stage } from '../files/staging.ts';
+import { areInPlace, swap } from '../files/swap.ts';
+import type { Effect, Result, Work } from '../state/work.ts';
+
+/** Whoever has just opened a file of the revision before reads it to its end. */
+const LAST_READ_MS = 50;
+/** A transfer that brings nothing for so long is given up. */
+const SILENCE_MS = 30_000;
+
+export type Edge = {
+  readonly folders: Folders;
+  readonly world: Omit<World, 'quote' | 'placed' | 'isBack'>;
+  /** False where nobody is connected: the next hello says it. */
+  readonly send: (frame: Want | Ack) => boolean;
+  readonly ended: (ticket: number, result: Result) => void;
+};
+
+type Around = { readonly assign: Assign; readonly placed: Placed; readonly isBack?: boolean };
+type Enclosed = NonNullable<Assign['enclosed']>;
+
+export type Effects = {
+  run(effect: Effect): void;
+  /** Files that came with the newest assignment: their bytes in base64, by their sha256. */
+  enclose(files: Enclosed): void;
+  /** A binary frame of the link. */
+  take(piece: Uint8Array): void;
+};
+
+/** Does what the member decided. What goes wrong with a file or the app is a result, never an exception. */
+export function effects(edge: Edge): Effects {
+  const { folders, world } = edge;
+  let staged: Placed | null = null;
+  let enclosed: Enclosed = {};
+  let receiving: { readonly receiver: Receiver; readonly isShared: boolean; readonly ticket: number; silence: NodeJS.Timeout } | null =
+    null;
+  let leaving = new AbortController();
+
+  const shown = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
+  /** What its app has, or had before. */
+  const around = ({ assign, placed, isBack = false }: Around): World => ({
+    ...world,
+    placed,
+    isBack,
+    quote: quoting([...shown, ...assign.sources]),
+  });
+  const unpack = (placed: Placed, lacking: readonly FileEntry[]): Result => {
+    const receiver = receive(folders, placed, lacking);
+    try {
+      let isWhole = false;
+      for (const { sha256 } of lacking) isWhole = receiver.write(Buffer.from(enclosed[sha256] ?? '', 'base64'));
+      return isWhole ? { kind: 'received' } : failed('the files in its assignment are not whole');
+    } finally {
+      enclosed = {};
+      receiver.close();
+    }
+  };
+  const silence = (ticket: number) =>
+    setTimeout(() => stopReceiving(ticket, failed(`its files did not come within ${seconds(SILENCE_MS)}`)), SILENCE_MS);
+  const stopReceiving = (ticket: number | null, result: Result | null): void => {
+    if (receiving === null) return;
+    clearTimeout(receiving.silence);
+    receiving.receiver.close();
+    receiving = null;
+    if (ticket !== null && result !== null) edge.ended(ticket, result);
+  };
+
+  const work = (ticket: number, each: Work): Result | Promise<Result> | null => {
+    switch (each.kind) {
+      case 'stage': {
+        const { placed, lacking } = stage(folders, each.assign, each.reuse, new Date(world.wallClock()));
+        staged = placed;
+        return { kind: 'staged', placed, lacking };
+      }
+      case 'receive': {
+        if (staged === null) return failed('nothing is staged');
+        if (each.lacking.every(({ sha256 }) => sha256 in enclosed)) return unpack(staged, each.lacking);
+        receiving = {
+          receiver: receive(folders, staged, each.lacking),
+          isShared: each.assign.list !== undefined,
+          ticket,
+          silence: silence(ticket),
+        };
+        edge.send({ type: 'want', epoch: each.assign.epoch, files: wanted(each.assign, each.lacking) });
+        return null;
+      }
+      case 'look':
+        return kindOf(each.assign.handle).look(each.assign.handle, each.assign.containerId, around(each), each.timeoutMs, leaving.signal);
+      case 'swap': {
+        const damage = each.checked ? null : damageOf(folders, each.to);
+        if (damage !== null) return failed(`its files were changed on the disk: ${damage}`);
+        swap(folders, each.to);
+        staged = null;
+        return sleep(LAST_READ_MS).then(() => {
+          deleteOld(folders);
+          return { kind: 'swapped' } as const;
+        });
+      }
+      case 'fire':
+        return kindOf(each.assign.handle).fire(each.assign.handle, each.before, each.timeoutMs, leaving.signal, around(each));
+      case 'verify':
+        if (each.resumed && !areInPlace(folders, each.placed)) return failed('its files are not in place');
+        return verify(each, around(each), leaving.signal);
+    }
+  };
+
+  const begin = async (ticket: number, each: Work): Promise<void> => {
+    let result: Result | null;
+    try {
+      result = await work(ticket, each);
+    } catch (error) {
+      result = failed(fileReason(error), each.kind === 'fire' || each.kind === 'verify');
+    }
+    if (result !== null) edge.ended(ticket, result);
+  };
+
+  return {
+    run(effect) {
+      switch (effect.do) {
+        case 'work':
+          return void begin(effect.ticket, effect.work);
+        case 'abandon':
+          leaving.abort();
+          leaving = new AbortController();
+          stopReceiving(null, null);
+          if (staged !== null) discard(folders, staged);
+          staged = null;
+          return;
+        case 'ack':
+          return void edge.send(effect.ack);
+        case 'collect':
+          return tidy(folders, effect.keep);
+      }
+    },
+    enclose(files) {
+      enclosed = files;
+    },
+    take(piece) {
+      // Pieces of an assignment that was left meanwhile.
+      if (receiving === null) return;
+      const { receiver, isShared, ticket } = receiving;
+      try {
+        if (isShared ? receiver.writeShared(piece) : receiver.write(piece)) return stopReceiving(ticket, { kind: 'received' });
+        clearTimeout(receiving.silence);
+        receiving.silence = silence(ticket);
+      } catch (error) {
+        stopReceiving(ticket, failed(fileReason(error)));
+      }
+    },
+  };
+}
+
+function wanted({ list, files }: Assign, lacking: readonly FileEntry[]): Want['files'] {
+  if (list === undefined) return lacking.map(({ source, key }) => ({ source, key }));
+  const places = new Map(inOrder(files).map((file, i) => [file, i]));
+  return lacking.flatMap((file) => places.get(file) ?? []);
+}
+
+/** Folders that stay a while longer cost space, and harm nobody. */
+function tidy(folders: Folders, keep: readonly Placed[]): void {
+  try {
+    collect(folders, keep);
+  } catch {
+    // It is done again after the next try.
+  }
+}
+
+function failed(because: string, told = false): Result {
+  return { kind: 'failed', because: oneLine(because, 400), told };
+}
+
+/** `ENOSPC: no space left on device, write` without what follows: a path below /proc/self/fd says nothing to anybody. */
+function fileReason(error: unknown): string {
+  const reason = reasonOf(error);
+  return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;
+}

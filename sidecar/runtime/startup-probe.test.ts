@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { answerStartup } from './startup-probe.ts';
+
+/** A sidecar's volume, and the probe as the kubelet runs it. */
+function aSidecar(t: TestContext) {
+  const root = fs.mkdtempSync(path.join(os.tmpdir(), 'startup-'));
+  t.after(() => fs.rmSync(root, { recursive: true }));
+  fs.mkdirSync(path.join(root, 'state'));
+  const probe = async () => {
+    const child = spawn(process.execPath, [path.join(import.meta.dirname, '../program.ts'), 'startup'], {
+      env: { FLEETRELOAD_ROOT: root },
+    });
+    let text = '';
+    child.stdout.on('data', (data: Buffer) => (text += data));
+    const [code] = await once(child, 'close');
+    return { code, text };
+  };
+  return { socket: path.join(root, 'state/startup.sock'), probe };
+}
+
+test('the probe waits until the app may start, and is told at once', async (t) => {
+  const { socket, probe } = aSidecar(t);
+  let asked = 0;
+  const server = answerStartup(
+    socket,
+    () => ({ ready: ++asked > 3, because: 'waiting for an assignment' }),
+    () => {},
+  );
+  t.after(() => server.close());
+  assert.deepEqual(await probe(), { code: 0, text: 'ready' });
+});
+
+test('a pod that is held says for what', async (t) => {
+  const { socket, probe } = aSidecar(t);
+  const server = answerStartup(
+    socket,
+    () => ({ ready: false, because: 'waiting for an assignment' }),
+    () => {},
+    100,
+  );
+  t.after(() => server.close());
+  assert.deepEqual(await probe(), { code: 1, text: 'waiting for an assignment' });
+});
+
+test('before the sidecar answers, and where it was killed and left its socket, the app may not start; the next sidecar answers there', async (t) => {
+  const { socket, probe } = aSidecar(t);
+  assert.match((await probe()).text, /^the sidecar does not answer yet: connect ENOENT/);
+  fs.writeFileSync(socket, '');
+  assert.partialDeepStrictEqual(await probe(), { code: 1 });
+  const server = answerStartup(
+    socket,
+    () => ({ ready: true, because: '' }),
+    () => {},
+  );
+  t.after(() => server.close());
+  assert.deepEqual(await probe(), { code: 0, text: 'ready' });
+});
