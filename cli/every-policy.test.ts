@@ -33,8 +33,8 @@ const atRest: ReloadPolicyStatus = {
   ...healthy,
   ...known,
   conditions: [ready],
-  members: { ...counts, confirmed: 0 },
-  quarantined: [{ revision: CANDIDATE, at, reason: 'MemberRefused', because: 'it was refused', rollout: 6 }],
+  pods: { ...counts, confirmed: 0 },
+  quarantined: [{ revision: CANDIDATE, at, reason: 'MemberRefused', message: 'it was refused', rollout: 6 }],
 };
 const underWay: ReloadPolicyStatus = {
   ...rolling,

@@ -1,10 +1,10 @@
 import { Command } from 'commander';
-import { openCluster } from './cluster/cluster.ts';
+import { createCluster } from './cluster/cluster.ts';
 import type { Surroundings } from './commands/command.ts';
 import { commands } from './command-table.ts';
 import type { Outcome } from './terminal/outcome.ts';
 
-export function program(surroundings: Surroundings = { open: openCluster, end }): Command {
+export function program(surroundings: Surroundings = { open: createCluster, end }): Command {
   const whole = new Command('kubectl reload')
     .usage('COMMAND')
     .description('Look at and steer the rollouts of Fleet Reload: a ConfigMap or Secret reaches one pod first, then the others.')

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { because, LISTED_BECAUSE_MAX } from './message.ts';
+import { messageField, LISTED_MESSAGE_MAX } from './message.ts';
 import { time } from './time.ts';
 
 /** Longest name of a user. */
@@ -16,11 +16,11 @@ export function by() {
     .describe("Who says so: your own user name, and no other one. Without it the write's field manager is who said it.");
 }
 
-const said = { by: by().optional(), reason: because(LISTED_BECAUSE_MAX).optional().describe('Why, for people.') };
+const said = { by: by().optional(), reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why, for people.') };
 const wave = () => z.int().min(1).max(WAVES_MAX);
 
 /** Small writes to a rollout's Reload. Each is heard once, and stands until it is taken away. */
-export const verbs = {
+export const actions = {
   abort: z.object(said).optional().describe('End the rollout: pods with the edit go back to stable, and the edit is in quarantine.'),
   pause: z.object(said).optional().describe('Hold the rollout: nobody is newly asked, and no wave opens. Take it away to go on.'),
   promote: z
@@ -37,20 +37,20 @@ export const verbs = {
   retry: z
     .object({
       by: by().optional(),
-      reason: because(LISTED_BECAUSE_MAX).min(1).describe('Why it should go well now, for people.'),
+      reason: messageField(LISTED_MESSAGE_MAX).min(1).describe('Why it should go well now, for people.'),
     })
     .optional()
     .describe('Lift the quarantine of what failed in this rollout; where the sources still say it, it is rolled out again.'),
 } as const;
 
-const Heard = z.object({
-  verb: z.enum(['abort', 'pause', 'promote', 'approve']).describe('The verb.'),
+const Acknowledged = z.object({
+  verb: z.enum(['abort', 'pause', 'promote', 'approve']).describe('The action.'),
   wave: wave().optional().describe('Of promote and approve: the wave.'),
   by: z.string().max(BY_MAX).describe('Who said it: the user where admission checked it, else the field manager of the write.'),
-  reason: because(LISTED_BECAUSE_MAX).optional().describe('Why, as it was said.'),
+  reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why, as it was said.'),
   at: time().describe('When it was heard.'),
-  refused: because(LISTED_BECAUSE_MAX).optional().describe('Why it makes no sense. Absent where it was taken up.'),
+  refused: messageField(LISTED_MESSAGE_MAX).optional().describe('Why it makes no sense. Absent where it was taken up.'),
 });
 
-/** What became of the verbs, one of each at most. */
-export const HeardVerbs = z.array(Heard).max(4);
+/** What became of the actions, one of each at most. */
+export const AcknowledgedActions = z.array(Acknowledged).max(4);

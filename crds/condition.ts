@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BECAUSE_MAX, because } from './message.ts';
+import { MESSAGE_MAX, messageField } from './message.ts';
 import { ruled, matches } from './rule.ts';
 import { time } from './time.ts';
 import { mapOf } from './unique.ts';
@@ -25,6 +25,6 @@ export function conditionOf<Type extends z.ZodType<string>>(type: Type) {
     reason: ruled(z.string().min(1).max(64), matches(/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/, 'reason must be one word')).describe(
       'The reason in one word, for programs.',
     ),
-    message: because(BECAUSE_MAX).describe('The reason in words, for people.'),
+    message: messageField(MESSAGE_MAX).describe('The reason in words, for people.'),
   });
 }

@@ -52,7 +52,7 @@ function expandedLength(text: string): number {
       .join('')
       .includes('-[:')
   )
-    return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce((all, [, least, most]) => all * timesOf(least, most), text.length);
+    return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce((all, [, least, max]) => all * timesOf(least, max), text.length);
   const openedAt: number[] = [];
   let length = 0;
   /** The length of the token or group that a count would repeat. */
@@ -73,8 +73,8 @@ function expandedLength(text: string): number {
   return length;
 }
 
-function timesOf(least = '1', most = '0'): number {
-  return Math.max(1, Number(least), Number(most));
+function timesOf(least = '1', max = '0'): number {
+  return Math.max(1, Number(least), Number(max));
 }
 
 function isRe2(text: string): boolean {

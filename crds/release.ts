@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { because, LISTED_BECAUSE_MAX } from './message.ts';
+import { messageField, LISTED_MESSAGE_MAX } from './message.ts';
 import { revisionName } from './revision.ts';
 import { templateFields } from './template.ts';
 import { time } from './time.ts';
@@ -18,5 +18,5 @@ export const Release = z.object({
   revision: revisionName('revision').optional().describe('The revision with which its pods start. Another one is another try.'),
   since: time().describe('Since when.'),
   readyAt: time().optional().describe('When the first pod was Ready. The others wait for two minutes more at most.'),
-  because: because(LISTED_BECAUSE_MAX).optional().describe('Why it failed, or why no pod waited.'),
+  message: messageField(LISTED_MESSAGE_MAX).optional().describe('Why it failed, or why no pod waited.'),
 });

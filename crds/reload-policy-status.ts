@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BECAUSE_MAX, because, LISTED_BECAUSE_MAX } from './message.ts';
+import { MESSAGE_MAX, messageField, LISTED_MESSAGE_MAX } from './message.ts';
 import { Conditions } from './condition.ts';
 import { GATES_MAX } from './gates/gates.ts';
 import { RevisionSources, revisionName, SourceKind } from './revision.ts';
@@ -8,7 +8,7 @@ import { Release, RELEASES_MAX } from './release.ts';
 import { SOURCES_MAX } from './source.ts';
 import { templateFields, TEMPLATES_MAX } from './template.ts';
 import { time } from './time.ts';
-import { BY_MAX, HeardVerbs } from './action.ts';
+import { BY_MAX, AcknowledgedActions } from './action.ts';
 
 /** Longer lists are refused by the API server: the writer keeps the newest of `quarantined`, and any of `offenders`. */
 export const QUARANTINED_MAX = 20;
@@ -21,7 +21,7 @@ export const EXEMPTIONS_MAX = 10;
 const count = () => z.int().min(0);
 const words = z.string().max(64);
 
-const Members = z.object({
+const PodCounts = z.object({
   total: count().describe('Pods that the selector matches, less those that have ended or are on their way out.'),
   managed: count().describe('Those with our sidecar. The others are never waited for.'),
   connected: count().describe('Those whose sidecar is connected.'),
@@ -44,7 +44,7 @@ const Quarantined = z.object({
   revision: revisionName('revision').describe('The revision that failed a gate.'),
   at: time().describe('When it failed.'),
   reason: words.describe('Why it failed, as a code, such as MemberRefused.'),
-  because: because(LISTED_BECAUSE_MAX).describe('Why it failed, in words; of those that failed long ago, the beginning of it.'),
+  message: messageField(LISTED_MESSAGE_MAX).describe('Why it failed, in words; of those that failed long ago, the beginning of it.'),
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe('The rollout in which it failed: on its Reload the quarantine can be lifted, by spec.retry.'),
@@ -59,7 +59,7 @@ const ObservedSource = z.object({
 
 const Offender = z.object({
   member: z.string().max(253).describe("The pod's name."),
-  because: because(LISTED_BECAUSE_MAX).describe('What it answered, or what was seen.'),
+  message: messageField(LISTED_MESSAGE_MAX).describe('What it answered, or what was seen.'),
 });
 
 const Reason = z.object({
@@ -72,21 +72,21 @@ const Reason = z.object({
     .array(z.string().max(300))
     .max(20)
     .optional()
-    .describe('Members, gates, controllers or budgets that it is about: four of them at most, except for gates.'),
+    .describe('Pods, gates, controllers or budgets that it is about: four of them at most, except for gates.'),
   by: z.string().max(BY_MAX).optional().describe('The person who wants it so.'),
   at: words.optional().describe('When it ends.'),
   limit: words.optional().describe('The limit that is reached, as the policy says it.'),
-  text: because(BECAUSE_MAX).optional().describe('What a person, an app or an API said.'),
+  text: messageField(MESSAGE_MAX).optional().describe('What a person, an app or an API said.'),
 });
 
 const Start = z.object({
   kind: z
     .enum(['Edit', 'Renewal', 'SecondTry', 'Retry', 'Undo', 'Rollback'])
     .describe(
-      'Edit: the sources changed. Renewal: a machine renewed a source. SecondTry: the first try proved nothing, since pods on stable were ill, too, or a machine has renewed a source since. Retry and Undo: a person asked for it. Rollback: a workload went back to an older template, and gets the config of that time.',
+      'Edit: the sources changed. Renewal: a machine renewed a source. SecondTry: the first try proved nothing, since pods on stable were unhealthy, too, or a machine has renewed a source since. Retry and Undo: a person asked for it. Rollback: a workload went back to an older template, and gets the config of that time.',
     ),
   by: z.string().max(BY_MAX).optional().describe('Who asked for it: a person, or a workload such as Deployment web.'),
-  reason: because(LISTED_BECAUSE_MAX).optional().describe('Why, as that person said it. Of a workload: the template.'),
+  reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why, as that person said it. Of a workload: the template.'),
 });
 
 const Renewed = z.object({
@@ -135,7 +135,7 @@ const Exemption = z.object({
     .describe(
       'Refused: the API server took no pod with them. NotStarted: the first pod with them did not start. NoImage: the image of the sidecar is not there.',
     ),
-  because: because(LISTED_BECAUSE_MAX).describe('What was seen.'),
+  message: messageField(LISTED_MESSAGE_MAX).describe('What was seen.'),
 });
 
 const ObservedEdit = z.object({
@@ -145,7 +145,7 @@ const ObservedEdit = z.object({
   pods: count().describe('Pods that started on it.'),
   ready: count().describe('Those of them that got Ready.'),
   wave: z.int().min(1).optional().describe('The wave that would have stopped it.'),
-  because: because(LISTED_BECAUSE_MAX).optional().describe('Why pods failed on it.'),
+  message: messageField(LISTED_MESSAGE_MAX).optional().describe('Why pods failed on it.'),
 });
 
 const Gate = z.object({
@@ -155,7 +155,7 @@ const Gate = z.object({
     .describe(
       'Whether it holds. Wait: not known yet. Unknown: it could not be measured. Pause: nor will it be, until a person does something.',
     ),
-  because: because(LISTED_BECAUSE_MAX).describe('What was measured.'),
+  message: messageField(LISTED_MESSAGE_MAX).describe('What was measured.'),
 });
 
 /** The operator's only memory: the planner's Progress can be restored from it without loss. `rollout` is there once it has planned. */
@@ -169,18 +169,18 @@ export const ReloadPolicyStatus = z.object({
     .describe(
       'Healthy: on stable, nothing to do. Progressing: a rollout is under way. Paused: held, by a person, a freeze, a window, or a mistake that a person has to mend. Degraded: a rollout failed.',
     ),
-  because: because(BECAUSE_MAX).optional().describe('Why this phase, such as "wave 1 of 3 bakes".'),
+  message: messageField(MESSAGE_MAX).optional().describe('Why this phase, such as "wave 1 of 3 bakes".'),
   reasons: z.array(Reason).max(8).optional().describe('The same as codes with their fields, the most important one first.'),
   wakeAt: time().optional().describe('When the operator looks again if nothing happens first.'),
   stableRevision: revisionName('stableRevision').optional().describe('The last revision that passed its last gate.'),
   stableSince: time()
     .optional()
-    .describe('When it did. Members that run something older catch up with it; what is younger than it goes back to it.'),
+    .describe('When it did. Pods that run something older catch up with it; what is younger than it goes back to it.'),
   candidateRevision: revisionName('candidateRevision').optional().describe('The revision that is rolling out. Absent between rollouts.'),
   rollout: rolloutNumber({ atLeast: 0 })
     .optional()
     .describe('Rollouts so far; the last one is the Reload <policy>-<rollout>. Recorded before that Reload is made.'),
-  outcome: Outcome.optional().describe('How the last rollout ended. Absent while it runs, and while its members return to stable.'),
+  outcome: Outcome.optional().describe('How the last rollout ended. Absent while it runs, and while its pods return to stable.'),
   wave: z
     .int()
     .min(1)
@@ -192,14 +192,14 @@ export const ReloadPolicyStatus = z.object({
   trialStartedAt: time()
     .optional()
     .describe(
-      'When two ill pods began to be replaced to compare them, one on stable and one on the candidate: no other pod was left on stable.',
+      'When two unhealthy pods began to be replaced to compare them, one on stable and one on the candidate: no other pod was left on stable.',
     ),
-  bakeStartedAt: time().optional().describe("When the open wave's last member had applied and was Ready."),
+  bakeStartedAt: time().optional().describe("When the open wave's last pod had applied and was Ready."),
   waves: WaveRecords.optional().describe('The waves that the rollout has opened, first to last.'),
-  failed: because(BECAUSE_MAX).optional().describe('Why a gate failed, where onFailure: Pause leaves it to a person what to do.'),
+  failed: messageField(MESSAGE_MAX).optional().describe('Why a gate failed, where onFailure: Pause leaves it to a person what to do.'),
   failedReason: words.optional().describe('The same as a code, such as MemberRefused.'),
-  forgiven: count().optional().describe('Failures of members that a person passed over by promote.'),
-  heard: HeardVerbs.optional().describe("What became of abort, pause, promote and approve on the rollout's Reload."),
+  forgiven: count().optional().describe('Failures of pods that a person passed over by promote.'),
+  heard: AcknowledgedActions.optional().describe("What became of abort, pause, promote and approve on the rollout's Reload."),
   undone: revisionName('undone')
     .optional()
     .describe('What the sources said when a person went to another revision: passed over until they say something else.'),
@@ -227,7 +227,7 @@ export const ReloadPolicyStatus = z.object({
     .string()
     .max(253)
     .optional()
-    .describe('The Reload whose wish, or retry, was taken up last: its name, and the beginning of its uid.'),
+    .describe('The Reload whose request, or retry, was taken up last: its name, and the beginning of its uid.'),
   gates: z
     .array(Gate)
     .max(GATES_MAX)
@@ -241,7 +241,7 @@ export const ReloadPolicyStatus = z.object({
     .max(QUARANTINED_MAX)
     .optional()
     .describe('Revisions that failed a gate: never assigned again while their content stays the same.'),
-  members: Members.optional().describe('Counts of members, written only along with a transition.'),
+  pods: PodCounts.optional().describe('Counts of pods, written only along with a transition.'),
   observedSources: z
     .array(ObservedSource)
     .max(SOURCES_MAX)
@@ -286,7 +286,7 @@ export const ReloadPolicyStatus = z.object({
     .array(Offender)
     .max(OFFENDERS_MAX)
     .optional()
-    .describe('Members that refused or failed: 20 of them, and fewer where the status would grow beyond 16 KiB.'),
+    .describe('Pods that refused or failed: 20 of them, and fewer where the status would grow beyond 16 KiB.'),
   digestKey: z
     .string()
     .max(8)

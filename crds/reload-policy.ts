@@ -14,7 +14,7 @@ import { Trigger } from './trigger.ts';
 import { Waves } from './wave.ts';
 import { Windows } from './window.ts';
 
-const Targets = z.object({ selector: Selector.describe("Which pods of the policy's own namespace are members.") });
+const Targets = z.object({ selector: Selector.describe("Which pods of the policy's own namespace are pods.") });
 
 /** Long enough for an app that runs for a minute on a bad edit, and then ends. */
 const DEFAULT_WAVES = [
@@ -31,9 +31,7 @@ const UnruledSpec = z.object({
   targets: Targets.describe('The fleet.'),
   handle: Handle.prefault({ restart: {} })
     .meta({ [UNWRITTEN]: true })
-    .describe(
-      `How the app of a member gets another revision: exactly one of restart, ${Object.keys(HANDLES).join(', ')}. Left out: restart.`,
-    ),
+    .describe(`How the app of a pod gets another revision: exactly one of restart, ${Object.keys(HANDLES).join(', ')}. Left out: restart.`),
   preflight: Preflight.prefault({}).describe(
     'Checks of an edit before the first wave. They compare it with what is stable. An edit that fails reaches no pod.',
   ),
@@ -45,11 +43,11 @@ const UnruledSpec = z.object({
   maxUnavailable: shareField('maxUnavailable', { atLeast: 1 })
     .default('25%')
     .describe(
-      'Members at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of the fleet, rounded down and at least 1.',
+      'Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of the fleet, rounded down and at least 1.',
     ),
   maxFailures: shareField('maxFailures', { atLeast: 0 })
     .default(0)
-    .describe('Members that may fail before the rollout does: a count, or a share of the fleet. With 0 the first failure rolls back.'),
+    .describe('Pods that may fail before the rollout does: a count, or a share of the fleet. With 0 the first failure rolls back.'),
   deadline: durationField('deadline', { from: '10s', upTo: '720h' })
     .default('1h')
     .describe(
@@ -101,7 +99,7 @@ const UnruledSpec = z.object({
     .max(100)
     .default(10)
     .describe(
-      'How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of wishes. Besides, those of what is in quarantine.',
+      'How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.',
     ),
 });
 
@@ -153,9 +151,9 @@ export const reloadPolicyKind: Kind = {
     { name: 'Stable', type: 'string', jsonPath: '.status.stableRevision' },
     { name: 'Candidate', type: 'string', jsonPath: '.status.candidateRevision' },
     { name: 'Wave', type: 'integer', jsonPath: '.status.wave' },
-    { name: 'Up-to-date', type: 'integer', jsonPath: '.status.members.applied' },
-    { name: 'Pods', type: 'integer', jsonPath: '.status.members.total' },
-    { name: 'Because', type: 'string', jsonPath: '.status.because', priority: 1 },
+    { name: 'Up-to-date', type: 'integer', jsonPath: '.status.pods.applied' },
+    { name: 'Pods', type: 'integer', jsonPath: '.status.pods.total' },
+    { name: 'Message', type: 'string', jsonPath: '.status.message', priority: 1 },
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };

@@ -2,9 +2,9 @@ import type { ObjectRule } from './kind.ts';
 import type { Rule } from './rule.ts';
 
 const RECORD = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'changedBy', 'because', 'by'];
-const VERBS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
+const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
 
-type Spec = { readonly rollout?: number | undefined } & Partial<Record<(typeof VERBS)[number], unknown>>;
+type Spec = { readonly rollout?: number | undefined } & Partial<Record<(typeof ACTIONS)[number], unknown>>;
 
 const isRecord = RECORD.map(
   (field): Rule<Spec> => ({
@@ -15,14 +15,14 @@ const isRecord = RECORD.map(
   }),
 );
 
-const verbsGoToRollouts: Rule<Spec> = {
-  cel: `has(self.rollout) || (${VERBS.map((verb) => `!has(self.${verb})`).join(' && ')})`,
-  message: 'abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a wish',
-  holds: (spec) => spec.rollout !== undefined || VERBS.every((verb) => spec[verb] === undefined),
+const actionsGoToRollouts: Rule<Spec> = {
+  cel: `has(self.rollout) || (${ACTIONS.map((action) => `!has(self.${action})`).join(' && ')})`,
+  message: 'abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request',
+  holds: (spec) => spec.rollout !== undefined || ACTIONS.every((action) => spec[action] === undefined),
 };
 
 /** On `spec`. */
-export const SPEC_RULES: readonly Rule<Spec>[] = [...isRecord, verbsGoToRollouts];
+export const SPEC_RULES: readonly Rule<Spec>[] = [...isRecord, actionsGoToRollouts];
 
 const BEGINS = "self.metadata.name.startsWith(self.spec.policy + '-')";
 const REST = 'self.metadata.name.substring(self.spec.policy.size() + 1)';
@@ -40,7 +40,7 @@ export const RELOAD_RULES: readonly ObjectRule[] = [
     fieldPath: '.metadata.name',
   },
   {
-    cel: `!has(oldSelf.status) || !has(oldSelf.status.outcome) || (${['abort', 'pause', 'promote', 'approve'].map((verb) => isSame(`spec.${verb}`)).join(' && ')})`,
+    cel: `!has(oldSelf.status) || !has(oldSelf.status.outcome) || (${['abort', 'pause', 'promote', 'approve'].map((action) => isSame(`spec.${action}`)).join(' && ')})`,
     message: 'the rollout has ended: of it only retry can still be said',
     fieldPath: '.spec',
   },

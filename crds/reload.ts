@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { BECAUSE_MAX, because, LISTED_BECAUSE_MAX } from './message.ts';
+import { MESSAGE_MAX, messageField, LISTED_MESSAGE_MAX } from './message.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { objectName } from './names.ts';
 import { RELOAD_RULES, SPEC_RULES } from './reload-rules.ts';
@@ -8,29 +8,29 @@ import { Outcome, rolloutNumber, WaveRecords } from './rollout.ts';
 import { ruled } from './rule.ts';
 import { templateFields, TEMPLATES_MAX } from './template.ts';
 import { time } from './time.ts';
-import { by, HeardVerbs, verbs } from './action.ts';
+import { by, AcknowledgedActions, actions } from './action.ts';
 
 export type ReloadSpec = z.output<typeof ReloadSpec>;
 export const ReloadSpec = ruled(
   z.object({
     policy: objectName('policy').describe('The name of the policy, in the same namespace.'),
-    revision: revisionName('revision').describe('The revision that was rolled out. In a wish: the one that the fleet should go to.'),
+    revision: revisionName('revision').describe('The revision that was rolled out. In a request: the one that the fleet should go to.'),
     rollout: rolloutNumber({ atLeast: 1 })
       .optional()
       .describe(
-        "The number of the rollout that the Reload records, <policy>-<rollout>. The operator's: nobody else makes one with it, and a wish has none.",
+        "The number of the rollout that the Reload records, <policy>-<rollout>. The operator's: nobody else makes one with it, and a request has none.",
       ),
     from: revisionName('from').optional().describe('The stable revision that it came from. Absent for a first one.'),
     fromSources: RevisionSources.optional().describe('What that one is made of: by it the fleet can be asked to go back there.'),
-    sources: RevisionSources.optional().describe('What the revision is made of. A wish names none: the operator knows.'),
+    sources: RevisionSources.optional().describe('What the revision is made of. A request names none: the operator knows.'),
     changedBy: z
       .string()
       .max(253)
       .optional()
       .describe('Who changed the source: the field manager of the edit, such as kubectl-client-side-apply.'),
-    because: because(BECAUSE_MAX).describe('Why it was begun, such as "the sources changed".'),
+    because: messageField(MESSAGE_MAX).describe('Why it was begun, such as "the sources changed".'),
     by: by().optional(),
-    ...verbs,
+    ...actions,
   }),
   ...SPEC_RULES,
 );
@@ -38,8 +38,8 @@ export const ReloadSpec = ruled(
 /** Receivers of messages that an operator can have, and some that it had. */
 const RECEIVERS_MAX = 64;
 
-const Members = z.object({
-  asked: z.int().min(0).describe('Members to which the revision was assigned.'),
+const PodCounts = z.object({
+  asked: z.int().min(0).describe('Pods to which the revision was assigned.'),
   applied: z.int().min(0).describe('Those that applied it.'),
   refused: z.int().min(0).describe('Those that refused it.'),
 });
@@ -57,22 +57,22 @@ const Pods = z.object({
 const sha256 = () => z.string().max(64);
 
 const Answer = z.object({
-  refused: because(BECAUSE_MAX).optional().describe('Why nothing comes of it. Absent where it was taken up.'),
+  refused: messageField(MESSAGE_MAX).optional().describe('Why nothing comes of it. Absent where it was taken up.'),
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe('The rollout that it became: the Reload <policy>-<rollout>. Absent where it became none.'),
-  reason: because(LISTED_BECAUSE_MAX).optional().describe('Of retry: the reason that was answered. Another one is another wish.'),
+  reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Of retry: the reason that was answered. Another one is another request.'),
   at: time().describe('When it was answered.'),
 });
 
 export type ReloadStatus = z.output<typeof ReloadStatus>;
 export const ReloadStatus = z.object({
-  outcome: Outcome.optional().describe('How the rollout ended. Absent while it runs, and while its members return to stable.'),
-  because: because(BECAUSE_MAX).optional().describe('Why it ended so, or what it waits for.'),
+  outcome: Outcome.optional().describe('How the rollout ended. Absent while it runs, and while its pods return to stable.'),
+  message: messageField(MESSAGE_MAX).optional().describe('Why it ended so, or what it waits for.'),
   startedAt: time().optional().describe('When it began.'),
   finishedAt: time().optional().describe('When it ended.'),
   waves: WaveRecords.optional().describe('The waves that it opened, first to last.'),
-  members: Members.optional().describe('Counts of members.'),
+  podCounts: PodCounts.optional().describe('Counts of pods.'),
   pods: Pods.optional().describe(
     'Which pods had the revision as its rollout succeeded, failed or was superseded. Absent where another leader saw that.',
   ),
@@ -85,13 +85,13 @@ export const ReloadStatus = z.object({
     .optional()
     .describe('The SHA-256 of this record, written as the rollout ended. `kubectl reload history --audit` checks it.'),
   previous: sha256().optional().describe('The digest of the record of the rollout before. Absent where that was not there.'),
-  heard: HeardVerbs.optional().describe('What became of abort, pause, promote and approve, until the rollout ended.'),
+  heard: AcknowledgedActions.optional().describe('What became of abort, pause, promote and approve, until the rollout ended.'),
   templates: z
     .array(z.object(templateFields))
     .max(TEMPLATES_MAX)
     .optional()
     .describe('The templates that the revision came with: their pods start with it. Absent where it came alone, and went out in waves.'),
-  answer: Answer.optional().describe('What became of a wish, or of retry.'),
+  answer: Answer.optional().describe('What became of a request, or of retry.'),
   messages: z
     .record(z.string(), z.string().max(16))
     .meta({ maxProperties: RECEIVERS_MAX })
@@ -105,11 +105,11 @@ export const reloadKind: Kind = {
   singular: 'reload',
   shortName: 'rl',
   description:
-    'A Reload is the record of one rollout of a policy, and where verbs are said to it. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a wish: the fleet should go to that revision, or try it again.',
+    'A Reload is the record of one rollout of a policy, and where actions are said to it. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the fleet should go to that revision, or try it again.',
   // Kubernetes' own. It bounds what the rules on the name cost.
   nameMax: 253,
   rules: RELOAD_RULES,
-  spec: ReloadSpec.describe('What was rolled out, from where, and why, which does not change; and the verbs, which may.'),
+  spec: ReloadSpec.describe('What was rolled out, from where, and why, which does not change; and the actions, which may.'),
   status: ReloadStatus.describe('How it went.'),
   columns: [
     { name: 'Policy', type: 'string', jsonPath: '.spec.policy' },

@@ -16,7 +16,7 @@ export function rolloutNumber({ atLeast }: { readonly atLeast: 0 | 1 }) {
 
 const WaveRecord = z.object({
   upTo: z.string().max(6).describe('How far the wave reached, as the policy said then: a count such as 1, or a share such as 10%.'),
-  members: z.int().min(0).describe('How many members it reached, counting the waves before it.'),
+  pods: z.int().min(0).describe('How many pods it reached, counting the waves before it.'),
   openedAt: time().describe('When the wave opened.'),
   passedAt: time().optional().describe('When its gates had held through the bake. Absent while they have not.'),
   approvedBy: z.string().max(APPROVED_BY_MAX).optional().describe('Who let it open, cut to 128 characters. Absent where nobody had to.'),

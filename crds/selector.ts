@@ -3,13 +3,13 @@ import { LABEL_KEY, LABEL_KEY_MAX, labelKey, labelValue } from './label.ts';
 import { celText, type Rule, ruled } from './rule.ts';
 import { setOf } from './unique.ts';
 
-const MOST_LABELS = 16;
+const MAX_LABELS = 16;
 
-const MatchLabels = ruled(z.record(z.string(), labelValue('matchLabels')).meta({ maxProperties: MOST_LABELS }), {
+const MatchLabels = ruled(z.record(z.string(), labelValue('matchLabels')).meta({ maxProperties: MAX_LABELS }), {
   cel: `self.all(key, key.size() <= ${LABEL_KEY_MAX} && key.matches(${celText(LABEL_KEY)}))`,
   message: "matchLabels: a key must be a label's key such as app or example.com/app",
   holds: (labels) => Object.keys(labels).every((key) => key.length <= LABEL_KEY_MAX && LABEL_KEY.test(key)),
-}).refine((labels) => Object.keys(labels).length <= MOST_LABELS, `matchLabels must have at most ${MOST_LABELS} labels`);
+}).refine((labels) => Object.keys(labels).length <= MAX_LABELS, `matchLabels must have at most ${MAX_LABELS} labels`);
 
 type Expression = z.output<typeof Expression>;
 const Expression = z.object({
@@ -29,12 +29,12 @@ const valuesFit: Rule<Expression> = {
 /** Which pods of the policy's namespace. One that would select all of them by being empty is refused. */
 export const Selector = ruled(
   z.object({
-    matchLabels: MatchLabels.optional().describe('Labels that a member must have, such as {app: checkout}.'),
+    matchLabels: MatchLabels.optional().describe('Labels that a pod must have, such as {app: checkout}.'),
     matchExpressions: z
       .array(ruled(Expression, valuesFit))
       .max(16)
       .optional()
-      .describe('Conditions on labels that a member must meet, besides matchLabels.'),
+      .describe('Conditions on labels that a pod must meet, besides matchLabels.'),
   }),
   {
     cel: '(has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)',

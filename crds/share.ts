@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { ruled } from './rule.ts';
 
-/** A count of members, or a share of the fleet. */
+/** A count of pods, or a share of the fleet. */
 export type Share = number | `${number}%`;
 
 /** 1% to 100%, in order. */
@@ -11,13 +11,13 @@ const PERCENTS: readonly string[] = Array.from({ length: 100 }, (_, i) => `${i +
  * cost for a text of 3 MB.
  */
 export const CEL_PERCENTS = JSON.stringify(PERCENTS);
-/** More members than a cluster holds. */
-const MOST = 100_000;
+/** More pods than a cluster holds. */
+const MAX = 100_000;
 
 /** `10%` → `10%`, `3` → 3, and null for what is neither. */
 export function shareOf(text: string): Share | null {
   if (isPercent(text)) return text;
-  return /^(0|[1-9][0-9]{0,5})$/.test(text) && Number(text) <= MOST ? Number(text) : null;
+  return /^(0|[1-9][0-9]{0,5})$/.test(text) && Number(text) <= MAX ? Number(text) : null;
 }
 
 /** `3` or `10%` in YAML. 0% is no share: where none is meant and allowed, it is the count 0. */
@@ -26,9 +26,9 @@ export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1
     .union([z.int(), z.string().max(32) as z.ZodType<Share & string>])
     .meta({ 'x-kubernetes-int-or-string': true, maxLength: 32 });
   return ruled(share, {
-    cel: `type(self) == int ? self >= ${atLeast} && self <= ${MOST} : self in ${CEL_PERCENTS}`,
-    message: `${field} must be a count from ${atLeast} to ${MOST}, such as 1 (no quotes), or a percent from 1% to 100%`,
-    holds: (value) => (typeof value === 'number' ? value >= atLeast && value <= MOST : isPercent(value)),
+    cel: `type(self) == int ? self >= ${atLeast} && self <= ${MAX} : self in ${CEL_PERCENTS}`,
+    message: `${field} must be a count from ${atLeast} to ${MAX}, such as 1 (no quotes), or a percent from 1% to 100%`,
+    holds: (value) => (typeof value === 'number' ? value >= atLeast && value <= MAX : isPercent(value)),
   });
 }
 

@@ -65,10 +65,10 @@ test('keywords are written in one order, whatever the order of the calls', () =>
   assert.deepEqual(Object.keys(structural(z.string().max(9).describe('words').min(1))), ['description', 'type', 'minLength', 'maxLength']);
 });
 
-for (const [title, schema, because] of [
+for (const [title, schema, message] of [
   ['a union', z.object({ a: z.array(z.union([z.string(), z.boolean()])) }), /^Error: spec\.a\[\]: anyOf has no structural form$/],
   ['a second expression', z.string().regex(/a/).regex(/b/), /^Error: spec: allOf has no structural form$/],
   ['what may be null', z.string().nullable(), /^Error: spec: nullable has no structural form$/],
 ] as const) {
-  test(`${title} has no structural form, and the error says where`, () => assert.throws(() => structural(schema), because));
+  test(`${title} has no structural form, and the error says where`, () => assert.throws(() => structural(schema), message));
 }

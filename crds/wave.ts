@@ -7,18 +7,18 @@ import { CEL_PERCENTS, shareField } from './share.ts';
 type Wave = z.output<typeof Wave>;
 const Wave = z.object({
   upTo: shareField('upTo', { atLeast: 1 }).describe(
-    'How far the rollout reaches with this wave, counting the waves before it: a count of members such as 1, or a share of the fleet such as 10%, rounded up.',
+    'How far the rollout reaches with this wave, counting the waves before it: a count of pods such as 1, or a share of the fleet such as 10%, rounded up.',
   ),
   bake: durationField('bake', { from: '0s', upTo: '24h' })
     .default('30s')
-    .describe("For how long the gates must hold after the wave's last member applied. A duration from 0s to 24h."),
+    .describe("For how long the gates must hold after the wave's last pod applied. A duration from 0s to 24h."),
   approval: z
     .enum(['Required'])
     .optional()
     .describe('Required: the wave opens only when a person has approved it on the Reload, by spec.approve. Also the first wave.'),
   spread: labelKey('spread', 'topology.kubernetes.io/zone')
     .optional()
-    .describe('A label of nodes, such as topology.kubernetes.io/zone: the wave takes members of its values in turn.'),
+    .describe('A label of nodes, such as topology.kubernetes.io/zone: the wave takes pods of its values in turn.'),
 });
 
 // In CEL, `[value].all(name, …)` gives a value a name: it is computed once.
@@ -35,7 +35,7 @@ const percentsRise: Rule<readonly Wave[]> = {
   holds: (waves) => rise(waves.flatMap(({ upTo }) => (typeof upTo === 'string' ? [Number.parseInt(upTo, 10)] : []))),
 };
 
-/** Whatever passes the last gate is stable, for the members that no wave reached as well. */
+/** Whatever passes the last gate is stable, for the pods that no wave reached as well. */
 const reachesAll: Rule<readonly Wave[]> = {
   cel: "self.size() == 0 || self[self.size() - 1].upTo == '100%'",
   message: 'waves: the last one must reach 100%',

@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import type { Answer, Question } from '../lib/http/ask.ts';
 import { KubeError } from '../lib/kube/errors.ts';
 import { createAssumeRole } from './aws-roles.ts';
-import { openLocate } from './locate.ts';
+import { createLocate } from './locate.ts';
 import { aConfig, aLooker, aShop, aSource } from './testing/a-shop.ts';
 
 const S3 = 'https://s3.eu-central-1.amazonaws.com';
@@ -29,7 +29,7 @@ function aCluster(answers: Answer[] = []) {
   const asked: Question[] = [];
   const ask = async (question: Question) => (asked.push(question), answers.shift() ?? GRANTED);
   const clock = { ms: 0 };
-  const options = { kube: shop.kube, ask, locate: openLocate(shop.kube, []), now: () => clock.ms };
+  const options = { kube: shop.kube, ask, locate: createLocate(shop.kube, []), now: () => clock.ms };
   return { shop, annotate, asked, clock, options, assumeRole: createAssumeRole(options) };
 }
 
@@ -86,14 +86,14 @@ test('credentials are kept for half an hour, but a removed annotation counts at 
 for (const [answer, reason, says] of [
   [DENIED, 'LoginRefused', /^STS answered 403 \(AccessDenied\): check that the role's trust policy names ServiceAccount reader$/],
   [{ kind: 'answer', status: 503, body: '' }, 'Unreachable', /^STS answered 503/],
-  [{ kind: 'no answer', because: 'does not answer', code: null }, 'Unreachable', /^sts.eu-central-1.amazonaws.com does not answer$/],
-  [{ kind: 'never asked', because: '' }, 'AddressRefused', /externalConfig.allow/],
+  [{ kind: 'no answer', message: 'does not answer', code: null }, 'Unreachable', /^sts.eu-central-1.amazonaws.com does not answer$/],
+  [{ kind: 'never asked', message: '' }, 'AddressRefused', /externalConfig.allow/],
 ] as const)
   test(`a failure of STS is named, and is not kept: ${says.source}`, async () => {
     const { assumeRole } = aCluster([answer]);
     const result = await assumeRole(ROLE, S3, 'shop');
     assert.equal(reasonIn(result), reason);
-    assert.match('because' in result ? result.because : '', says);
+    assert.match('message' in result ? result.message : '', says);
     assert.deepEqual(await assumeRole(ROLE, S3, 'shop'), ['ASIA', 's3cret', 'session']);
   });
 

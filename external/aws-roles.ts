@@ -100,7 +100,7 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
       throw new StsUnreachable(
         refused('AddressRefused', `${hostname} has a private address: list it in the chart's value externalConfig.allow`),
       );
-    if (answer.kind !== 'answer') throw new StsUnreachable(refused('Unreachable', `${hostname} ${answer.because}`));
+    if (answer.kind !== 'answer') throw new StsUnreachable(refused('Unreachable', `${hostname} ${answer.message}`));
     return { response: { statusCode: answer.status, headers: {}, body: Buffer.from(answer.body) } };
   }
 }
@@ -110,7 +110,7 @@ type StsRequest = { readonly hostname: string; readonly path: string; readonly h
 class StsUnreachable extends Error {
   readonly refusal: Refused;
   constructor(refusal: Refused) {
-    super(refusal.because);
+    super(refusal.message);
     this.refusal = refusal;
   }
 }

@@ -3,14 +3,14 @@ import type { ExternalConfig } from '../crds/external-config.ts';
 import type { Change } from '../lib/kube/cache.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { backoffMs } from '../lib/kube/errors.ts';
-import { openQueue } from '../lib/kube/queue.ts';
+import { createQueue } from '../lib/kube/queue.ts';
 import { slotsByKey } from '../lib/limits/concurrency.ts';
 import type { Log } from '../lib/process/process.ts';
 import { type Copied, type Edge, look, type Seen } from './poll.ts';
-import { openKnocking } from './webhook-receiver.ts';
+import { createWebhookReceiver } from './webhook-receiver.ts';
 import { originOf, type Refused, refused } from './presets/preset.ts';
 import { isWatched, serverOf } from './presets/table.ts';
-import { openRoom } from './budget.ts';
+import { createBudget } from './budget.ts';
 import { statusAfter } from './status.ts';
 import { configAt, targetOf } from './target.ts';
 
@@ -43,16 +43,16 @@ const WAITING_SHARE = 0.8;
 const WRITES_IN_A_NAMESPACE = 4;
 
 /** Looks at each ExternalConfig again and again. */
-export function openCopying({ configs, log, ...edge }: Options): Copying {
+export function createCopying({ configs, log, ...edge }: Options): Copying {
   const memories = new Map<string, { readonly seen: Seen | null; readonly failures: number; readonly quietUntil: number }>();
   const underWay = new Map<string, AbortController>();
-  const knocking = openKnocking();
-  const room = openRoom();
+  const receiver = createWebhookReceiver();
+  const budget = createBudget();
   const writes = slotsByKey(WRITES_IN_A_NAMESPACE);
   const begun = new Map<string, number>();
   /** The looks that wait for a change: the namespace of each, by its key. */
   const waiting = new Map<string, string>();
-  const queue = openQueue({
+  const queue = createQueue({
     workers: AT_ONCE,
     groups: { of: (key) => key.slice(0, key.indexOf('/')), most: AT_ONCE_IN_A_NAMESPACE },
     restMs: (key) => (begun.get(key) ?? 0) + PACE_MS - performance.now(),
@@ -66,7 +66,7 @@ export function openCopying({ configs, log, ...edge }: Options): Copying {
       // Our own status is no news.
       if (kind === 'changed' && object.metadata.generation === change.before.metadata.generation) return;
       memories.delete(key);
-      knocking.leave(key);
+      receiver.leave(key);
       underWay.get(key)?.abort();
       if (kind === 'removed') begun.delete(key);
       else queue.add(key);
@@ -86,7 +86,7 @@ export function openCopying({ configs, log, ...edge }: Options): Copying {
     const { seen, failures, quietUntil } = memories.get(key) ?? { seen: null, failures: 0, quietUntil: 0 };
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
     const ending = new AbortController();
-    const place = room(config.metadata.namespace);
+    const place = budget(config.metadata.namespace);
     const mayWait = isWatched(config.spec.from) && hasRoomToWait(config.metadata.namespace);
     if (mayWait && (seen?.since ?? null) !== null) waiting.set(key, config.metadata.namespace);
     // Without `since`, a server that can be watched answers at once.
@@ -95,7 +95,7 @@ export function openCopying({ configs, log, ...edge }: Options): Copying {
     begun.set(key, performance.now());
     try {
       const server = serverIn(config);
-      const heard = server === null ? NO_ADDRESS : knocking.heard(server, key);
+      const heard = server === null ? NO_ADDRESS : receiver.heard(server, key);
       const result =
         heard ??
         (await look(
@@ -106,7 +106,7 @@ export function openCopying({ configs, log, ...edge }: Options): Copying {
         ));
       if (ending.signal.aborted) return;
       if (server !== null && heard === null)
-        for (const other of knocking.tell(server, key, result)) queue.addAfter(other, Math.random() * RETURN_MS);
+        for (const other of receiver.tell(server, key, result)) queue.addAfter(other, Math.random() * RETURN_MS);
       if (result.kind === 'again') {
         memories.set(key, { seen: result.seen, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
@@ -140,8 +140,8 @@ export function openCopying({ configs, log, ...edge }: Options): Copying {
     const { namespace, name } = config.metadata;
     const fields = { namespace, externalConfig: name, target: targetOf(config).what };
     if (result.kind === 'refused') {
-      const { reason, because } = result;
-      if (failures === 0) log.warn({ ...fields, reason, because }, 'config was not copied: the last content stays');
+      const { reason, message } = result;
+      if (failures === 0) log.warn({ ...fields, reason, message }, 'config was not copied: the last content stays');
     } else if (result.isWritten) log.info({ ...fields, version: result.content?.version }, 'config was copied');
     else if (failures > 0) log.info(fields, 'the server answers again, and has nothing new');
   }
@@ -151,7 +151,7 @@ export function openCopying({ configs, log, ...edge }: Options): Copying {
     if (status === null) return;
     const { namespace, name } = config.metadata;
     await edge.kube.patch(configAt(namespace, name, 'status'), { status }, 'merge').catch((error: unknown) => {
-      log.warn({ namespace, externalConfig: name, because: String(error) }, 'the status was not written: it follows with the next look');
+      log.warn({ namespace, externalConfig: name, message: String(error) }, 'the status was not written: it follows with the next look');
     });
   }
 }

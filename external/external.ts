@@ -1,15 +1,15 @@
 import { ExternalConfig } from '../crds/external-config.ts';
-import { openAsk } from '../lib/http/ask.ts';
+import { createAsk } from '../lib/http/ask.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { pathIn } from '../lib/kube/paths.ts';
 import type { Copy } from '../lib/kube/reflector.ts';
 import type { KubeObject } from '../lib/kube/watch-events.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
-import { openReflectors } from '../lib/kube/reflectors.ts';
+import { createReflectors } from '../lib/kube/reflectors.ts';
 import { createAssumeRole } from './aws-roles.ts';
-import { AT_ONCE, type Copying, openCopying } from './copying.ts';
-import { openListening } from './listening.ts';
-import { type Locate, openLocate } from './locate.ts';
+import { AT_ONCE, type Copying, createCopying } from './copying.ts';
+import { createListening } from './listening.ts';
+import { type Locate, createLocate } from './locate.ts';
 import { EXTERNAL_CONFIGS } from './target.ts';
 
 type Options = {
@@ -32,12 +32,12 @@ export type External = {
 };
 
 /** Watches ExternalConfigs, and copies what they name. */
-export function openExternal({ kube, log, signal, namespaces, allow, locate = openLocate(kube, allow) }: Options): External {
-  const ask = openAsk(machineClock, undefined, AT_ONCE);
+export function createExternal({ kube, log, signal, namespaces, allow, locate = createLocate(kube, allow) }: Options): External {
+  const ask = createAsk(machineClock, undefined, AT_ONCE);
   const assumeRole = createAssumeRole({ kube, ask, locate });
-  const copying: Copying = openCopying({ kube, log, ask, locate, assumeRole, configs: (key) => store.get(key) });
-  const listening = openListening({ kube, log, ask, locate, assumeRole, clock: machineClock, lookNow: copying.lookNow });
-  const reflectors = openReflectors({ kube, log, signal });
+  const copying: Copying = createCopying({ kube, log, ask, locate, assumeRole, configs: (key) => store.get(key) });
+  const listening = createListening({ kube, log, ask, locate, assumeRole, clock: machineClock, lookNow: copying.lookNow });
+  const reflectors = createReflectors({ kube, log, signal });
   const store = reflectors.watch<KubeObject, ExternalConfig>({
     name: EXTERNAL_CONFIGS.plural,
     in: namespaces ?? [null],

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 
 /** Of one message. */
-export const MOST_BYTES = 2 * 1024 * 1024;
+export const MAX_BYTES = 2 * 1024 * 1024;
 
 const HEAD_BYTES = 4;
 
@@ -17,7 +17,7 @@ export function onEachMessage(socket: Socket, take: (message: Buffer) => void, f
     filled += piece.copy(buffer, filled);
     while (filled >= HEAD_BYTES) {
       const length = buffer.readUInt32BE();
-      if (length > MOST_BYTES) return void socket.destroy(new RangeError(`a message of ${length} bytes`));
+      if (length > MAX_BYTES) return void socket.destroy(new RangeError(`a message of ${length} bytes`));
       const size = HEAD_BYTES + length;
       if (filled < size) return;
       try {

@@ -4,7 +4,7 @@ import { unescape } from 'node:querystring';
 import type { ExternalConfig } from '../crds/external-config.ts';
 import { readSecret } from '../lib/kube/secret-keys.ts';
 import type { Kube } from '../lib/kube/client.ts';
-import { openExpiring } from '../lib/limits/rate-limits.ts';
+import { createExpiring } from '../lib/limits/rate-limits.ts';
 import type { Clock } from '../lib/process/process.ts';
 import { type Reply, serve, type Served } from './serve.ts';
 
@@ -21,7 +21,7 @@ type Options = {
 export const HINT_KEY = 'webhookSecret';
 /** A Secret is read at most so often, however many ask. */
 const FRESH_MS = 5_000;
-const MOST_SECRETS = 1_000;
+const MAX_SECRETS = 1_000;
 /** The body is not kept, and the text of `contains` may come in two pieces. It has at most 256 characters, and a form writes one in up to 12 bytes. */
 const OVERLAP_BYTES = 256 * 12;
 const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.webhook, or its Secret did not sign this'];
@@ -31,7 +31,7 @@ const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.we
  * that is lost, repeated or forged changes nothing but when the server is asked.
  */
 export async function serveHints({ port, kube, configs, onHint, clock }: Options): Promise<Served> {
-  const secrets = openExpiring<Promise<Buffer | null>>(MOST_SECRETS, clock.now);
+  const secrets = createExpiring<Promise<Buffer | null>>(MAX_SECRETS, clock.now);
   return await serve(port, clock, async (request) => {
     const [, key = ''] = /^\/look\/([^/?]+\/[^/?]+)$/.exec(request.url ?? '') ?? [];
     const signature = signatureIn(request.headers);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { until } from '../test/support/until.ts';
-import { openHearing } from './listening.ts';
+import { createHearing } from './listening.ts';
 import { aProgram } from './testing/a-program.ts';
 import { aConfig, aSource } from './testing/a-shop.ts';
 
@@ -58,7 +58,7 @@ test('where nobody speaks, the log says it once, and the server is asked as ever
   assert.deepEqual(warnings[0], {
     namespace: 'shop',
     server: 'tcp://127.0.0.1:1',
-    because: 'ECONNREFUSED',
+    message: 'ECONNREFUSED',
     says: 'messages are not heard: until they are, changes wait for refresh',
   });
   await until('the content is there', () => statuses.at(-1)?.conditions?.[0]?.reason === 'Copied');
@@ -73,7 +73,7 @@ test('a queue whose address is none is in the log, and the program goes on', asy
 
 test('of 3,000 messages in one read each hearer hears once, and the next read counts again', async () => {
   const asked: string[] = [];
-  const said = openHearing(new Map(['a', 'b'].map((key) => [key, [key]])), (key) => asked.push(key));
+  const said = createHearing(new Map(['a', 'b'].map((key) => [key, [key]])), (key) => asked.push(key));
   for (let i = 0; i < 3_000; i++) said('a');
   await new Promise(setImmediate);
   said('a');

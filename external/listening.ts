@@ -7,7 +7,7 @@ import { createBrokerWorker } from './events/broker-worker.ts';
 import type { EventKind } from './events/event.ts';
 import { eventsOf } from './events/table.ts';
 import { type Asking, reach, readServer } from './read-server.ts';
-import { openRoom } from './budget.ts';
+import { createBudget } from './budget.ts';
 import { placeOf } from './talk.ts';
 
 export type Listening = { readonly onChange: (change: Change<ExternalConfig>) => void; readonly stop: () => void };
@@ -15,7 +15,7 @@ export type Listening = { readonly onChange: (change: Change<ExternalConfig>) =>
 type Options = Asking & { readonly log: Log; readonly clock: Clock; readonly lookNow: (key: string) => void };
 
 /** Of one namespace. A listener has a connection for hours. */
-const MOST = 50;
+const MAX = 50;
 const BACKOFF = { baseMs: 2_000, maxMs: 60_000, random: Math.random };
 
 type Listener = {
@@ -29,9 +29,9 @@ type Listener = {
  * Hears what brokers and queues say, and has servers asked. ExternalConfigs with the same queue share a listener: each message of a queue is given to one. Messages that are lost,
  * repeated, forged or out of order change nothing but when a server is asked.
  */
-export function openListening({ log, clock, lookNow, ...edge }: Options): Listening {
+export function createListening({ log, clock, lookNow, ...edge }: Options): Listening {
   const listeners = new Map<string, Listener>();
-  const room = openRoom();
+  const budget = createBudget();
   const runJob = createBrokerWorker();
   return {
     onChange: ({ kind, key, object }) => {
@@ -54,8 +54,8 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
   };
 
   function begin(id: string, namespace: string, what: Pick<Wanted, 'kind' | 'spec'>): Listener | null {
-    if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MOST) {
-      log.warn({ namespace, most: MOST }, 'there are too many different entries of refreshOn in this namespace: this one is not heard');
+    if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX) {
+      log.warn({ namespace, most: MAX }, 'there are too many different entries of refreshOn in this namespace: this one is not heard');
       return null;
     }
     const listener = { namespace, ending: new AbortController(), hearers: new Map() } satisfies Listener;
@@ -68,17 +68,17 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
     { namespace, ending: { signal }, hearers }: Listener,
     { kind, spec }: Pick<Wanted, 'kind' | 'spec'>,
   ): Promise<void> {
-    const said = openHearing(hearers, lookNow);
+    const said = createHearing(hearers, lookNow);
     for (let failures = 0; !signal.aborted; failures += 1) {
       const since = clock.now();
       let address: string | null = null;
-      const unfinished = room(namespace);
+      const unfinished = budget(namespace);
       try {
         // Throws where the address is none: the API server checks its characters only.
         const { listen: hear, ...server } = kind.open(spec);
         ({ address } = server);
         const reached = await reach(server, namespace, edge);
-        if ('reason' in reached) throw new Error(reached.because);
+        if ('reason' in reached) throw new Error(reached.message);
         const { credentials } = reached;
         await hear({
           login: credentials.login,
@@ -88,7 +88,7 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
             return placeOf(located, credentials.tls);
           },
           read: async (asked, last) => {
-            const place = room(namespace);
+            const place = budget(namespace);
             return readServer(asked, last, namespace, { ...edge, fits: place.fits }, signal).finally(place.leave);
           },
           runJob,
@@ -100,7 +100,7 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
       } catch (error) {
         if (signal.aborted) return;
         if (clock.now() - since > BACKOFF.maxMs) failures = 0;
-        const fields = { namespace, server: address, because: reasonOf(error) };
+        const fields = { namespace, server: address, message: reasonOf(error) };
         if (failures === 0) log.warn(fields, 'messages are not heard: until they are, changes wait for refresh');
       } finally {
         unfinished.leave();
@@ -119,14 +119,14 @@ export function openListening({ log, clock, lookNow, ...edge }: Options): Listen
 }
 
 /** So many characters are searched in one turn of the event loop. Each search counts for SEARCH_CHARACTERS more. */
-const MOST_SEARCHED = 8 << 20;
+const MAX_SEARCHED = 8 << 20;
 const SEARCH_CHARACTERS = 64;
 
 /**
  * Has the server of each hearer asked whose text is in a message, at most once in a turn of the event loop: one read of a socket may bring 3,000 messages.
  * If there is too much to search, all servers are asked.
  */
-export function openHearing(hearers: Listener['hearers'], lookNow: (key: string) => void): (message: string | null) => void {
+export function createHearing(hearers: Listener['hearers'], lookNow: (key: string) => void): (message: string | null) => void {
   /** The hearers whose servers were not asked in this turn. Null before the first message of a turn. */
   let unasked: Listener['hearers'] | null = null;
   let searched = 0;
@@ -137,7 +137,7 @@ export function openHearing(hearers: Listener['hearers'], lookNow: (key: string)
     }
     for (const [key, texts] of unasked) {
       searched += texts.length * ((message?.length ?? 0) + SEARCH_CHARACTERS);
-      const isMeant = message === null || searched > MOST_SEARCHED || texts.some((text) => text === undefined || message.includes(text));
+      const isMeant = message === null || searched > MAX_SEARCHED || texts.some((text) => text === undefined || message.includes(text));
       if (isMeant && unasked.delete(key)) lookNow(key);
     }
   };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../lib/kube/client.ts';
-import { openLocate } from './locate.ts';
+import { createLocate } from './locate.ts';
 
 const SERVICES: Readonly<Record<string, object>> = {
   '/api/v1/namespaces/shop/services/consul': { spec: { clusterIP: '10.96.0.7' } },
@@ -17,7 +17,7 @@ const kube = {
   get: async (path: string) => SERVICES[path] ?? null,
   list: async () => ({ metadata: { resourceVersion: '1' }, items: [{ endpoints }] }),
 } as unknown as Pick<Kube, 'get' | 'list'>;
-const locate = openLocate(kube, ['consul.infra.svc', '10.20.0.0/16', '192.168.7.7']);
+const locate = createLocate(kube, ['consul.infra.svc', '10.20.0.0/16', '192.168.7.7']);
 
 const services: readonly [string, string][] = [
   ['http://consul:8500', 'http://10.96.0.7:8500'],

@@ -13,12 +13,12 @@ export type Locate = (url: URL, namespace: string) => Promise<Located | string>;
  * Whoever writes an ExternalConfig asks from our pod, and may not reach more than their own pods do. So of the cluster, and of private networks, only Services of
  * the ExternalConfig's own namespace are asked, and what the chart lists. `allowed`: names, addresses and nets, such as `consul.infra.svc` and `10.20.0.0/16`.
  */
-export function openLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly string[]): Locate {
+export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly string[]): Locate {
   const nets = netsOf(allowed);
   return async (url, namespace) => {
     const service = serviceIn(url.hostname, namespace);
     const address = service === null ? null : await addressOf(kube, namespace, service);
-    if (address !== null) return 'ip' in address ? located(url, isElsewhere, address.ip) : address.because;
+    if (address !== null) return 'ip' in address ? located(url, isElsewhere, address.ip) : address.message;
     const isListed = allowed.includes(url.hostname);
     return located(url, (ip) => isElsewhere(ip) && (isListed || !isIn(PRIVATE, ip) || isIn(nets, ip)));
   };
@@ -62,11 +62,11 @@ async function addressOf(
   kube: Pick<Kube, 'get' | 'list'>,
   namespace: string,
   { name, pod }: { readonly name: string; readonly pod?: string },
-): Promise<{ readonly ip: string } | { readonly because: string }> {
+): Promise<{ readonly ip: string } | { readonly message: string }> {
   const service = await kube.get<Service>(pathOf({ apiVersion: 'v1', plural: 'services' }, { namespace, name }));
   const what = `Service ${name} of namespace ${namespace}`;
-  if (service === null) return { because: `there is no ${what}` };
-  if (service.spec.type === 'ExternalName') return { because: `${what} is only another name: write its externalName into address` };
+  if (service === null) return { message: `there is no ${what}` };
+  if (service.spec.type === 'ExternalName') return { message: `${what} is only another name: write its externalName into address` };
   if (pod === undefined && service.spec.clusterIP && service.spec.clusterIP !== 'None') return { ip: service.spec.clusterIP };
   const slices = await kube.list<Slice>(pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }), {
     query: { labelSelector: `kubernetes.io/service-name=${name}` },
@@ -75,7 +75,7 @@ async function addressOf(
     .flatMap(({ endpoints }) => endpoints ?? [])
     .filter(({ hostname, conditions }) => conditions?.ready !== false && (pod === undefined || hostname === pod));
   const [ip] = ready.flatMap(({ addresses }) => addresses);
-  return ip === undefined ? { because: `${what} has no pod ${pod === undefined ? '' : `${pod} `}that is ready` } : { ip };
+  return ip === undefined ? { message: `${what} has no pod ${pod === undefined ? '' : `${pod} `}that is ready` } : { ip };
 }
 
 /** Some clusters give pods addresses of 240.0.0.0/4. 64:ff9b:1::/48 translates to whatever a network wants. */

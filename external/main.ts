@@ -1,11 +1,11 @@
 import { connect } from '../lib/kube/client.ts';
 import { LIST_WEIGHT } from '../lib/kube/list-in-pages.ts';
 import { isUsage } from '../lib/process/flags.ts';
-import { METRICS_LIMITS, metricsPages, PROBE_LIMITS, probePages, serveHttp } from '../lib/http/endpoints.ts';
-import { keepHeapSmall, machineClock, openLog, VERSION } from '../lib/process/process.ts';
-import { openExternalMetrics } from './metrics.ts';
+import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
+import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
+import { createExternalMetrics } from './metrics.ts';
 import { type ExternalOptions, parseExternalOptions } from './options.ts';
-import { openExternal } from './external.ts';
+import { createExternal } from './external.ts';
 import { serveHints } from './hints.ts';
 import { serveRelay } from './relay.ts';
 
@@ -26,18 +26,18 @@ async function run(options: ExternalOptions): Promise<void> {
   const ending = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());
   const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined, listWeight: LIST_WEIGHT });
-  const log = openLog(options.logLevel, options.podName);
+  const log = createLog(options.logLevel, options.podName);
   log.info({ version: VERSION }, 'the program for ExternalConfigs starts');
 
-  const { store, missing, lookNow, stop } = openExternal({ kube, log, signal: ending.signal, ...options });
-  const metrics = openExternalMetrics(store);
+  const { store, missing, lookNow, stop } = createExternal({ kube, log, signal: ending.signal, ...options });
+  const metrics = createExternalMetrics(store);
   const unready = () => (missing().length === 0 ? null : `waiting for ${missing().join(', ')}`);
   const now = () => performance.now();
   const pages = [
     await serveHints({ port: options.hintPort, kube, configs: (key) => store.get(key), onHint: lookNow, clock: machineClock }),
     ...(options.brokers.size === 0 ? [] : [await serveRelay({ port: options.relayPort, brokers: options.brokers, clock: machineClock })]),
-    await serveHttp(options.httpPort, metricsPages(metrics, now, options.metricsToken), METRICS_LIMITS, machineClock),
-    await serveHttp(options.probePort, probePages(unready), PROBE_LIMITS, machineClock),
+    await serveHttp(options.httpPort, metricsEndpoints(metrics, now, options.metricsToken), METRICS_LIMITS, machineClock),
+    await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, machineClock),
   ];
   await new Promise((resolve) => ending.signal.addEventListener('abort', resolve, { once: true }));
   await stop();

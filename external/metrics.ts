@@ -4,7 +4,7 @@ import type { Copy } from '../lib/kube/reflector.ts';
 import { watchMetrics } from '../lib/kube/watch-metrics.ts';
 
 /** All that /metrics of this program has. */
-export function openExternalMetrics(store: Copy<ExternalConfig>) {
+export function createExternalMetrics(store: Copy<ExternalConfig>) {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   watchMetrics(registry).watches({ externalconfigs: store });

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { aServer } from '../lib/gates/testing/a-bake.ts';
 import { issue, makeAuthority } from '../lib/pki/certificates.ts';
 import { machineClock } from '../lib/process/process.ts';
-import { openLocate } from './locate.ts';
+import { createLocate } from './locate.ts';
 import { aConfig, aLooker, aShop, aSource } from './testing/a-shop.ts';
 
 const file =
@@ -124,7 +124,7 @@ test('a refused signature may come of a wrong clock, and the status says so', as
   server.answers((_, to) => to.writeHead(403, { date: new Date(Date.now() - 20 * 60_000).toUTCString() }).end());
   const result = await aLooker(aShop().kube)(aConfig({ http: { address: server.address, file: 'a' } }));
   assert.match(
-    result.kind === 'refused' ? result.because : '',
+    result.kind === 'refused' ? result.message : '',
     /answered 403: its clock and ours are 20 min apart, so correct that first$/,
   );
 });
@@ -138,7 +138,7 @@ test('a ConfigMap that it did not make is never taken over, and its server is no
   assert.deepEqual(result, {
     kind: 'refused',
     reason: 'TargetTaken',
-    because: 'ConfigMap app is there already, and app did not make it: delete it, or name another one in spec.to',
+    message: 'ConfigMap app is there already, and app did not make it: delete it, or name another one in spec.to',
   });
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'theirs' });
   assert.equal(server.asked.length, 0);
@@ -162,7 +162,7 @@ const troubles: readonly [string, Trouble, string, RegExp][] = [
   ['it answers in Latin-1', (_, to) => to.end(Buffer.from('"caf\u00e9"', 'latin1')), 'Unreadable', /no text in UTF-8/],
   ['it says that nothing has changed, unasked', (_, to) => to.writeHead(304).end(), 'Unreadable', /was not asked that/],
 ];
-for (const [title, trouble, reason, because] of troubles) {
+for (const [title, trouble, reason, message] of troubles) {
   test(`the last content stays: ${title}`, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
@@ -179,9 +179,9 @@ for (const [title, trouble, reason, because] of troubles) {
     const result = await look(config);
     assert.ok(result.kind === 'refused');
     assert.equal(result.reason, reason);
-    assert.match(result.because, because);
-    assert.equal(result.isFailing === true, /503|within/.test(result.because), 'only these count for the circuit breaker');
-    assert.doesNotMatch(result.because, /secret|Sign in|limit/);
+    assert.match(result.message, message);
+    assert.equal(result.isFailing === true, /503|within/.test(result.message), 'only these count for the circuit breaker');
+    assert.doesNotMatch(result.message, /secret|Sign in|limit/);
     assert.deepEqual(shop.read('configmaps', 'app')?.data, { 'app.json': '{"limit": 5}' });
   });
 }
@@ -206,7 +206,7 @@ test('a Secret is sent only to the origin that its own annotation names', async 
   assert.deepEqual(await aLooker(shop.kube)(config), {
     kind: 'refused',
     reason: 'LoginMissing',
-    because: `Secret login does not let its content be sent to ${server.address}: annotate it with fleetreload.dev/send-to=${server.address}`,
+    message: `Secret login does not let its content be sent to ${server.address}: annotate it with fleetreload.dev/send-to=${server.address}`,
   });
   assert.equal(server.asked.length, 0);
 
@@ -238,7 +238,7 @@ test('a Service is asked at its address, and has to prove its name by its certif
       ...shop.kube,
       get: async <T>(path: string) => (/services/.test(path) ? SERVICE : await shop.kube.get(path)) as T | null,
     };
-    const locate = openLocate(kube, []);
+    const locate = createLocate(kube, []);
     const here: typeof locate = async (url, namespace) => Object.assign({}, await locate(url, namespace), { mayAsk: () => true });
     const http = { address: `https://config.shop.svc:${port}/a`, file: 'a', ca: { configMap: { name: 'ca' } } };
     const result = await aLooker(kube, here)(aConfig({ http }));

@@ -10,7 +10,7 @@ import type { AssumeRole } from './aws-roles.ts';
 import type { Locate } from './locate.ts';
 import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server } from './presets/preset.ts';
 import { TooManyValues } from './presets/tree.ts';
-import { NO_ROOM, type Place } from './budget.ts';
+import { OVER_BUDGET, type Place } from './budget.ts';
 import { talk } from './talk.ts';
 
 export type Asking = {
@@ -52,7 +52,7 @@ export async function readServer(
   if ('talk' in server) {
     const withinMs = TIMEOUT_MS + (since === null ? 0 : server.waitMs);
     const say = (socket: Socket, over: AbortSignal) => {
-      socket.on('data', () => edge.fits?.(socket.bytesRead) === false && socket.destroy(new Error(NO_ROOM)));
+      socket.on('data', () => edge.fits?.(socket.bytesRead) === false && socket.destroy(new Error(OVER_BUDGET)));
       return server.talk(socket, since, credentials.login, over);
     };
     return talk(located, credentials.tls, withinMs, signal, say).catch((error: unknown) => {
@@ -153,24 +153,24 @@ function skewIn({ date = '' }: IncomingHttpHeaders): string | null {
 }
 
 /** Nobody is left alone for longer, whatever they say. */
-const MOST_REST_MS = 60 * 60_000;
+const MAX_REST_MS = 60 * 60_000;
 
 /** Retry-After is a number of seconds, or a date. */
 function restIn({ 'retry-after': after = '' }: IncomingHttpHeaders): number {
   const ms = /^[0-9]+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now();
-  return Math.min(Math.max(ms || 0, 0), MOST_REST_MS);
+  return Math.min(Math.max(ms || 0, 0), MAX_REST_MS);
 }
 
 function unansweredOf(answer: Unanswered, { host }: URL): Refused {
   switch (answer.kind) {
     case 'no answer':
       return {
-        ...refused('Unreachable', `${host} ${answer.because}`),
+        ...refused('Unreachable', `${host} ${answer.message}`),
         ...(AWAY.includes(answer.code ?? '') && { isAway: true }),
         ...(answer.code === TOO_SLOW && { isFailing: true }),
       };
     case 'too large':
-      return refused('TooLarge', `${host} ${answer.because}`);
+      return refused('TooLarge', `${host} ${answer.message}`);
     case 'never asked':
       return refused('AddressRefused', `${host} ${NEVER_ASKED}`);
   }

@@ -2,7 +2,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
-import { isElsewhere, type MayAsk, openAsk } from '../lib/http/ask.ts';
+import { isElsewhere, type MayAsk, createAsk } from '../lib/http/ask.ts';
 import { readReceiverKeys, signed } from '../lib/http/receiver-secret.ts';
 import type { Clock } from '../lib/process/process.ts';
 import { reasonOf } from '../lib/text/one-line.ts';
@@ -28,7 +28,7 @@ type Options = {
 
 /** The operator waits 10 s for the answer. */
 const PUBLISH_MS = 8_000;
-const MOST_BYTES = 256 * 1024;
+const MAX_BYTES = 256 * 1024;
 /** A recorded request can be sent again only for so long. */
 const FRESH_MS = 5 * 60_000;
 
@@ -37,7 +37,7 @@ const FRESH_MS = 5 * 60_000;
  * Nothing is kept here: after any other answer the operator sends the message again. Later messages wait after 502, and do not wait after 422.
  */
 export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isElsewhere }: Options): Promise<Served> {
-  const ask = openAsk(clock, mayAsk);
+  const ask = createAsk(clock, mayAsk);
   // A thread of its own: a tenant's broker can stop the thread of the listeners.
   const runJob = createBrokerWorker();
   return serve(port, clock, async (request) => {
@@ -60,7 +60,7 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
       await publisher.publish(message, {
         login: login.some(Boolean) ? login : [],
         placeOf: async (address) => placeOf(located(new URL(address), mayAsk), tls),
-        post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_MS, maxBytes: MOST_BYTES }, signal),
+        post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_MS, maxBytes: MAX_BYTES }, signal),
         runJob,
         signal,
       });
@@ -80,7 +80,7 @@ async function readSigned(request: IncomingMessage, key: string): Promise<Outgoi
   const header = (name: string) => String(request.headers[name] ?? '');
   const signedAt = Number(header('webhook-timestamp')) * 1000;
   const isFresh = Math.abs(Date.now() - signedAt) <= FRESH_MS;
-  const isSmall = Number(request.headers['content-length']) <= MOST_BYTES;
+  const isSmall = Number(request.headers['content-length']) <= MAX_BYTES;
   if (!isFresh || !isSmall) return null;
   const [id, body] = [header('webhook-id'), await text(request)];
   const signature = signed(key, id, body, signedAt);

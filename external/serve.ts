@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Limits, openFront } from '../lib/http/listener.ts';
+import { type Limits, createListener } from '../lib/http/listener.ts';
 import { stopReadingAfter } from '../lib/limits/stop-reading.ts';
 import type { Clock } from '../lib/process/process.ts';
 
@@ -29,6 +29,6 @@ export async function serve(port: number, clock: Clock, reply: (request: Incomin
     server.emit('connection', socket);
     socket.resume();
   };
-  const front = await openFront({ port, limits: LIMITS, clock, enter });
-  return { port: front.port, close: () => void front.close() };
+  const listener = await createListener({ port, limits: LIMITS, clock, enter });
+  return { port: listener.port, close: () => void listener.close() };
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { BECAUSE_MAX } from '../crds/message.ts';
+import { MESSAGE_MAX } from '../crds/message.ts';
 import { cut } from '../lib/text/cut.ts';
 import type { ExternalConfig } from '../crds/external-config.ts';
 import { timeOf } from '../crds/time.ts';
@@ -18,7 +18,7 @@ export function statusAfter(config: ExternalConfig, result: Copied | Refused, no
     observedGeneration: config.metadata.generation,
     lastTransitionTime: last?.status === status ? last.lastTransitionTime : timeOf(now),
     reason: result.kind === 'copied' ? 'Copied' : result.reason,
-    message: cut(result.kind === 'copied' ? `${targetOf(config).what} has what the server has` : result.because, BECAUSE_MAX),
+    message: cut(result.kind === 'copied' ? `${targetOf(config).what} has what the server has` : result.message, MESSAGE_MAX),
   };
   const patch = { conditions: [ready], ...(result.kind === 'copied' && contentOf(result, now)) };
   const isNews = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));

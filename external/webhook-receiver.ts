@@ -5,7 +5,7 @@ import type { Reason } from './reasons.ts';
  * The circuit breaker. Of the ExternalConfigs of a namespace that name a dead server, one goes on asking, and the others wait for it.
  * If the server accepts no connections, all others wait. A 503 or a timeout may concern only one path: then only those wait that failed, too, and they take turns.
  */
-export type Knocking = {
+export type WebhookReceiver = {
   /** What the one that asks was told last. Null: ask yourself. */
   readonly heard: (server: string, key: string) => Refused | null;
   /** After each request. Returns who waited, where somebody answers again. */
@@ -14,7 +14,7 @@ export type Knocking = {
   readonly leave: (key: string) => void;
 };
 
-export function openKnocking(): Knocking {
+export function createWebhookReceiver(): WebhookReceiver {
   const away = new Map<string, { readonly key: string; readonly result: Refused; readonly waiting: Set<string> }>();
   return {
     heard: (server, key) => {

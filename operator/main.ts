@@ -1,27 +1,27 @@
-import { openCa } from './runtime/leader/ca.ts';
-import { METRICS_LIMITS, metricsPages, PROBE_LIMITS, probePages, serveHttp } from '../lib/http/endpoints.ts';
+import { createCa } from './runtime/leader/ca.ts';
+import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
 import { type CaBundle, keepCaBundle, keepWebhookKeys, type WebhookKeys } from './runtime/leader/webhook-keys.ts';
 import { connect } from '../lib/kube/client.ts';
 import { LIST_WEIGHT } from '../lib/kube/list-in-pages.ts';
 import { elect } from '../lib/kube/lease.ts';
 import { signProcess, watchEndedProcesses } from './runtime/leader/ended-processes.ts';
-import { openLead } from './runtime/leader/lead.ts';
-import { keepHeapSmall, machineClock, openLog, VERSION } from '../lib/process/process.ts';
-import { openLink } from './link/link.ts';
+import { createLead } from './runtime/leader/lead.ts';
+import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
+import { createLink } from './link/link.ts';
 import { tokenReview } from './link/authenticate.ts';
-import { openMetrics } from './report/metrics/registry.ts';
+import { createMetrics } from './report/metrics/registry.ts';
 import { isUsage } from '../lib/process/flags.ts';
 import { type Options, parseOptions } from './options.ts';
 import { digestKeyOf } from '../lib/sources/content.ts';
 import { sourceReader } from '../lib/sources/read.ts';
-import { openWords } from './runtime/app-log.ts';
-import { openRevisions } from '../lib/sources/revisions.ts';
-import { openStables } from '../lib/sources/stable.ts';
-import { servePlaces } from './webhook/slots/serve-slots.ts';
+import { createWords } from './runtime/app-log.ts';
+import { createRevisions } from '../lib/sources/revisions.ts';
+import { createStables } from '../lib/sources/stable.ts';
+import { serveSlots } from './webhook/slots/serve-slots.ts';
 import { webhookToken } from './webhook/keys.ts';
-import { endpointIn, openTraces } from './report/traces/exporter.ts';
+import { endpointIn, createTraces } from './report/traces/exporter.ts';
 import { policyWithUid } from '../lib/policy/read-policy.ts';
-import { openWatches } from './runtime/watches/watches.ts';
+import { createWatches } from './runtime/watches/watches.ts';
 
 keepHeapSmall();
 const parsed = parseOptions(process.argv.slice(2), process.env);
@@ -47,16 +47,16 @@ async function run(options: Options): Promise<void> {
   const kubeOfLease = await connect(as);
   const namespace = options.namespace ?? kube.namespace;
   const identity = options.podName ?? `pid-${process.pid}`;
-  const log = openLog(options.logLevel, identity);
-  const metrics = openMetrics();
+  const log = createLog(options.logLevel, identity);
+  const metrics = createMetrics();
   const digestKey = await digestKeyOf(kube, namespace);
   const token = webhookToken(digestKey);
   log.info({ version: VERSION, namespace }, 'fleet-reload starts');
 
   const endpoint = endpointIn(process.env);
-  if (typeof endpoint === 'string') log.warn({ because: endpoint }, 'there are no traces');
-  const traces = endpoint instanceof URL ? await openTraces(endpoint, machineClock, log) : null;
-  const lead = openLead({
+  if (typeof endpoint === 'string') log.warn({ message: endpoint }, 'there are no traces');
+  const traces = endpoint instanceof URL ? await createTraces(endpoint, machineClock, log) : null;
+  const lead = createLead({
     log,
     metrics,
     kube,
@@ -67,10 +67,18 @@ async function run(options: Options): Promise<void> {
     podName: options.podName,
     publishCa: (of) => ca.publish(of),
   });
-  const watches = openWatches({ kube, rights: options.rights, namespace, listener: lead.listener, log, signal, isTraced: traces !== null });
+  const watches = createWatches({
+    kube,
+    rights: options.rights,
+    namespace,
+    listener: lead.listener,
+    log,
+    signal,
+    isTraced: traces !== null,
+  });
   let caBundle: CaBundle | null = null;
   let webhookKeys: WebhookKeys | null = null;
-  const ca = await openCa({
+  const ca = await createCa({
     kube,
     namespace,
     caLifeMs: options.caLifeMs,
@@ -90,7 +98,7 @@ async function run(options: Options): Promise<void> {
       webhookKeys?.look();
     },
   });
-  const link = await openLink({
+  const link = await createLink({
     port: options.linkPort,
     groups: options.linkGroups,
     serving: ca.serving,
@@ -99,7 +107,7 @@ async function run(options: Options): Promise<void> {
       const pod = watches.podAt(address);
       return pod === undefined || pod.managed || pod.sidecars === undefined ? pod : { ...pod, managed: true };
     },
-    wordsOf: openWords(watches, machineClock),
+    wordsOf: createWords(watches, machineClock),
     onChange: lead.linkChanged,
     onAck: lead.acked,
     log,
@@ -114,25 +122,25 @@ async function run(options: Options): Promise<void> {
     const missing = watches.missing();
     return missing.length === 0 ? null : `waiting for the first list of ${missing.join(', ')}`;
   };
-  const placePort = await servePlaces({
+  const placePort = await serveSlots({
     port: options.placePort,
     serving: ca.serving,
     token,
-    places: lead.places,
+    slots: lead.slots,
     namespaceOf: (uid) => policyWithUid(watches.policies.list(), uid)?.metadata.namespace,
     clock: machineClock,
   });
-  const metricsPage = metricsPages(metrics, () => performance.now(), options.metricsToken);
+  const metricsPage = metricsEndpoints(metrics, () => performance.now(), options.metricsToken);
   const served = [
     await serveHttp(options.httpPort, metricsPage, METRICS_LIMITS, machineClock),
-    await serveHttp(options.probePort, probePages(unready), PROBE_LIMITS, machineClock),
+    await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, machineClock),
   ];
 
   await known;
   const sources = sourceReader(kube, watches.versionOf, digestKey);
   const revisions = {
-    ...openRevisions(kube, digestKey, watches.isMarked),
-    ...openStables(kube, digestKey, watches.versionOf),
+    ...createRevisions(kube, digestKey, watches.isMarked),
+    ...createStables(kube, digestKey, watches.versionOf),
   };
   const ended = watchEndedProcesses({ kube, namespace, onChange: () => election.look(), signal, log });
   const election = elect({

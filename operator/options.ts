@@ -58,12 +58,7 @@ const FLAGS = {
   renewDeadlineMs: flag('--renew-deadline', '10s', millis, 'a leader that could not renew for so long stops leading'),
   retryPeriodMs: flag('--retry-period', '2s', millis, 'between two tries to take or renew the Lease'),
   servingLifeMs: flag('--serving-life', '720h', millis, 'how long a serving certificate is good for; renewed when a third is left'),
-  caLifeMs: flag(
-    '--ca-life',
-    '87600h',
-    millis,
-    'the same of the CA that signs it, where we made it; members are told of the next one first',
-  ),
+  caLifeMs: flag('--ca-life', '87600h', millis, 'the same of the CA that signs it, where we made it; pods are told of the next one first'),
   messages: flag('--messages', '', messages, "who is told of rollouts, as JSON: the chart's value messages"),
   ...COMMON_FLAGS,
 };

@@ -2,22 +2,22 @@ import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isUsage } from '../lib/process/flags.ts';
 import { injectEach } from '../lib/inject/inject.ts';
-import { openLeaderAsking } from './webhook/slots/ask-slot.ts';
+import { createLeaderAsking } from './webhook/slots/ask-slot.ts';
 import { claimants } from './webhook/find-policies.ts';
-import { freeWhileNobodyLeads, openHolding } from './webhook/hold-releases.ts';
+import { freeWhileNobodyLeads, createHolding } from './webhook/hold-releases.ts';
 import { CA, followSecret, servingIn, type Texts, TOKEN } from './webhook/keys.ts';
-import { openPinning } from './webhook/pinning.ts';
+import { createPinning } from './webhook/pinning.ts';
 import { type Served, serveWebhook } from './webhook/serve.ts';
-import { openWebhook } from './webhook/webhook.ts';
+import { createWebhook } from './webhook/webhook.ts';
 import { connect } from '../lib/kube/client.ts';
 import { pathIn, POLICIES } from '../lib/kube/paths.ts';
 import type { KubeObject } from '../lib/kube/watch-events.ts';
 import type { Serving } from '../lib/pki/certificates.ts';
-import { keepHeapSmall, machineClock, openLog, VERSION } from '../lib/process/process.ts';
-import { openWebhookMetrics } from './report/metrics/registry.ts';
-import { METRICS_LIMITS, metricsPages, PROBE_LIMITS, probePages, serveHttp } from '../lib/http/endpoints.ts';
+import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
+import { createWebhookMetrics } from './report/metrics/registry.ts';
+import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
 import { listPolicies, type PolicyEntry, readPolicy } from '../lib/policy/read-policy.ts';
-import { openReflectors } from '../lib/kube/reflectors.ts';
+import { createReflectors } from '../lib/kube/reflectors.ts';
 import { parseWebhookOptions, type WebhookOptions } from './webhook-options.ts';
 
 keepHeapSmall();
@@ -36,13 +36,13 @@ if (isUsage(parsed)) {
 const LIST_MS = 2_000;
 /** Of the Service that the operator's leader has, whatever ports its options say. */
 const LINK_PORT = 8443;
-const PLACE_PORT = 9443;
+const SLOT_PORT = 9443;
 /** Without an answer of the leader's in that time, a new pod starts on stable. */
 const LEADER_MS = 1_000;
 
 /**
  * The API server asks it about new pods. It keeps nothing, writes nothing while somebody leads, and never leads: who floods it or kills it stops no rollout. It knows policies with
- * their status, and asks the leader for places. Ends with SIGTERM or SIGINT.
+ * their status, and asks the leader for slots. Ends with SIGTERM or SIGINT.
  */
 async function run(options: WebhookOptions): Promise<void> {
   const ending = new AbortController();
@@ -51,16 +51,16 @@ async function run(options: WebhookOptions): Promise<void> {
 
   const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined });
   const namespace = options.namespace ?? kube.namespace;
-  const log = openLog(options.logLevel, options.podName);
-  const metrics = openWebhookMetrics();
+  const log = createLog(options.logLevel, options.podName);
+  const metrics = createWebhookMetrics();
   const clock = machineClock;
   log.info({ version: VERSION, namespace }, 'the webhook starts');
 
-  const reflectors = openReflectors({ kube, log, signal });
+  const reflectors = createReflectors({ kube, log, signal });
   const policies = reflectors.watch<KubeObject, PolicyEntry>({
     name: POLICIES.plural,
     in: options.namespaces ?? [null],
-    at: (place) => ({ path: pathIn(POLICIES, place) }),
+    at: (slot) => ({ path: pathIn(POLICIES, slot) }),
     strip: (raw, before): PolicyEntry => readPolicy(raw, before, policies.list),
     onChange: () => {},
   });
@@ -83,32 +83,32 @@ async function run(options: WebhookOptions): Promise<void> {
   const pages = [
     await serveHttp(
       options.httpPort,
-      metricsPages(metrics, () => performance.now(), options.metricsToken),
+      metricsEndpoints(metrics, () => performance.now(), options.metricsToken),
       METRICS_LIMITS,
       clock,
     ),
-    await serveHttp(options.probePort, probePages(unready), PROBE_LIMITS, clock),
+    await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, clock),
   ];
 
   const origin = `${options.service}.${namespace}.svc`;
   const injected = { image: options.sidecarImage, operator: `${origin}:${LINK_PORT}` };
-  const { askPlace, askHold } = openLeaderAsking({
-    origin: `https://${origin}:${PLACE_PORT}`,
+  const { askSlot, askHold } = createLeaderAsking({
+    origin: `https://${origin}:${SLOT_PORT}`,
     servername: origin,
     access: () => access,
     timeoutMs: LEADER_MS,
   });
   const knownIn = (of?: string) => policies.list(of).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
   const freeing = freeWhileNobodyLeads({ askHold, policies: knownIn, kube, clock, log });
-  const answer = openWebhook({
+  const answer = createWebhook({
     inject: (pod, its) => injectEach(pod, its, injected),
     policiesFor: claimants({
       known: knownIn,
       list: (of) => listPolicies(kube, of, LIST_MS),
       clock,
     }),
-    pin: openPinning({ askPlace, newPlace: randomUUID }),
-    holds: openHolding(askHold, freeing.nobodyLeads),
+    pin: createPinning({ askSlot, newSlot: randomUUID }),
+    holds: createHolding(askHold, freeing.nobodyLeads),
     onAnswer: metrics.reviewed,
     log,
     now: () => performance.now(),

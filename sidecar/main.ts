@@ -7,8 +7,8 @@ import { effects } from './runtime/effects.ts';
 import { fileLists } from './link/long-file-lists.ts';
 import { dyingAt } from './runtime/failpoint.ts';
 import { deleteOld, readText } from './files/placed-files.ts';
-import { openFolders } from './files/volume-folders.ts';
-import type { World } from './handles/index.ts';
+import { createFolders } from './files/volume-folders.ts';
+import type { Context } from './handles/index.ts';
 import { ask } from './handles/loopback.ts';
 import { giveBackLater } from './runtime/free-memory.ts';
 import { health } from './runtime/health.ts';
@@ -25,7 +25,7 @@ import { reasonOf } from '../lib/text/sentence.ts';
 import { type Session, session } from './link/operator-stream.ts';
 import { answerStartup } from './runtime/startup-probe.ts';
 import { keepCa, keptCa, trusted } from './link/trusted-ca.ts';
-import { openStopwatch } from './runtime/stopwatch.ts';
+import { createStopwatch } from './runtime/stopwatch.ts';
 import { volumesByHand } from './files/read-volumes.ts';
 
 /** The sidecar: it owns the files that the app reads, and tells the app of new ones. */
@@ -34,21 +34,21 @@ function main(): void {
   const options = optionsFrom(process.env);
   fs.mkdirSync(options.state, { recursive: true });
   const byHand = () => ['volumes', 'files'].flatMap((below) => volumesByHand(path.join(options.root, below), options.optional));
-  const folders = openFolders(options.root, options.volumes ?? byHand());
+  const folders = createFolders(options.root, options.volumes ?? byHand());
   if (folders.size === 0)
     throw new Error(`no source is mounted below ${options.root}/volumes: each one needs a volume at configmaps/NAME or secrets/NAME`);
 
   makeMountPoints(folders, (because) => log('error', because));
 
   let link: Session | null = null;
-  const world: Omit<World, 'quote' | 'placed' | 'isBack'> = {
+  const context: Omit<Context, 'quote' | 'placed' | 'isBack'> = {
     proc: '/proc',
     self: process.pid,
     now: monotonic,
     wallClock: Date.now,
     kill: (pid, signal) => void process.kill(pid, signal),
     known: () => {
-      const { good, previous } = driver.member().journal;
+      const { good, previous } = driver.pod().journal;
       return [good, previous].filter((placed) => placed !== null);
     },
     read: (placed, source, key) => readText(folders, placed, source, key),
@@ -69,12 +69,12 @@ function main(): void {
   };
   const does = effects({
     folders,
-    world,
+    context,
     send,
     ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }),
   });
-  const timed = openStopwatch(monotonic);
-  const keeper = keep({ member: () => driver.member(), world, log });
+  const timed = createStopwatch(monotonic);
+  const keeper = keep({ pod: () => driver.pod(), context, log });
   const journal = recover(readJournal(options.state), folders, (because) => log('warn', because));
   deleteOld(folders);
   // A release knows no such variable: there this is `drive`, and nothing else.
@@ -90,9 +90,9 @@ function main(): void {
   });
   keeper.start();
 
-  const sayHello = () => hello(driver.member().journal, monotonic(), keptCa(options.state));
+  const sayHello = () => hello(driver.pod().journal, monotonic(), keptCa(options.state));
   const lists = fileLists(
-    () => driver.member().journal,
+    () => driver.pod().journal,
     ({ epoch }) => send({ type: 'want', epoch, files: 'list' }),
   );
   const onAssign = (frame: Assign | null): void => {
@@ -143,7 +143,7 @@ function main(): void {
   const waiting = awaitFiles({
     folders,
     bootstrapRoot: options.bootstrap,
-    member: () => driver.member(),
+    pod: () => driver.pod(),
     post: (event) => {
       driver.post(event);
       // The operator was told that there are no files.
@@ -152,8 +152,8 @@ function main(): void {
     log,
   });
   const startup = () => {
-    if (!driver.member().journal.booted && mayStart(driver.member().journal)) driver.post({ kind: 'started' });
-    const { booted, good } = driver.member().journal;
+    if (!driver.pod().journal.booted && mayStart(driver.pod().journal)) driver.post({ kind: 'started' });
+    const { booted, good } = driver.pod().journal;
     return { ready: booted && good !== null, because: waiting.because() };
   };
   const started = (port?: number) => log('info', 'started', { volumes: [...folders.keys()], healthPort: port });

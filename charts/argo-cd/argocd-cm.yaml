@@ -1,11 +1,11 @@
 # Made by hack/generate/argo-cd.ts from the scripts beside it: change those.
 data:
   resource.customizations.health.fleetreload.dev_Reload: |
-    -- The record of one rollout, or a person's wish for one. What was aborted, or went back, stays Degraded: it did not arrive.
+    -- The record of one rollout, or a person's request for one. What was aborted, or went back, stays Degraded: it did not arrive.
     local health = {Succeeded = "Healthy", Superseded = "Healthy", RolledBack = "Degraded", RollbackFailed = "Degraded", Aborted = "Degraded"}
     local status = obj.status or {}
     if status.outcome ~= nil then
-        return {status = health[status.outcome] or "Unknown", message = status.because}
+        return {status = health[status.outcome] or "Unknown", message = status.message}
     end
 
     for _, heard in ipairs(status.heard or {}) do
@@ -16,7 +16,7 @@ data:
     return {status = "Progressing", message = obj.spec.because}
   resource.customizations.actions.fleetreload.dev_Reload: |
     discovery.lua: |
-      -- Verbs are said to the record of a rollout, while it runs; retry to one that did not succeed. A person's wish takes none.
+      -- Verbs are said to the record of a rollout, while it runs; retry to one that did not succeed. A person's request takes none.
       local outcome = obj.status ~= nil and obj.status.outcome or nil
       local isRollout = obj.spec.rollout ~= nil
       local runs = isRollout and outcome == nil
@@ -106,7 +106,7 @@ data:
         return {status = "Progressing", message = "the operator has not looked at it yet"}
     end
 
-    local message = status.because
+    local message = status.message
     for _, condition in ipairs(status.conditions or {}) do
         if condition.type == "Ready" then message = condition.message end
     end

@@ -28,7 +28,7 @@ replicas: 2
 # debug, info, warn or error.
 logLevel: info
 link:
-  # TLS groups by which sidecars and operator agree on a key, the preferred first. With X25519MLKEM768:X25519 what is recorded stays secret from later quantum computers, for 7 KB of memory a member.
+  # TLS groups by which sidecars and operator agree on a key, the preferred first. With X25519MLKEM768:X25519 what is recorded stays secret from later quantum computers, for 7 KB of memory a pod.
   groups: X25519:P-256
 lease:
   # After so long without a renewal another replica takes over.

@@ -8,7 +8,7 @@ type Answer = NonNullable<ReloadStatus['answer']>;
 
 const ANSWERED_MS = 10_000;
 
-/** What came of a wish, or of a retry, by its Reload. `is`: tells its own answer from an older one. */
+/** What came of a request, or of a retry, by its Reload. `is`: tells its own answer from an older one. */
 export async function answered(cluster: Cluster, reload: string, is: (answer: Answer) => boolean = () => true): Promise<Outcome> {
   const answer = await poll(async () => {
     const it = (await reloadOf(cluster, reload))?.status?.answer;

@@ -6,11 +6,11 @@ import { aPolicy, aReload, CANDIDATE, healthy, STABLE } from '../testing/objects
 const policy = aPolicy({ ...healthy, stableRevision: CANDIDATE });
 const ended = (outcome: 'Succeeded' | 'RolledBack', spec: object = {}) => aReload(7, spec, { outcome });
 
-for (const [reloads, revision, because] of [
+for (const [reloads, revision, message] of [
   [[ended('Succeeded')], STABLE, 'the rollout that brought stable names where it came from'],
   [[], null, 'an adopted fleet has no record'],
   [[ended('RolledBack')], null, 'one that failed brought nothing'],
   [[ended('Succeeded', { policy: 'other' })], null, 'another policy says nothing of this one'],
   [[ended('Succeeded', { from: 'older' }), ended('Succeeded', { from: 'newer' })], 'newer', 'of two that brought it, the last one counts'],
 ] as const)
-  test(`before stable there was ${revision}: ${because}`, () => assert.equal(before(policy, reloads), revision));
+  test(`before stable there was ${revision}: ${message}`, () => assert.equal(before(policy, reloads), revision));

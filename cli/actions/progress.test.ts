@@ -16,7 +16,7 @@ const cut = (resourceVersion: string) => [{ kind: 'ConfigMap' as const, name: `$
 const observed = (resourceVersion: string) => [{ kind: 'ConfigMap' as const, name: 'web-config', resourceVersion }];
 const at = (status: object) => aPolicy({ ...healthy, observedGeneration: 1, observedSources: observed('8'), ...status });
 
-for (const [status, versions, kind, because] of [
+for (const [status, versions, kind, message] of [
   [{ conditions: [condition('Ready')] }, SEEN, 'succeeded', 'the whole fleet is on the sources'],
   [{ conditions: [condition('Ready')], observedSources: observed('7') }, SEEN, 'waits', 'what was said of an older edit is not believed'],
   [{ conditions: [condition('Ready')], observedGeneration: 0 }, SEEN, 'waits', 'nor what was said of an older spec'],
@@ -55,12 +55,12 @@ for (const [status, versions, kind, because] of [
     'names that are cut to the same beginning are told apart by what was read of them',
   ],
 ] as const)
-  test(`${kind}: ${because}`, () => assert.equal(progressOf(at(status), versions).kind, kind));
+  test(`${kind}: ${message}`, () => assert.equal(progressOf(at(status), versions).kind, kind));
 
 const applied = { ...counts, applied: 3, confirmed: 0 };
 
 test('apps that were told and proved nothing are counted, unless a gate asks them', () => {
-  const ready = { ...healthy, observedGeneration: 1, observedSources: observed('8'), conditions: [condition('Ready')], members: applied };
+  const ready = { ...healthy, observedGeneration: 1, observedSources: observed('8'), conditions: [condition('Ready')], pods: applied };
   const unproved = (spec: object) => {
     const progress = progressOf(aPolicy(ready, 'web', spec), SEEN);
     return progress.kind === 'succeeded' ? progress.unproved : progress.kind;

@@ -8,8 +8,8 @@ type Observed = NonNullable<NonNullable<ReloadPolicy['status']>['observedSources
 
 export type Progress =
   /** `unproved`: that apps were told, and proved nothing. */
-  | { readonly kind: 'succeeded'; readonly because: string; readonly unproved: string | null }
-  | { readonly kind: 'failed' | 'waits'; readonly because: string };
+  | { readonly kind: 'succeeded'; readonly message: string; readonly unproved: string | null }
+  | { readonly kind: 'failed' | 'waits'; readonly message: string };
 
 /**
  * Whether the fleet runs what the sources say now. What was said of older sources, or of an older spec, is not believed: a pipeline asks right
@@ -17,21 +17,21 @@ export type Progress =
  */
 export function progressOf(policy: ReloadPolicy, versions: Versions): Progress {
   const { metadata, status = {} } = policy;
-  const { observedGeneration, observedSources = [], conditions = [], because = '' } = status;
-  if (observedGeneration !== metadata.generation) return { kind: 'waits', because: 'the operator has not seen the policy yet' };
+  const { observedGeneration, observedSources = [], conditions = [], message = '' } = status;
+  if (observedGeneration !== metadata.generation) return { kind: 'waits', message: 'the operator has not seen the policy yet' };
   if (observedSources.length === 0 && versions.size > 0)
     return {
       kind: 'waits',
-      because: 'its status does not say what the operator has seen of the sources: not yet, or it has no room for them',
+      message: 'its status does not say what the operator has seen of the sources: not yet, or it has no room for them',
     };
   const unseen = [...versions].filter(([source, version]) => !observedSources.some(isOf(source, version))).map(([source]) => source);
   if (unseen.length > 0)
-    return { kind: 'waits', because: `the operator has not seen the last edit of ${unseen.join(', ').replaceAll('/', ' ')} yet` };
+    return { kind: 'waits', message: `the operator has not seen the last edit of ${unseen.join(', ').replaceAll('/', ' ')} yet` };
   const isTrue = (type: string) => conditions.some((it) => it.type === type && it.status === 'True');
   // The fleet is well, and does not run what the sources say.
-  if (status.reasons?.some(({ reason }) => reason === 'HeldByUndo')) return { kind: 'failed', because };
-  if (isTrue('Ready')) return { kind: 'succeeded', because, unproved: sayUnproved(policy) };
-  return { kind: isTrue('Stalled') ? 'failed' : 'waits', because };
+  if (status.reasons?.some(({ reason }) => reason === 'HeldByUndo')) return { kind: 'failed', message };
+  if (isTrue('Ready')) return { kind: 'succeeded', message, unproved: sayUnproved(policy) };
+  return { kind: isTrue('Stalled') ? 'failed' : 'waits', message };
 }
 
 /** By kind and resourceVersion, which no two objects of a kind share: names may be cut, to the same beginning even, and what is absent has no place. */

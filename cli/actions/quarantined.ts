@@ -16,8 +16,8 @@ export async function quarantinedFor(
   kept: Kept,
   contents: readonly SourceContent[],
 ): Promise<string | null> {
-  for (const { revision, because } of status?.quarantined ?? [])
-    if (await isContentOf(cluster, kept.get(revision), contents)) return because;
+  for (const { revision, message } of status?.quarantined ?? [])
+    if (await isContentOf(cluster, kept.get(revision), contents)) return message;
   return null;
 }
 

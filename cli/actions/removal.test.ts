@@ -22,7 +22,7 @@ const CLUSTER: Readonly<Record<string, object>> = {
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/others.example.com': { metadata: {} },
   '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web': {
     metadata: { finalizers: ['example.com/gone'] },
-    status: { phase: 'Degraded', because: 'web-1 refused it' },
+    status: { phase: 'Degraded', message: 'web-1 refused it' },
   },
   '/apis/fleetreload.dev/v1alpha1/namespaces/shop/externalconfigs/limits': {
     metadata: { uid: 'e' },
@@ -137,7 +137,7 @@ test('pods keep what they start their containers with, and are gated or let go n
     metadata: { labels: { 'fleetreload.dev/held': null } },
     spec: { schedulingGates: [{ name: 'example.com/quota' }] },
   });
-  const released = patches.get('/api/v1/namespaces/shop/pods/web-1') as { metadata: { labels: object } };
-  assert.deepEqual(released.metadata.labels, { 'pod-template-hash': '5d9c7b' });
+  const detached = patches.get('/api/v1/namespaces/shop/pods/web-1') as { metadata: { labels: object } };
+  assert.deepEqual(detached.metadata.labels, { 'pod-template-hash': '5d9c7b' });
   assert.deepEqual(patches.get('/api/v1/namespaces/shop'), { metadata: { labels: { 'fleetreload.dev/inject': null }, annotations: {} } });
 });

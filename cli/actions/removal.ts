@@ -5,7 +5,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { pathIn, pathOf, POLICIES, type Resource } from '../../lib/kube/paths.ts';
-import { HELD_LABEL, RELEASED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { HELD_LABEL, DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/references.ts';
 import { KEPT_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER } from '../cluster/cluster.ts';
@@ -59,7 +59,7 @@ export const phases: readonly ((kube: Kube) => Promise<readonly Step[]>)[] = [
   programs,
   async (kube) => (await Promise.all(RULES.map((rule) => removed(kube, rule, 'admission rules', { query: OURS })))).flat(),
   gatedPods,
-  releasedPods,
+  detachedPods,
   keptObjects,
   copiedObjects,
   markedNamespaces,
@@ -73,14 +73,14 @@ async function warnings(kube: Kube): Promise<readonly Step[]> {
   const releases = policies.flatMap(({ metadata: { namespace }, status }) =>
     (status?.releases ?? [])
       .filter(({ state }) => state === 'Failed')
-      .map(({ owner, because }) => ({
-        says: `undo the release of ${owner} in ${namespace} first, since its pods start now, and its first one failed: ${because}`,
+      .map(({ owner, message }) => ({
+        says: `undo the release of ${owner} in ${namespace} first, since its pods start now, and its first one failed: ${message}`,
       })),
   );
   const edits = policies
     .filter(({ status }) => status?.phase === 'Degraded' || status?.reasons?.some(({ reason }) => reason === 'HeldByUndo'))
     .map(({ metadata: { namespace, name }, status }) => ({
-      says: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.because}`,
+      says: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
     }));
   return [...releases, ...edits];
 }
@@ -122,15 +122,15 @@ async function gatedPods(kube: Kube): Promise<readonly Step[]> {
 }
 
 /** Pods that were to go when their successor serves. Their ReplicaSet takes them back, and deletes one pod, which is not Ready if there is such a one. */
-async function releasedPods(kube: Kube): Promise<readonly Step[]> {
+async function detachedPods(kube: Kube): Promise<readonly Step[]> {
   const pods = (await listed<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(({ metadata }) =>
-    metadata.labels?.[TEMPLATE_HASH]?.startsWith(RELEASED),
+    metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED),
   );
   if (pods.length === 0) return [];
   const sets = await listed<Found & { readonly spec: { readonly replicas?: number } }>(kube, { ...DEPLOYMENTS, plural: 'replicasets' });
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {} } = metadata;
-    const hash = labels[TEMPLATE_HASH]?.slice(RELEASED.length) ?? '';
+    const hash = labels[TEMPLATE_HASH]?.slice(DETACHED.length) ?? '';
     // A ReplicaSet of an older template wants no pods, and would delete this one before its successor serves.
     const isWanted = sets.some(
       (set) => set.metadata.namespace === namespace && set.metadata.labels?.[TEMPLATE_HASH] === hash && (set.spec.replicas ?? 1) > 0,

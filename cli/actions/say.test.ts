@@ -5,13 +5,13 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { say } from './say.ts';
 import { aPolicy, rolling } from '../testing/objects.ts';
 
-type Heard = NonNullable<typeof rolling.heard>[number];
+type Acknowledged = NonNullable<typeof rolling.heard>[number];
 
 /** An API server of one policy, whose operator has heard this by the time it is asked; `username`: who we are, null where it does not say. */
-function cluster(heard: readonly Heard[], username: string | null = 'alice') {
+function cluster(acknowledged: readonly Acknowledged[], username: string | null = 'alice') {
   const writes: unknown[] = [];
   const kube: Pick<Kube, 'get' | 'create' | 'patch'> = {
-    get: async <T>() => aPolicy({ ...rolling, heard: [...heard] }) as T,
+    get: async <T>() => aPolicy({ ...rolling, heard: [...acknowledged] }) as T,
     create: async <T>() => {
       if (username === null) throw new Error('no such API');
       return { status: { userInfo: { username } } } as T;
@@ -24,10 +24,10 @@ function cluster(heard: readonly Heard[], username: string | null = 'alice') {
   return { writes, cluster: { kube: kube as Kube, namespace: 'shop' } satisfies Cluster };
 }
 
-const HEARD: Heard = { verb: 'approve', wave: 3, by: 'alice', reason: 'it looks good', at: '2026-11-02T10:44:00Z' };
+const HEARD: Acknowledged = { verb: 'approve', wave: 3, by: 'alice', reason: 'it looks good', at: '2026-11-02T10:44:00Z' };
 const SAID = { wave: 3, reason: 'it looks good' };
 
-test('a verb is written as a whole, in our own name, and ends when it is heard', async () => {
+test('an action is written as a whole, in our own name, and ends when it is heard', async () => {
   const { writes, cluster: of } = cluster([HEARD]);
   const outcome = await say(of, aPolicy(rolling), 'approve', SAID, 'may open wave 3');
   assert.deepEqual(outcome, { exitCode: 0, stdout: 'web-7 may open wave 3\n', said: [] });
@@ -63,11 +63,11 @@ test('what nobody takes up is said to be so, and is no success', async () => {
   );
 });
 
-for (const [status, says, because] of [
+for (const [status, says, message] of [
   [{ ...rolling, outcome: 'Succeeded' }, 'no rollout of web is under way: web-7 ended Succeeded', 'it has ended'],
   [{ rollout: 0 }, 'web had no rollout yet', 'there was none'],
 ] as const)
-  test(`nothing is written where nobody would hear it: ${because}`, async () => {
+  test(`nothing is written where nobody would hear it: ${message}`, async () => {
     const { writes, cluster: of } = cluster([]);
     assert.deepEqual(await say(of, aPolicy(status), 'abort', {}, 'is'), { exitCode: 1, stdout: '', said: [says] });
     assert.deepEqual(writes, []);

@@ -7,16 +7,16 @@ import { byUser } from '../cluster/user.ts';
 
 export type Said = { readonly wave?: number; readonly reason?: string };
 type Status = NonNullable<ReloadPolicy['status']>;
-type Heard = NonNullable<Status['heard']>[number];
+type Acknowledged = NonNullable<Status['heard']>[number];
 
-/** An operator that is there hears a verb at once. */
+/** An operator that is there hears an action at once. */
 const HEARD_MS = 10_000;
 
-/** Says a verb to the Reload of the rollout that is under way, and tells what came of it; `is`: what it is then, such as `is paused`. */
+/** Says an action to the Reload of the rollout that is under way, and tells what came of it; `is`: what it is then, such as `is paused`. */
 export async function say(
   cluster: Cluster,
   policy: ReloadPolicy,
-  verb: Heard['verb'],
+  action: Acknowledged['verb'],
   said: Said,
   is: string,
   withinMs = HEARD_MS,
@@ -25,15 +25,15 @@ export async function say(
   if (reload === null) return refused(nothingUnderWay(policy));
   const value = { ...said, ...(await byUser(cluster)) };
   // Replaced as a whole: a merge would keep what the last one said beside it.
-  await patch(cluster, reload, [{ op: 'add', path: `/spec/${verb}`, value }]);
-  const heard = await poll(async () => answerTo(verb, value, await statusOf(cluster, policy)), withinMs);
-  if (heard === null)
+  await patch(cluster, reload, [{ op: 'add', path: `/spec/${action}`, value }]);
+  const acknowledged = await poll(async () => answerTo(action, value, await statusOf(cluster, policy)), withinMs);
+  if (acknowledged === null)
     return refused(
       `${reload} has your request, but no operator answered within ${withinMs / 1000}s: the operator handles the request when it has a leader`,
     );
-  return heard.refused === undefined
+  return acknowledged.refused === undefined
     ? done(`${reload} ${is}`)
-    : refused(`${reload} refuses to ${verb}: ${heard.refused}; once that is mended, say it again with another --reason`);
+    : refused(`${reload} refuses to ${action}: ${acknowledged.refused}; once that is mended, say it again with another --reason`);
 }
 
 /** The name of the Reload; null where none can be spoken to. */
@@ -56,7 +56,7 @@ async function statusOf(cluster: Cluster, { metadata }: ReloadPolicy): Promise<S
 }
 
 /** What was said already in the same words is answered already. */
-function answerTo(verb: Heard['verb'], { wave, reason, by }: Said & { by?: string }, { heard = [] }: Status): Heard | null {
-  const isIt = (it: Heard) => it.verb === verb && it.wave === wave && it.reason === reason && (by === undefined || it.by === by);
+function answerTo(action: Acknowledged['verb'], { wave, reason, by }: Said & { by?: string }, { heard = [] }: Status): Acknowledged | null {
+  const isIt = (it: Acknowledged) => it.verb === action && it.wave === wave && it.reason === reason && (by === undefined || it.by === by);
   return heard.find(isIt) ?? null;
 }

@@ -12,11 +12,11 @@ const at = '2026-11-02T10:44:00Z';
 const goingBack = { ...rolling, startedBy: { kind: 'Undo', by: 'alice' } } as const;
 const succeeded = aReload(6, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' });
 
-/** What it says, and which verb or wish it writes. The policy is `after` as soon as a wish was made. */
+/** What it says, and which action or request it writes. The policy is `after` as soon as a request was made. */
 async function undo(flags: string, before: ReloadPolicyStatus, after = before) {
   const writes: string[] = [];
-  const verbs = ['abort', 'promote'] as const;
-  const heard = verbs.map((verb) => ({ verb, by: 'alice', reason: 'undone', at }));
+  const actions = ['abort', 'promote'] as const;
+  const heard = actions.map((verb) => ({ verb, by: 'alice', reason: 'undone', at }));
   const kube: Partial<Kube> = {
     get: async <T>(path: string) => {
       if (path.includes('/reloads')) return aReload(8, {}, { answer: { at, reason: 'undone', rollout: 8 } }) as T;
@@ -24,7 +24,7 @@ async function undo(flags: string, before: ReloadPolicyStatus, after = before) {
     },
     list: async <T>() => ({ metadata: { resourceVersion: '1' }, items: [succeeded] as T[] }),
     create: async <T>(path: string, body: object) => {
-      if (path.endsWith('/reloads')) writes.push(`a wish for ${(body as { spec: { revision: string } }).spec.revision}`);
+      if (path.endsWith('/reloads')) writes.push(`a request for ${(body as { spec: { revision: string } }).spec.revision}`);
       return { metadata: { name: 'web-undo-1' }, status: { userInfo: { username: 'alice' } } } as T;
     },
     patch: async <T>(_path: string, body: object) => {
@@ -42,20 +42,20 @@ async function undo(flags: string, before: ReloadPolicyStatus, after = before) {
 
 test('at rest it says how long the waves take, and offers the quick way', async () => {
   const { writes, says } = await undo(`--to ${CANDIDATE}`, healthy, goingBack);
-  assert.deepEqual(writes, [`a wish for ${CANDIDATE}`]);
+  assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
   assert.match(says, /^web-undo-1 was taken up: rollout 8\nIt takes .*If that is too slow: kubectl reload undo web --now$/);
 });
 
 test('with --now it waits for no wave', async () => {
   const { writes, says } = await undo(`--to ${CANDIDATE} --now`, healthy, goingBack);
-  assert.deepEqual(writes, [`a wish for ${CANDIDATE}`, '/spec/promote']);
+  assert.deepEqual(writes, [`a request for ${CANDIDATE}`, '/spec/promote']);
   assert.match(says, new RegExp(`^web-7 goes back to ${CANDIDATE} without waiting for waves`));
 });
 
-test('in the middle of a rollout it takes the members back to stable', async () => {
+test('in the middle of a rollout it takes the pods back to stable', async () => {
   const { writes, says } = await undo('', rolling);
   assert.deepEqual(writes, ['/spec/abort']);
-  assert.match(says, /^web-7 is aborted: its members go back to stable/);
+  assert.match(says, /^web-7 is aborted: its pods go back to stable/);
 });
 
 test('said twice, it does not take the fleet to the bad revision again', async () => {
@@ -72,7 +72,7 @@ test('during and after a rollback it does not take back the good edit before, un
     const { writes, says } = await undo('--now', status);
     assert.deepEqual(writes, []);
     assert.match(says, /^web-7 did not succeed, so its revision never became stable: undo changes nothing without --to/);
-    assert.deepEqual((await undo(`--to ${CANDIDATE}`, status, goingBack)).writes, [`a wish for ${CANDIDATE}`]);
+    assert.deepEqual((await undo(`--to ${CANDIDATE}`, status, goingBack)).writes, [`a request for ${CANDIDATE}`]);
   }
-  assert.deepEqual((await undo('', { ...rollingBack, outcome: 'Succeeded' }, goingBack)).writes, [`a wish for ${CANDIDATE}`]);
+  assert.deepEqual((await undo('', { ...rollingBack, outcome: 'Succeeded' }, goingBack)).writes, [`a request for ${CANDIDATE}`]);
 });

@@ -10,7 +10,7 @@ export type Flags = { readonly kubeconfig?: string; readonly context?: string; r
 export type Cluster = { readonly kube: Kube; readonly namespace: string };
 
 /** As kubectl finds it. No request is made yet; throws in words where there is nothing to find. */
-export async function openCluster({ kubeconfig, context, namespace }: Flags): Promise<Cluster> {
+export async function createCluster({ kubeconfig, context, namespace }: Flags): Promise<Cluster> {
   const credentials = await (context ? contextOf(kubeconfig, context) : findCredentials(kubeconfig, process.env)).catch(inASentence);
   return { kube: connectAs(credentials, { version: VERSION }), namespace: namespace ?? credentials.namespace };
 }

@@ -39,7 +39,7 @@ export function policyPath(namespace: string, name: string): string {
   return pathOf(POLICIES, { namespace, name });
 }
 
-/** Oldest first; wishes, which have no number, at their age among them. */
+/** Oldest first; requests, which have no number, at their age among them. */
 export async function reloadsIn({ kube, namespace }: Cluster): Promise<readonly Reload[]> {
   const { items } = await kube.list<Reload>(pathOf(RELOADS, { namespace }));
   return items

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
-import { membersOf } from './pods.ts';
+import { targetPodsOf } from './pods.ts';
 import { aPolicy, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
 
 const sources = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'web', digest }];
@@ -24,13 +24,13 @@ function aPod(name: string, configMap: string, annotations: Readonly<Record<stri
 }
 
 test('of pods that restart in waves, each is shown with the revision that it is pinned to', async () => {
-  const place = { 'fleetreload.dev/place': 'a' };
-  const pods = [aPod('web-1', `web-${NEW}`, place), aPod('web-2', `web-${OLD}`, place), aPod('web-3', 'web')];
+  const slot = { 'fleetreload.dev/place': 'a' };
+  const pods = [aPod('web-1', `web-${NEW}`, slot), aPod('web-2', `web-${OLD}`, slot), aPod('web-3', 'web')];
   const kube = { list: async () => ({ metadata: {}, items: pods }) } as unknown as Kube;
   const policy = aPolicy(status, 'web', { sources: [], handle: { restart: {} } });
-  const members = await membersOf({ kube, namespace: 'shop' } as never, policy);
+  const targetPods = await targetPodsOf({ kube, namespace: 'shop' } as never, policy);
   assert.deepEqual(
-    members.map(({ name, managed, words }) => [name, managed, typeof words === 'object' && words?.running]),
+    targetPods.map(({ name, managed, words }) => [name, managed, typeof words === 'object' && words?.running]),
     [
       ['web-1', true, { revision: CANDIDATE, proof: 'Booted' }],
       ['web-2', true, { revision: STABLE, proof: 'Booted' }],

@@ -11,7 +11,7 @@ import type { Cluster } from './cluster.ts';
 import { sentenceOf } from '../terminal/sentence.ts';
 import { type Words, wordsIn } from './sidecar-log.ts';
 
-export type Member = {
+export type TargetPod = {
   readonly name: string;
   readonly ready: boolean;
   readonly managed: boolean;
@@ -45,7 +45,7 @@ export function selected(pods: readonly Pod[], { targets }: ReloadPolicy['spec']
 }
 
 /** The same, with what their sidecars say. */
-export async function membersOf(cluster: Cluster, policy: ReloadPolicy): Promise<readonly Member[]> {
+export async function targetPodsOf(cluster: Cluster, policy: ReloadPolicy): Promise<readonly TargetPod[]> {
   const pods = await podsOf(cluster, policy);
   const isManaged = managedBy(policy);
   if (isReplacing(policy))
@@ -72,12 +72,12 @@ export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   const its = sidecarOf(policy);
   if (!isReplacing(policy)) return (pod) => its(pod) !== null;
   // The label may be that of the namespace, which the operator has seen.
-  const isLabelled = policy.status?.members?.managed !== 0;
-  return ({ place, owner, unpinnable }) => place !== undefined || (isLabelled && owner !== null && unpinnable === undefined);
+  const isLabelled = policy.status?.pods?.managed !== 0;
+  return ({ slot, owner, unpinnable }) => slot !== undefined || (isLabelled && owner !== null && unpinnable === undefined);
 }
 
 /** The revision whose objects the pod refers to. */
-export function pinIn({ place, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): Words {
+export function pinIn({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): Words {
   const { candidateRevision, stableRevision, revisions = [], rollout = 0 } = status;
   const isOn = (revision: string | undefined) =>
     revisions
@@ -89,8 +89,8 @@ export function pinIn({ place, refersTo = [], bornAt }: Pod, { status = {} }: Re
         }),
       ) === true;
   const revision = [candidateRevision, stableRevision].find(isOn) ?? '';
-  const running = place === undefined ? { revision: '', proof: 'reads the live objects' } : { revision, proof: 'Booted' };
-  const isAsked = place !== undefined && revision !== '' && revision === candidateRevision;
+  const running = slot === undefined ? { revision: '', proof: 'reads the live objects' } : { revision, proof: 'Booted' };
+  const isAsked = slot !== undefined && revision !== '' && revision === candidateRevision;
   return {
     running,
     asked: isAsked ? { attempt: `${rollout}.1`, revision, at: bornAt } : null,

@@ -12,6 +12,6 @@ export function provesEdits({ handle, gates }: Pick<Spec, 'handle' | 'gates'>): 
 export function sayUnproved({ spec, status }: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
   // A pod that starts on an edit runs it. One that is not confirmed is not Ready yet.
   if (spec.handle.restart !== undefined) return null;
-  const { applied = 0, confirmed = 0 } = status?.members ?? {};
+  const { applied = 0, confirmed = 0 } = status?.pods ?? {};
   return provesEdits(spec) || applied <= confirmed ? null : `${applied} told, ${confirmed} proved: set handle.verify`;
 }

@@ -4,16 +4,16 @@ import { wordsIn } from './sidecar-log.ts';
 
 const log = (...lines: readonly object[]) => lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 const ASKED = { ts: '2026-11-02T10:43:00.250Z', event: 'Assigned', revision: 'r2', attempt: '7.1' };
-const REFUSED = { event: 'Refused', revision: 'r2', attempt: '7.1', because: 'nginx kept its workers' };
+const REFUSED = { event: 'Refused', revision: 'r2', attempt: '7.1', message: 'nginx kept its workers' };
 const BACK = [
   { ts: '2026-11-02T10:43:05.000Z', event: 'Assigned', revision: 'r1', attempt: '7.r1' },
   { event: 'Applied', revision: 'r1', attempt: '7.r1', proof: 'Confirmed' },
 ];
 
-test('a member that refused and went back runs stable, and what it refused is still known', () => {
+test('a pod that refused and went back runs stable, and what it refused is still known', () => {
   const words = wordsIn(log(ASKED, REFUSED, ...BACK));
   assert.deepEqual(words.running, { revision: 'r1', proof: 'Confirmed' });
-  assert.deepEqual(words.refused, { attempt: '7.1', revision: 'r2', because: 'nginx kept its workers' });
+  assert.deepEqual(words.refused, { attempt: '7.1', revision: 'r2', message: 'nginx kept its workers' });
   assert.equal(words.answered, true);
 });
 
@@ -21,7 +21,7 @@ test('one that was asked and has not answered is on it', () => {
   assert.equal(wordsIn(log(...BACK, ASKED)).answered, false);
 });
 
-test('what is stated again to a member that answered is no new question', () => {
+test('what is stated again to a pod that answered is no new question', () => {
   const words = wordsIn(log(ASKED, REFUSED, { ...ASKED, ts: '2026-11-02T11:00:00.000Z' }));
   assert.deepEqual([words.answered, words.asked?.at], [true, Date.parse(ASKED.ts)]);
 });

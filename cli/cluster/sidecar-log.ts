@@ -1,4 +1,4 @@
-/** What a member's sidecar said last in its log, which has a JSON object a line. */
+/** What a pod's sidecar said last in its log, which has a JSON object a line. */
 export type Words = {
   /** The last revision that it applied. */
   readonly running: { readonly revision: string; readonly proof: string } | null;
@@ -6,12 +6,12 @@ export type Words = {
   readonly asked: { readonly attempt: string; readonly revision: string; readonly at: number } | null;
   /** It has answered what it was asked. */
   readonly answered: boolean;
-  readonly refused: { readonly attempt: string; readonly revision: string; readonly because: string } | null;
+  readonly refused: { readonly attempt: string; readonly revision: string; readonly message: string } | null;
   /** Why its app waits for its files, or nobody can ask it. */
   readonly trouble: string | null;
 };
 
-type Line = Readonly<Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'because', string>>>;
+type Line = Readonly<Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'message', string>>>;
 
 const SILENT: Words = { running: null, asked: null, answered: true, refused: null, trouble: null };
 
@@ -19,9 +19,9 @@ export function wordsIn(log: string): Words {
   return log.split('\n').reduce((words, line) => heard(words, parsed(line)), SILENT);
 }
 
-/** `event` is a `LogEvent` of the sidecar. Other lines say nothing of the member. */
+/** `event` is a `LogEvent` of the sidecar. Other lines say nothing of the pod. */
 function heard(words: Words, line: Line): Words {
-  const { ts = '', event = '', msg = '', revision = '', attempt = '', proof = '', because = '' } = line;
+  const { ts = '', event = '', msg = '', revision = '', attempt = '', proof = '', message = '' } = line;
   switch (event) {
     case 'Held':
     case 'Disconnected':
@@ -35,7 +35,7 @@ function heard(words: Words, line: Line): Words {
     case 'Applied':
       return { ...words, running: { revision, proof }, answered: true, trouble: null };
     case 'Refused':
-      return { ...words, refused: { attempt, revision, because }, answered: true };
+      return { ...words, refused: { attempt, revision, message }, answered: true };
   }
   return words;
 }

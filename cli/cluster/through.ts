@@ -39,7 +39,7 @@ function askThrough(kube: Api, targetOf: (host: string) => Target): Ask {
       });
       return await bodyOf(stream, maxBytes);
     } catch (error) {
-      if (timed.aborted) return { kind: 'no answer', because: `does not answer within ${timeoutMs / 1000}s`, code: null };
+      if (timed.aborted) return { kind: 'no answer', message: `does not answer within ${timeoutMs / 1000}s`, code: null };
       return answerIn(error);
     }
   };
@@ -50,7 +50,7 @@ async function bodyOf(stream: AsyncIterable<Buffer>, maxBytes: Question['maxByte
   let bytes = 0;
   for await (const piece of stream) {
     bytes += piece.length;
-    if (bytes > maxBytes) return { kind: 'too large', because: `answered 200 with more than ${maxBytes / 1024} KiB` };
+    if (bytes > maxBytes) return { kind: 'too large', message: `answered 200 with more than ${maxBytes / 1024} KiB` };
     pieces.push(piece);
   }
   return { kind: 'answer', status: 200, body: Buffer.concat(pieces).toString('utf8') };
@@ -61,6 +61,6 @@ function answerIn(error: unknown): Answer {
   if (!(error instanceof KubeError)) throw error;
   const { status, reason } = error;
   if (status !== null && (reason === `HTTP${status}` || reason === 'UnknownKind')) return { kind: 'answer', status, body: '' };
-  if (reason === 'ServiceUnavailable') return { kind: 'no answer', because: 'does not answer', code: null };
+  if (reason === 'ServiceUnavailable') return { kind: 'no answer', message: 'does not answer', code: null };
   throw error;
 }

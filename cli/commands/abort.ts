@@ -11,5 +11,5 @@ export const abort = onCluster<WithReason>(
     options: [reasonOption()],
   },
   async ({ cluster, args: [name = ''], options }) =>
-    say(cluster, await policyOf(cluster, name), 'abort', reasonIn(options), 'is aborted: its members go back to stable'),
+    say(cluster, await policyOf(cluster, name), 'abort', reasonIn(options), 'is aborted: its pods go back to stable'),
 );

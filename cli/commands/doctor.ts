@@ -33,8 +33,8 @@ export const doctor = onCluster<{ readonly system?: string }>(
       ...(await (pod ? findingsOf(cluster, pod) : standings(cluster))),
       ...(pod ? [] : await otherTools(cluster)),
     ];
-    const isIll = found.some(({ wrong, unknown }) => wrong !== null && !unknown);
-    return { exitCode: isIll ? 1 : 0, stdout: found.map(told).join(''), said: [] };
+    const isUnhealthy = found.some(({ wrong, unknown }) => wrong !== null && !unknown);
+    return { exitCode: isUnhealthy ? 1 : 0, stdout: found.map(told).join(''), said: [] };
   },
 );
 

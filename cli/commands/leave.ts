@@ -44,7 +44,7 @@ export const leave = onCluster<Options>(
     }, millis(timeout));
     if (staying.length === 0)
       return done(policies.map(({ metadata }) => `${metadata.name} has left: its pods read the live objects`).join('\n'));
-    const waits = staying.map(({ metadata, status }) => `${metadata.name} has not left within ${timeout}: ${status?.because}`);
+    const waits = staying.map(({ metadata, status }) => `${metadata.name} has not left within ${timeout}: ${status?.message}`);
     return { exitCode: 1, stdout: '', said: [...waits, 'The operator goes on. Say the same again to wait for it'] };
   },
 );
@@ -55,7 +55,7 @@ async function warningFor(cluster: Cluster, policy: ReloadPolicy): Promise<reado
   if (now.kind !== 'failed') return [];
   const { name } = policy.metadata;
   return [
-    `${name} stays: pods that leave would start on the live content, which failed before. Mend the sources first. ${name}: ${now.because}`,
+    `${name} stays: pods that leave would start on the live content, which failed before. Mend the sources first. ${name}: ${now.message}`,
   ];
 }
 

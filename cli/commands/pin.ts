@@ -25,18 +25,18 @@ export const pin = onCluster<Options>(
       return refused(`${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`);
     const path = policyPath(cluster.namespace, name);
     await cluster.kube.patch(path, { spec: { pin: true } }, 'merge');
-    let because = '';
+    let message = '';
     const isOver = await poll(async () => {
       const { metadata, status } = await policyOf(cluster, name);
       const seen = status?.observedGeneration === metadata.generation ? status : undefined;
-      because = seen?.because ?? 'the operator has not seen the policy yet';
+      message = seen?.message ?? 'the operator has not seen the policy yet';
       return seen?.phase === 'Healthy' ? true : null;
     }, millis(timeout));
     if (!isOver)
       return {
         exitCode: 1,
         stdout: '',
-        said: [`${name} has pods without a pin after ${timeout}: ${because}`, 'The operator goes on. Say the same again to wait for it'],
+        said: [`${name} has pods without a pin after ${timeout}: ${message}`, 'The operator goes on. Say the same again to wait for it'],
       };
     await cluster.kube.patch(path, { spec: { pin: null } }, 'merge');
     return done(`every pod of ${name} that takes part has a pin`);

@@ -71,7 +71,7 @@ export const plan = onCluster<Options>(
     const text = shown({
       policy,
       edited: present && changes([specIn(present)], [specIn(policy)], screen.paint),
-      members: { total: pods.length, managed: managed.length, unready: managed.filter((pod) => !isReady(pod)).map((pod) => pod.name) },
+      pods: { total: pods.length, managed: managed.length, unready: managed.filter((pod) => !isReady(pod)).map((pod) => pod.name) },
       freeze,
       changes: changes(from, to, screen.paint),
       unread,

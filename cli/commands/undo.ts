@@ -31,7 +31,7 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
     if (candidate !== undefined && startedBy?.kind === 'Undo' && (to ?? candidate) === candidate)
       return now ? await hurry(cluster, policy, reason) : done(`${name}-${rollout} goes back to ${candidate} already. ${quicker(name)}`);
     if (candidate !== undefined && to === undefined)
-      return await say(cluster, policy, 'abort', reasonIn({ reason }), 'is aborted: its members go back to stable');
+      return await say(cluster, policy, 'abort', reasonIn({ reason }), 'is aborted: its pods go back to stable');
     // The person on call means the last edit. The edit before it is the good one, which the pods go back to.
     if (to === undefined && rollout > 0 && ended !== 'Succeeded')
       return refused(`${name}-${rollout} did not succeed, so its revision never became stable: undo changes nothing without --to`);
@@ -52,7 +52,7 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
     if (outcome.exitCode !== 0) return outcome;
     if (now) return await hurry(cluster, await policyOf(cluster, name), reason);
     const its = reloads.filter(({ spec }) => spec.policy === name);
-    const { says } = estimate(planned(policy.spec).waves, its, policy.status?.members?.managed);
+    const { says } = estimate(planned(policy.spec).waves, its, policy.status?.pods?.managed);
     return { ...outcome, said: [`${says} ${quicker(name)}`] };
   },
 );

@@ -23,7 +23,7 @@ export const wait = onCluster<Options>(
       '0 the rollout succeeded; 1 the rollout failed, or --timeout has passed (this does not stop the rollout); 2 the command line is wrong; 3 the rollout succeeded and all pods have the new files, but nothing checked that the apps loaded them. To get 0 in place of 3, add handle.verify or a gate to the policy.',
   },
   async ({ cluster, args: [name = ''], options: { timeout } }) => {
-    let last = { kind: 'waits', because: '' } as Progress;
+    let last = { kind: 'waits', message: '' } as Progress;
     await poll(async () => {
       const policy = await policyOf(cluster, name);
       // Each time anew: of two edits it is the last one that is waited for.
@@ -33,12 +33,12 @@ export const wait = onCluster<Options>(
     switch (last.kind) {
       case 'succeeded':
         return last.unproved === null
-          ? done(`${name} runs what its sources say: ${last.because}`)
-          : { ...done(`${name} has the files that its sources say: ${last.because}`), exitCode: 3, said: [`${name}: ${last.unproved}`] };
+          ? done(`${name} runs what its sources say: ${last.message}`)
+          : { ...done(`${name} has the files that its sources say: ${last.message}`), exitCode: 3, said: [`${name}: ${last.unproved}`] };
       case 'failed':
-        return refused(`${name} failed: ${last.because}`);
+        return refused(`${name} failed: ${last.message}`);
       case 'waits':
-        return refused(`${name} does not run what its sources say after ${timeout}: ${last.because}`);
+        return refused(`${name} does not run what its sources say after ${timeout}: ${last.message}`);
     }
   },
 );

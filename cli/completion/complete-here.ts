@@ -1,4 +1,4 @@
-import { type Flags, openCluster } from '../cluster/cluster.ts';
+import { type Flags, createCluster } from '../cluster/cluster.ts';
 import { completions } from './complete.ts';
 import { revisionsIn } from '../cluster/contents.ts';
 import { policiesIn } from '../cluster/objects.ts';
@@ -15,7 +15,7 @@ export async function completeHere(words: readonly string[]): Promise<string> {
 
 async function namesOf(argument: string, flags: Flags): Promise<readonly string[] | null> {
   if (!['name', 'revision', 'from', 'to'].includes(argument)) return null;
-  const cluster = await openCluster(flags);
+  const cluster = await createCluster(flags);
   try {
     if (argument === 'name') return (await policiesIn(cluster)).map(({ metadata }) => metadata.name);
     return [...(await revisionsIn(cluster)).keys()];

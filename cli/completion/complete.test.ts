@@ -5,7 +5,7 @@ import { program } from '../program.ts';
 
 const names = async (argument: string) => (argument === 'name' ? ['web', 'checkout'] : null);
 
-for (const [words, says, because] of [
+for (const [words, says, message] of [
   [['ap'], ['approve'], 'a command that is begun'],
   [['get', ''], ['web', 'checkout'], 'the policies that there are'],
   [['get', 'w'], ['web'], 'one that is begun'],
@@ -16,5 +16,5 @@ for (const [words, says, because] of [
   [['lint', ''], [], 'a command without an argument'],
   [['nothing', ''], [], 'a command that is not there'],
 ] as const)
-  test(`${words.join(' ')}| is completed by ${says.join(', ') || 'nothing'}: ${because}`, async () =>
+  test(`${words.join(' ')}| is completed by ${says.join(', ') || 'nothing'}: ${message}`, async () =>
     assert.deepEqual(await completions(program(), { words, names }), says));

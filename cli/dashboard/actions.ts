@@ -18,7 +18,7 @@ import { undo } from '../commands/undo.ts';
 import { unfreeze } from '../commands/unfreeze.ts';
 import { policyOf, policyPath } from '../cluster/objects.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
-import { type Deed, deedsOf, type Right } from './offered-actions.ts';
+import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
 
 const COMMANDS = [approve, pause, resume, promote, abort, retry, undo, freeze, unfreeze];
 const REVIEWS = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
@@ -34,7 +34,7 @@ type Copies = {
   readonly reloads: (namespace: string) => readonly Reload[];
 };
 
-/** What the page sends: the deed, and what the person read of it. */
+/** What the page sends: the action, and what the person read of it. */
 const Agreed = z.object({
   namespace: z.string(),
   policy: z.string(),
@@ -45,23 +45,23 @@ const Agreed = z.object({
 });
 
 export type Actions = {
-  readonly deeds: (namespace: string, policy: string) => Promise<readonly Deed[]>;
+  readonly offers: (namespace: string, policy: string) => Promise<readonly OfferedAction[]>;
   readonly act: (agreed: unknown) => Promise<Outcome>;
 };
 
-export function openActions(kube: Kube, copies: Copies): Actions {
+export function createActions(kube: Kube, copies: Copies): Actions {
   const rightsIn = new Map<string, Promise<ReadonlySet<Right>>>();
 
-  const offer = async (policy: ReloadPolicy): Promise<readonly Deed[]> => {
+  const offer = async (policy: ReloadPolicy): Promise<readonly OfferedAction[]> => {
     const { namespace } = policy.metadata;
     const asked = rightsIn.get(namespace) ?? reviewed(kube, namespace);
     rightsIn.set(namespace, asked);
     asked.catch(() => rightsIn.delete(namespace));
     const [rights, isFrozen] = await Promise.all([asked, isFrozenIn(kube, namespace)]);
-    return deedsOf({ policy, reloads: copies.reloads(namespace), rights, isFrozen });
+    return offeredActions({ policy, reloads: copies.reloads(namespace), rights, isFrozen });
   };
   return {
-    deeds: async (namespace, name) => {
+    offers: async (namespace, name) => {
       const policy = copies.policy(namespace, name);
       return policy === undefined ? [] : await offer(policy);
     },
@@ -69,11 +69,11 @@ export function openActions(kube: Kube, copies: Copies): Actions {
       const { namespace, policy: policyName, name, does, target, why } = Agreed.parse(body);
       // The policy is read anew: the watch may be behind, and the next wave or another rollout may have begun.
       const policy = await policyOf({ kube, namespace }, policyName);
-      const deed = (await offer(policy)).find((it) => it.name === name && it.lacks === null);
-      if (deed?.does !== does || !isDeepStrictEqual(deed.target, target))
+      const action = (await offer(policy)).find((it) => it.name === name && it.lacks === null);
+      if (action?.does !== does || !isDeepStrictEqual(action.target, target))
         return refused('The rollout has moved on since you looked. Nothing was done: look again.');
-      const reason = deed.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
-      return await run({ kube: startingWith(policy, kube), namespace }, [...deed.args, ...reason]);
+      const reason = action.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
+      return await run({ kube: startingWith(policy, kube), namespace }, [...action.args, ...reason]);
     },
   };
 }

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
 import { onCluster } from '../commands/command.ts';
-import { openDashboard } from '../dashboard/dashboard.ts';
+import { createDashboard } from '../dashboard/dashboard.ts';
 import { policyView } from '../dashboard/view.ts';
-import { membersOf } from '../cluster/pods.ts';
+import { targetPodsOf } from '../cluster/pods.ts';
 import { policiesIn, reloadsIn } from '../cluster/objects.ts';
 import { done } from '../terminal/outcome.ts';
 import { sentenceOf } from '../terminal/sentence.ts';
@@ -27,14 +27,14 @@ export const dashboard = onCluster<Options>(
       const policies = await policiesIn(cluster, { everywhere });
       const views = policies.map(async (policy) => {
         const there = { ...cluster, namespace: policy.metadata.namespace };
-        const [reloads, members] = await Promise.all([reloadsIn(there), membersOf(there, policy).catch(sentenceOf)]);
-        return policyView({ policy, reloads, members });
+        const [reloads, pods] = await Promise.all([reloadsIn(there), targetPodsOf(there, policy).catch(sentenceOf)]);
+        return policyView({ policy, reloads, pods });
       });
       return done(JSON.stringify({ policies: await Promise.all(views) }, null, 4));
     }
     const ended = new AbortController();
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
-    const { url } = await openDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal: ended.signal });
+    const { url } = await createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal: ended.signal });
     screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
     if (!ended.signal.aborted) await once(ended.signal, 'abort');
     return done('');

@@ -7,8 +7,8 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { until } from '../../test/support/until.ts';
 import { aPolicy, aReload, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import type { Deed } from './offered-actions.ts';
-import { type Line, openDashboard } from './dashboard.ts';
+import type { OfferedAction } from './offered-actions.ts';
+import { type Line, createDashboard } from './dashboard.ts';
 import { aLog, aPod, type Api, apiWith } from './testing/api.ts';
 
 const POLICY = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web';
@@ -34,7 +34,7 @@ const found = Object.fromEntries([
 async function open(t: TestContext, api: Api, canAct = false) {
   const ended = new AbortController();
   t.after(() => ended.abort());
-  const { url, port } = await openDashboard(api, 'shop', { port: 0, canAct, signal: ended.signal });
+  const { url, port } = await createDashboard(api, 'shop', { port: 0, canAct, signal: ended.signal });
   const authorization = `Bearer ${new URLSearchParams(new URL(url).hash.slice(1)).get('token')}`;
   return { port, authorization, at: `http://127.0.0.1:${port}` };
 }
@@ -69,9 +69,9 @@ test('a change in the cluster reaches the page without a question', async (t) =>
   const api = shop();
   let isTold = false;
   for await (const { policies } of linesOf(await open(t, api))) {
-    if (policies[0]?.because === 'alice paused it') return;
+    if (policies[0]?.message === 'alice paused it') return;
     if (policies.length === 0 || isTold) continue;
-    const { metadata, ...rest } = aPolicy({ ...rolling, because: 'alice paused it' });
+    const { metadata, ...rest } = aPolicy({ ...rolling, message: 'alice paused it' });
     api.change('reloadpolicies', { ...rest, metadata: { ...metadata, resourceVersion: '6' } });
     isTold = true;
   }
@@ -90,17 +90,17 @@ test('of a Secret only its name and sizes reach the page', async (t) => {
   assert.doesNotMatch(text, /hunter2|correct horse/);
 });
 
-/** The deed as the page shows it, and its button. */
+/** The action as the page shows it, and its button. */
 async function offered({ at, authorization }: { readonly at: string; readonly authorization: string }, name: string) {
   const headers = { authorization };
-  let deed: Deed | undefined;
+  let action: OfferedAction | undefined;
   await until(`${name} is offered`, async () => {
-    const deeds = (await (await fetch(`${at}/deeds?namespace=shop&policy=web`, { headers })).json()) as readonly Deed[];
-    deed = deeds.find((it) => it.name === name && it.lacks === null);
-    return deed !== undefined;
+    const actions = (await (await fetch(`${at}/deeds?namespace=shop&policy=web`, { headers })).json()) as readonly OfferedAction[];
+    action = actions.find((it) => it.name === name && it.lacks === null);
+    return action !== undefined;
   });
   return async (changed: object = {}) => {
-    const body = JSON.stringify({ namespace: 'shop', policy: 'web', ...deed, why: '', ...changed });
+    const body = JSON.stringify({ namespace: 'shop', policy: 'web', ...action, why: '', ...changed });
     return (await (await fetch(`${at}/act`, { method: 'POST', headers, body })).json()) as Outcome;
   };
 }

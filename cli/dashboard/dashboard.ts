@@ -5,7 +5,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { contentsOf, revisionsOf } from '../cluster/contents.ts';
 import { changes } from '../show/changes.ts';
 import type { Colour } from '../show/paint.ts';
-import { openActions } from './actions.ts';
+import { createActions } from './actions.ts';
 import { pageFiles } from './files.ts';
 import { follow, type Live, type Seen } from './live.ts';
 import { serve, type Server, type Write } from './server.ts';
@@ -21,7 +21,7 @@ const PULSE_MS = 10_000;
 export type Dashboard = Server & { readonly url: string };
 
 /** `namespace` is null for all. It ends with the signal. */
-export async function openDashboard(
+export async function createDashboard(
   { kube }: Pick<Cluster, 'kube'>,
   namespace: string | null,
   { port, canAct = false, signal }: { readonly port: number; readonly canAct?: boolean; readonly signal: AbortSignal },
@@ -47,15 +47,15 @@ export async function openDashboard(
     }
   };
   const answers = { '/diff': (query: URLSearchParams) => diff({ kube, live, namespace: query.get('namespace') ?? '' }, query) };
-  const actions = openActions(kube, {
+  const actions = createActions(kube, {
     policy: (of, name) => live.policies().find(({ metadata }) => metadata.namespace === of && metadata.name === name),
     reloads: live.reloads,
   });
-  const deeds = async (query: URLSearchParams) => await actions.deeds(query.get('namespace') ?? '', query.get('policy') ?? '');
+  const offers = async (query: URLSearchParams) => await actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
   const site = {
     files: pageFiles(),
-    answers: canAct ? { ...answers, '/deeds': deeds } : answers,
-    deeds: canAct ? { '/act': actions.act } : {},
+    answers: canAct ? { ...answers, '/deeds': offers } : answers,
+    offers: canAct ? { '/act': actions.act } : {},
     stream,
   };
   const server = await serve(site, token, port);

@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
 import { wordsIn } from '../cluster/sidecar-log.ts';
-import { openGateLines } from './gate-lines.ts';
+import { createGateLines } from './gate-lines.ts';
 import { aLog } from './testing/api.ts';
 
 const NOW = Date.parse('2026-11-02T10:45:00Z');
 const errors = (prometheus: object) => ({ gates: { metrics: [{ name: 'errors', max: 0.01, prometheus }] } });
 const query = 'max(errors{pod=~"{{canary}}"}) - max(errors{pod=~"{{control}}"})';
-const members = [
+const pods = [
   { name: 'web-a', ready: true, managed: true, words: wordsIn(aLog(CANDIDATE, '7.1')) },
   { name: 'web-b', ready: true, managed: true, words: wordsIn(aLog(STABLE, '6.1')) },
 ];
@@ -21,7 +21,7 @@ function prometheus(answer: () => Readable) {
     asked.push(new URL(path, 'https://shop.example'));
     return answer();
   };
-  return { asked, lines: openGateLines({ watch } as unknown as Kube) };
+  return { asked, lines: createGateLines({ watch } as unknown as Kube) };
 }
 
 test('while a rollout runs, the values of a gate are asked for since a minute before it; of several series the worst counts', async () => {
@@ -41,8 +41,8 @@ test('while a rollout runs, the values of a gate are asked for since a minute be
   ];
   const { asked, lines } = prometheus(() => Readable.from([Buffer.from(JSON.stringify({ status: 'success', data: { result } }))]));
   const policy = aPolicy(rolling, 'web', errors({ address: 'http://prometheus.monitoring:9090', query }));
-  assert.equal(await lines.read([{ policy, members }], NOW), true);
-  assert.equal(await lines.read([{ policy, members }], NOW + 1_000), false, 'it is asked every few seconds');
+  assert.equal(await lines.read([{ policy, pods }], NOW), true);
+  assert.equal(await lines.read([{ policy, pods }], NOW + 1_000), false, 'it is asked every few seconds');
   assert.deepEqual(lines.of(policy).get('errors'), {
     min: null,
     max: 0.01,
@@ -66,7 +66,7 @@ for (const [title, status, at] of [
   test(`a Prometheus ${title} is not asked`, async () => {
     const { asked, lines } = prometheus(() => Readable.from([]));
     const policy = aPolicy(status, 'web', errors({ ...at, query }));
-    assert.equal(await lines.read([{ policy, members }], NOW), false);
+    assert.equal(await lines.read([{ policy, pods }], NOW), false);
     assert.deepEqual([asked.length, lines.of(policy).size], [0, 0]);
   });
 
@@ -75,5 +75,5 @@ test('who may not ask Prometheus has no line', async () => {
     throw new Error('services/proxy is forbidden');
   });
   const policy = aPolicy(rolling, 'web', errors({ address: 'http://prometheus.monitoring:9090', query }));
-  assert.equal(await lines.read([{ policy, members }], NOW), false);
+  assert.equal(await lines.read([{ policy, pods }], NOW), false);
 });

@@ -2,7 +2,7 @@ import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { filledIn } from '../../lib/gates/metrics/metrics.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import type { Member } from '../cluster/pods.ts';
+import type { TargetPod } from '../cluster/pods.ts';
 import { serviceIn, throughServices } from '../cluster/through.ts';
 
 /** What the query of a metrics gate answered since shortly before the rollout: of several values the one that is nearest to a bound, or beyond it. */
@@ -18,7 +18,7 @@ export type GateLines = {
   readonly of: (policy: ReloadPolicy) => ReadonlyMap<string, GateLine>;
   /** Asks for what is due; true where there is something new. */
   readonly read: (
-    fleets: readonly { readonly policy: ReloadPolicy; readonly members: readonly Member[] }[],
+    fleets: readonly { readonly policy: ReloadPolicy; readonly pods: readonly TargetPod[] }[],
     now: number,
   ) => Promise<boolean>;
 };
@@ -33,7 +33,7 @@ const WITHIN_MS = 5_000;
 const NONE: ReadonlyMap<string, GateLine> = new Map();
 
 /** Asks Prometheus through the API server, with the person's own rights. The lines of the last rollout stay until the next one. */
-export function openGateLines(kube: Kube): GateLines {
+export function createGateLines(kube: Kube): GateLines {
   let known = new Map<string, Read>();
   const ask = throughServices(kube);
 
@@ -44,10 +44,10 @@ export function openGateLines(kube: Kube): GateLines {
         return status?.candidateRevision !== undefined && now - (known.get(metadata.uid)?.at ?? 0) >= EVERY_MS;
       });
       const read = await Promise.all(
-        due.map(async ({ policy, members }) => {
+        due.map(async ({ policy, pods }) => {
           const lines = await Promise.all(
             gatesIn(policy.spec.gates, async (_, entry, kind) => {
-              const line = kind === 'metrics' ? await lineOf(entry as MetricsSpec, policy, members, now) : null;
+              const line = kind === 'metrics' ? await lineOf(entry as MetricsSpec, policy, pods, now) : null;
               return line === null ? [] : [[(entry as MetricsSpec).name, line] as const];
             }),
           );
@@ -60,13 +60,13 @@ export function openGateLines(kube: Kube): GateLines {
     },
   };
 
-  async function lineOf(spec: MetricsSpec, { status }: ReloadPolicy, members: readonly Member[], now: number): Promise<GateLine | null> {
+  async function lineOf(spec: MetricsSpec, { status }: ReloadPolicy, pods: readonly TargetPod[], now: number): Promise<GateLine | null> {
     const { prometheus, min = null, max = null } = spec;
     const { origin, hostname, pathname } = new URL(prometheus.address);
     if (prometheus.token !== undefined || serviceIn(hostname) === null) return null;
-    const isOnCandidate = ({ words }: Member) =>
+    const isOnCandidate = ({ words }: TargetPod) =>
       words !== null && typeof words !== 'string' && words.running?.revision === status?.candidateRevision;
-    const namesOf = (are: boolean) => members.filter((member) => isOnCandidate(member) === are).map(({ name }) => name);
+    const namesOf = (are: boolean) => pods.filter((pod) => isOnCandidate(pod) === are).map(({ name }) => name);
     const sides = { canary: namesOf(true), control: namesOf(false) };
     const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - BEFORE_MS;
     const asked = {

@@ -11,8 +11,8 @@ import { byAge } from '../../lib/policy/policy-reloads.ts';
 import { selected } from '../cluster/pods.ts';
 import { withDefaults } from '../cluster/objects.ts';
 import { withoutRequest } from '../terminal/sentence.ts';
-import { openGateLines } from './gate-lines.ts';
-import { openLogs } from './logs.ts';
+import { createGateLines } from './gate-lines.ts';
+import { createLogs } from './logs.ts';
 import { type PolicyView, policyView } from './view.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
@@ -51,14 +51,14 @@ export function follow(kube: Kube, namespace: string | null, signal: AbortSignal
   const pods = watch<RawPod, Pod>(PODS, stripPod);
   for (const { synced } of [policies, reloads, pods]) synced.then(onChange, () => {});
 
-  const logs = openLogs(kube);
-  const lines = openGateLines(kube);
+  const logs = createLogs(kube);
+  const lines = createGateLines(kube);
   const fleets = () => policies.list().map((policy) => ({ policy, pods: selected(pods.list(policy.metadata.namespace), policy.spec) }));
   const readLogs = async () => {
     while (!signal.aborted) {
       if (isWatched() && pods.isSynced()) {
         const isNews = await logs.read(fleets());
-        const known = fleets().map(({ policy, pods: its }) => ({ policy, members: logs.members(policy, its) }));
+        const known = fleets().map(({ policy, pods: its }) => ({ policy, pods: logs.pods(policy, its) }));
         if ((await lines.read(known, Date.now())) || isNews) onChange();
       }
       await sleep(EVERY_MS, null, { signal }).catch(() => {});
@@ -75,7 +75,7 @@ export function follow(kube: Kube, namespace: string | null, signal: AbortSignal
             policy,
             reloads: reloads.list(policy.metadata.namespace),
             lines: lines.of(policy),
-            members: pods.isSynced() ? logs.members(policy, its) : (failingOf(pods) ?? 'they are being listed'),
+            pods: pods.isSynced() ? logs.pods(policy, its) : (failingOf(pods) ?? 'they are being listed'),
           }),
         )
         .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)),

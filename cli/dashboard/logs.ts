@@ -2,12 +2,12 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { isReady, managedBy, type Member, pinIn, wordsOf } from '../cluster/pods.ts';
+import { isReady, managedBy, type TargetPod, pinIn, wordsOf } from '../cluster/pods.ts';
 import { countedStable } from './view.ts';
 
-/** What members say of themselves, as far as their logs were read. */
+/** What pods say of themselves, as far as their logs were read. */
 export type Logs = {
-  readonly members: (policy: ReloadPolicy, pods: readonly Pod[]) => readonly Member[];
+  readonly pods: (policy: ReloadPolicy, pods: readonly Pod[]) => readonly TargetPod[];
   /** Reads the next logs of these fleets; true where something new was said. */
   readonly read: (fleets: readonly Fleet[]) => Promise<boolean>;
 };
@@ -17,15 +17,15 @@ export type Fleet = { readonly policy: ReloadPolicy; readonly pods: readonly Pod
 /** So many logs are read at once, a request each: a large fleet is read in turns. */
 const AT_ONCE = 50;
 
-type Read = { readonly words: Member['words']; readonly turn: number; readonly version: string };
+type Read = { readonly words: TargetPod['words']; readonly turn: number; readonly version: string };
 
-export function openLogs(kube: Kube, read: typeof wordsOf = wordsOf): Logs {
+export function createLogs(kube: Kube, read: typeof wordsOf = wordsOf): Logs {
   let known = new Map<string, Read>();
   let turn = 0;
   const keyOf = (policy: ReloadPolicy, pod: Pod) => `${policy.metadata.uid} ${pod.uid}`;
 
   return {
-    members: (policy, pods) => {
+    pods: (policy, pods) => {
       const isManaged = managedBy(policy);
       return pods.map((pod) => ({
         name: pod.name,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import { deedsOf, type Right } from './offered-actions.ts';
+import { offeredActions, type Right } from './offered-actions.ts';
 
 const ALL: readonly Right[] = ['patch reloads', 'create reloads', 'patch namespaces'];
 const atRest: ReloadPolicyStatus = { ...healthy, rollout: 7, outcome: 'Succeeded' };
@@ -11,7 +11,7 @@ const waiting: ReloadPolicyStatus = { ...rolling, reasons: [{ reason: 'AwaitingA
 /** What can be done: the commands without their reasons. */
 function offered(status: ReloadPolicyStatus, { rights = ALL, isFrozen = false, spec = {} } = {}) {
   const reloads = [aReload(7, { revision: STABLE, from: CANDIDATE, ...spec }, { outcome: 'Succeeded' })];
-  return deedsOf({ policy: aPolicy(status), reloads, rights: new Set(rights), isFrozen }).flatMap(({ args, lacks }) =>
+  return offeredActions({ policy: aPolicy(status), reloads, rights: new Set(rights), isFrozen }).flatMap(({ args, lacks }) =>
     lacks === null ? [args.join(' ')] : [],
   );
 }
@@ -36,7 +36,7 @@ test('what is paused or frozen can go on', () => {
 
 test('who may not do it is told so', () => {
   assert.deepEqual(offered(rolling, { rights: ['patch namespaces'] }), ['freeze shop']);
-  const [approve] = deedsOf({ policy: aPolicy(waiting), reloads: [], rights: new Set(), isFrozen: false });
+  const [approve] = offeredActions({ policy: aPolicy(waiting), reloads: [], rights: new Set(), isFrozen: false });
   assert.equal(approve?.lacks, 'You may not patch reloads in shop.');
 });
 

@@ -1,4 +1,4 @@
-/** What a person can do from the page. Each deed is a command of the terminal: the page shows it, and the server runs it. Pure. */
+/** What a person can do from the page. Each action is a command of the terminal: the page shows it, and the server runs it. Pure. */
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -7,11 +7,11 @@ import { retryable } from '../actions/retryable.ts';
 import { nothingUnderWay, underWay } from '../actions/say.ts';
 
 /** `lacks`: why it cannot be done now; null where it can. `does`: what comes of it, as the person agrees to it. */
-export type Deed = {
+export type OfferedAction = {
   readonly name: string;
   readonly does: string;
   readonly args: readonly string[];
-  /** Null: the deed is about the namespace. */
+  /** Null: the action is about the namespace. */
   readonly target: Target | null;
   /** Whether the command takes `--reason`. */
   readonly reason: 'required' | 'optional' | 'none';
@@ -33,7 +33,7 @@ export type Known = {
   readonly isFrozen: boolean;
 };
 
-export function deedsOf({ policy, reloads, rights, isFrozen }: Known): readonly Deed[] {
+export function offeredActions({ policy, reloads, rights, isFrozen }: Known): readonly OfferedAction[] {
   const { metadata, spec, status = {} } = policy;
   const { name, namespace } = metadata;
   const { candidateRevision: candidate = '', stableRevision: stable = '', rollout = 0, wave = 0, reasons = [] } = status;
@@ -49,7 +49,13 @@ export function deedsOf({ policy, reloads, rights, isFrozen }: Known): readonly 
 
   const target = { uid: metadata.uid, rollout, revision: candidate };
 
-  const deed = (right: Right, args: readonly string[], does: string, lacks: string | null, more: Partial<Deed> = {}): Deed => ({
+  const action = (
+    right: Right,
+    args: readonly string[],
+    does: string,
+    lacks: string | null,
+    more: Partial<OfferedAction> = {},
+  ): OfferedAction => ({
     name: args[0] ?? '',
     does,
     args,
@@ -60,16 +66,16 @@ export function deedsOf({ policy, reloads, rights, isFrozen }: Known): readonly 
     ...more,
   });
   return [
-    deed(
+    action(
       'patch reloads',
       ['approve', name, ...(awaited === undefined ? [] : ['--wave', String(awaited)])],
       `Wave ${awaited} of ${spec.waves.length} opens: its pods get ${candidate}.`,
       awaited === undefined ? 'No wave waits for approval.' : null,
     ),
     isPaused
-      ? deed('patch reloads', ['resume', name], `The rollout of ${candidate} goes on from where it stands.`, idle, { reason: 'none' })
-      : deed('patch reloads', ['pause', name], `No further pod gets ${candidate}, and no wave opens, until you resume.`, idle),
-    deed(
+      ? action('patch reloads', ['resume', name], `The rollout of ${candidate} goes on from where it stands.`, idle, { reason: 'none' })
+      : action('patch reloads', ['pause', name], `No further pod gets ${candidate}, and no wave opens, until you resume.`, idle),
+    action(
       'patch reloads',
       ['promote', name],
       isLast
@@ -77,22 +83,22 @@ export function deedsOf({ policy, reloads, rights, isFrozen }: Known): readonly 
         : `Wave ${wave + 1} of ${spec.waves.length} opens now, without the rest of the bake, its gates or an approval. Its pods get ${candidate}.`,
       idle,
     ),
-    deed(
+    action(
       'patch reloads',
       ['abort', name],
       `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is in quarantine: it is not rolled out again until you retry it.`,
       idle,
     ),
-    deed(
+    action(
       'patch reloads',
       ['retry', failed?.revision ?? '', '--policy', name],
       failed?.revision === candidate
-        ? `The rollout of ${candidate} starts again at wave 1. It failed because: ${failed.because}`
-        : `${failed?.revision} leaves quarantine. Where the sources still say it, it is rolled out again in waves. It failed because: ${failed?.because}`,
+        ? `The rollout of ${candidate} starts again at wave 1. It failed because: ${failed.message}`
+        : `${failed?.revision} leaves quarantine. Where the sources still say it, it is rolled out again in waves. It failed because: ${failed?.message}`,
       failed === undefined ? 'No revision is in quarantine.' : null,
       { reason: 'required', target: { ...target, rollout: failed?.rollout ?? 0, revision: failed?.revision ?? '' } },
     ),
-    deed(
+    action(
       'create reloads',
       ['undo', name, ...(earlier === null ? [] : ['--to', earlier])],
       `The fleet goes back from ${stable} to ${earlier}, in waves. What the sources say now is passed over until it changes.`,
@@ -104,11 +110,11 @@ export function deedsOf({ policy, reloads, rights, isFrozen }: Known): readonly 
       { target: { ...target, revision: earlier ?? '' } },
     ),
     isFrozen
-      ? deed('patch namespaces', ['unfreeze', namespace], `Rollouts in ${namespace} go forward again.`, null, {
+      ? action('patch namespaces', ['unfreeze', namespace], `Rollouts in ${namespace} go forward again.`, null, {
           target: null,
           reason: 'none',
         })
-      : deed(
+      : action(
           'patch namespaces',
           ['freeze', namespace],
           `No rollout in the namespace ${namespace} goes forward, of any policy, until you unfreeze it. Going back stays possible.`,

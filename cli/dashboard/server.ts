@@ -10,7 +10,7 @@ export type Site = {
   /** What a page asks for, by path. */
   readonly answers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
   /** What a page may do, by path, with the JSON that it sends. */
-  readonly deeds: Readonly<Record<string, (body: unknown) => Promise<object>>>;
+  readonly offers: Readonly<Record<string, (body: unknown) => Promise<object>>>;
   /** Writes lines of JSON until the signal. */
   readonly stream: (write: Write, signal: AbortSignal) => Promise<void>;
 };
@@ -40,7 +40,7 @@ export async function serve(site: Site, token: string, port: number): Promise<Se
   const server = createServer((request, response) => {
     answer(site, token, request, response).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
-      else say(response, 502, { because: sentenceOf(error) });
+      else say(response, 502, { message: sentenceOf(error) });
     });
   });
   await new Promise<void>((resolve, reject) => {
@@ -58,7 +58,7 @@ export async function serve(site: Site, token: string, port: number): Promise<Se
 
 async function answer(site: Site, token: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const url = URL.parse(request.url ?? '/', 'http://127.0.0.1');
-  if (url === null || !isOurs(request)) return say(response, 403, { because: 'only the page itself may ask here' });
+  if (url === null || !isOurs(request)) return say(response, 403, { message: 'only the page itself may ask here' });
   const { pathname } = url;
   const file = site.files.get(pathname);
   if (file !== undefined && request.method === 'GET') {
@@ -66,16 +66,16 @@ async function answer(site: Site, token: string, request: IncomingMessage, respo
     return;
   }
   if (!hasToken(request, token))
-    return say(response, 401, { because: 'the address lacks its token: open the one that the terminal shows' });
-  const deed = Object.hasOwn(site.deeds, pathname) ? site.deeds[pathname] : undefined;
-  if (request.method === 'POST' && deed !== undefined) {
-    if (Number(request.headers['content-length'] ?? BODY_MAX) >= BODY_MAX) return say(response, 413, { because: 'that is too long' });
-    return say(response, 200, await deed(JSON.parse(await text(request))));
+    return say(response, 401, { message: 'the address lacks its token: open the one that the terminal shows' });
+  const action = Object.hasOwn(site.offers, pathname) ? site.offers[pathname] : undefined;
+  if (request.method === 'POST' && action !== undefined) {
+    if (Number(request.headers['content-length'] ?? BODY_MAX) >= BODY_MAX) return say(response, 413, { message: 'that is too long' });
+    return say(response, 200, await action(JSON.parse(await text(request))));
   }
   const asked = Object.hasOwn(site.answers, pathname) ? site.answers[pathname] : undefined;
   if (request.method === 'GET' && asked !== undefined) return say(response, 200, await asked(url.searchParams));
   if (request.method === 'GET' && pathname === '/live') return await stream(site, response);
-  say(response, 404, { because: 'there is nothing here' });
+  say(response, 404, { message: 'there is nothing here' });
 }
 
 /**

@@ -1,45 +1,45 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Member } from '../cluster/pods.ts';
+import type { TargetPod } from '../cluster/pods.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
 import { wordsIn } from '../cluster/sidecar-log.ts';
 import { aLog } from './testing/api.ts';
 import { policyView } from './view.ts';
 
-const aMember = (name: string, words: Member['words']): Member => ({ name, ready: true, managed: true, words });
+const aTargetPod = (name: string, words: TargetPod['words']): TargetPod => ({ name, ready: true, managed: true, words });
 
 test('each pod has its revision, and one that refused says why', () => {
-  const members = [
-    aMember('web-a', wordsIn(aLog(CANDIDATE, '7.1'))),
-    aMember('web-b', wordsIn(aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', 'unknown directive'))),
-    aMember('web-c', null),
+  const targetPods = [
+    aTargetPod('web-a', wordsIn(aLog(CANDIDATE, '7.1'))),
+    aTargetPod('web-b', wordsIn(aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', 'unknown directive'))),
+    aTargetPod('web-c', null),
   ];
-  const { pods } = policyView({ policy: aPolicy({ ...rolling, offenders: [] }), reloads: [], members });
+  const { pods } = policyView({ policy: aPolicy({ ...rolling, offenders: [] }), reloads: [], pods: targetPods });
   assert.deepEqual(pods, [
     { name: 'web-a', revision: CANDIDATE, mark: '✓', state: 'Confirmed' },
-    { name: 'web-b', revision: STABLE, mark: '✗', state: 'refused', because: `refused ${CANDIDATE}: unknown directive` },
+    { name: 'web-b', revision: STABLE, mark: '✗', state: 'refused', message: `refused ${CANDIDATE}: unknown directive` },
     { name: 'web-c', revision: '', mark: '?', state: 'not known' },
   ]);
 });
 
 test('between rollouts, a pod whose log nobody read is on stable only where the operator has counted all of them there', () => {
-  const members = [aMember('web-a', null)];
+  const targetPods = [aTargetPod('web-a', null)];
   const revisionBy = (status: typeof healthy) => {
-    const { pods } = policyView({ policy: aPolicy(status), reloads: [], members });
+    const { pods } = policyView({ policy: aPolicy(status), reloads: [], pods: targetPods });
     return typeof pods === 'string' ? pods : pods[0]?.revision;
   };
-  const { members: counts } = healthy;
+  const { pods: counts } = healthy;
   assert.ok(counts);
   assert.equal(revisionBy(healthy), STABLE);
-  assert.equal(revisionBy({ ...healthy, members: { ...counts, applied: 3 } }), '');
+  assert.equal(revisionBy({ ...healthy, pods: { ...counts, applied: 3 } }), '');
   assert.equal(revisionBy({ ...healthy, phase: 'Degraded' }), '');
 });
 
 test('the waves that are open have their times, and the others say what they need', () => {
   const status = { ...rolling, bakeStartedAt: '2026-11-02T10:44:00Z' };
-  const { waves } = policyView({ policy: aPolicy(status), reloads: [], members: [] });
+  const { waves } = policyView({ policy: aPolicy(status), reloads: [], pods: [] });
   assert.deepEqual(
-    waves.map(({ upTo, state, members, bake }) => [upTo, state, members, bake.startedAt, bake.ms]),
+    waves.map(({ upTo, state, pods, bake }) => [upTo, state, pods, bake.startedAt, bake.ms]),
     [
       ['1', 'passed', 1, null, 2_000],
       ['50%', 'open', 2, '2026-11-02T10:44:00Z', 30_000],
@@ -50,7 +50,7 @@ test('the waves that are open have their times, and the others say what they nee
 
 test('the history has the newest rollout first, and those of other policies are not in it', () => {
   const reloads = [aReload(6, {}, { outcome: 'Succeeded' }), aReload(7), aReload(9, { policy: 'api' })];
-  const { history } = policyView({ policy: aPolicy(rolling), reloads, members: [] });
+  const { history } = policyView({ policy: aPolicy(rolling), reloads, pods: [] });
   assert.deepEqual(
     history.map(({ rollout, outcome }) => [rollout, outcome]),
     [
@@ -61,6 +61,6 @@ test('the history has the newest rollout first, and those of other policies are 
 });
 
 test('a rollout that is under way has no status yet: it began when its Reload was made', () => {
-  const { history } = policyView({ policy: aPolicy(rolling), reloads: [aReload(7)], members: [] });
+  const { history } = policyView({ policy: aPolicy(rolling), reloads: [aReload(7)], pods: [] });
   assert.equal(history[0]?.startedAt, '2026-11-02T10:42:00Z');
 });

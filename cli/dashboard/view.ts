@@ -6,7 +6,7 @@ import { planned } from '../../lib/policy/planned-policy.ts';
 import { startOf } from '../../lib/policy/status.ts';
 import { sayStart } from '../../operator/plan/words.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { Member } from '../cluster/pods.ts';
+import type { TargetPod } from '../cluster/pods.ts';
 import { sayUnproved } from '../cluster/proof.ts';
 import { standingOf } from '../show/pod-branches.ts';
 import { why } from '../show/why.ts';
@@ -21,14 +21,14 @@ export type PodView = {
   readonly revision: string;
   readonly mark: string;
   readonly state: string;
-  readonly because?: string | undefined;
+  readonly message?: string | undefined;
 };
 
-/** `bake`: when it began, and how long it lasts; `startedAt` is null while members are still on their way. */
+/** `bake`: when it began, and how long it lasts; `startedAt` is null while pods are still on their way. */
 export type WaveView = {
   readonly upTo: string;
   readonly state: 'passed' | 'open' | 'promoted' | 'ended' | 'next';
-  readonly members: number | null;
+  readonly pods: number | null;
   readonly needsApproval: boolean;
   readonly approvedBy: string | null;
   readonly openedAt: string | null;
@@ -40,7 +40,7 @@ export type WaveView = {
 export type GateView = {
   readonly name: string;
   readonly verdict: string | null;
-  readonly because: string;
+  readonly message: string;
   readonly line: GateLine | null;
 };
 
@@ -53,7 +53,7 @@ export type RolloutView = {
   readonly startedAt: string | null;
   readonly finishedAt: string | null;
   readonly why: string;
-  readonly because: string;
+  readonly message: string;
 };
 
 export type PolicyView = {
@@ -61,7 +61,7 @@ export type PolicyView = {
   readonly name: string;
   /** Null: no operator has looked at it yet. */
   readonly phase: Status['phase'] | null;
-  readonly because: string;
+  readonly message: string;
   readonly stable: string | null;
   readonly candidate: string | null;
   /** The revision of the last rollout, if that rollout put it in quarantine. */
@@ -84,18 +84,18 @@ export type PolicyView = {
 /** So many rollouts are shown. The operator keeps more of them. */
 const ROLLOUTS = 20;
 
-/** `reloads`: those of the namespace. `members`: a sentence where pods may not be read. */
+/** `reloads`: those of the namespace. `pods`: a sentence where pods may not be read. */
 export type Known = {
   readonly policy: ReloadPolicy;
   readonly reloads: readonly Reload[];
-  readonly members: readonly Member[] | string;
+  readonly pods: readonly TargetPod[] | string;
   /** By the gate's name. */
   readonly lines?: ReadonlyMap<string, GateLine>;
 };
 
-export function policyView({ policy, reloads, members, lines }: Known): PolicyView {
+export function policyView({ policy, reloads, pods, lines }: Known): PolicyView {
   const { metadata, status = {} } = policy;
-  const { phase = null, because = '', stableRevision = null, candidateRevision = null, rollout = 0 } = status;
+  const { phase = null, message = '', stableRevision = null, candidateRevision = null, rollout = 0 } = status;
   const history = reloads
     .filter(({ spec }) => spec.policy === metadata.name && spec.rollout !== undefined)
     .toSorted((a, b) => (b.spec.rollout ?? 0) - (a.spec.rollout ?? 0));
@@ -104,7 +104,7 @@ export function policyView({ policy, reloads, members, lines }: Known): PolicyVi
     namespace: metadata.namespace,
     name: metadata.name,
     phase,
-    because: oneLine(because),
+    message: oneLine(message),
     stable: stableRevision,
     candidate: candidateRevision,
     failed: status.quarantined?.findLast((it) => it.rollout === rollout && it.revision === last?.spec.revision)?.revision ?? null,
@@ -112,35 +112,35 @@ export function policyView({ policy, reloads, members, lines }: Known): PolicyVi
     rollout,
     begun: candidateRevision ? oneLine(why(sayStart(startOf(status)), last?.spec.changedBy)) : null,
     awaitsApproval: status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
-    pods: typeof members === 'string' ? members : members.map((member) => podView(member, status)),
+    pods: typeof pods === 'string' ? pods : pods.map((pod) => podView(pod, status)),
     waves: wavesOf(policy),
     gates: gatesOf(policy, lines),
     history: history.slice(0, ROLLOUTS).map(rolloutView),
   };
 }
 
-function podView(member: Member, status: Status): PodView {
-  const known = member.managed && member.words === null ? { ...member, words: countedOn(status) } : member;
-  const { mark, state, because } = standingOf(known, status);
+function podView(pod: TargetPod, status: Status): PodView {
+  const known = pod.managed && pod.words === null ? { ...pod, words: countedOn(status) } : pod;
+  const { mark, state, message } = standingOf(known, status);
   const { words } = known;
   return {
-    name: member.name,
+    name: pod.name,
     revision: words !== null && typeof words !== 'string' ? (words.running?.revision ?? '') : '',
     mark: typeof mark === 'string' ? mark : mark[1],
     state,
-    ...(because && { because: oneLine(because) }),
+    ...(message && { message: oneLine(message) }),
   };
 }
 
-/** Between rollouts, the operator has counted that every member is on stable: then nobody has to read a thousand logs. */
-function countedOn(status: Status): Member['words'] {
+/** Between rollouts, the operator has counted that every pod is on stable: then nobody has to read a thousand logs. */
+function countedOn(status: Status): TargetPod['words'] {
   const revision = countedStable(status);
   return revision && { running: { revision, proof: 'on stable' }, asked: null, answered: true, refused: null, trouble: null };
 }
 
-/** The revision that all members run by the operator's count; null where it has not counted so. */
-export function countedStable({ phase, candidateRevision, stableRevision, members }: Status): string | null {
-  const isCounted = members !== undefined && members.applied === members.managed && !members.unknown;
+/** The revision that all pods run by the operator's count; null where it has not counted so. */
+export function countedStable({ phase, candidateRevision, stableRevision, pods }: Status): string | null {
+  const isCounted = pods !== undefined && pods.applied === pods.managed && !pods.unknown;
   return phase === 'Healthy' && candidateRevision === undefined && isCounted ? (stableRevision ?? null) : null;
 }
 
@@ -148,12 +148,12 @@ export function countedStable({ phase, candidateRevision, stableRevision, member
 function wavesOf({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   const { waves = [], candidateRevision, bakeStartedAt = null } = status;
   const plan = planned(spec).waves;
-  const opened = waves.map(({ upTo, members, openedAt, passedAt, approvedBy }, i): WaveView => {
+  const opened = waves.map(({ upTo, pods, openedAt, passedAt, approvedBy }, i): WaveView => {
     const isLast = i === waves.length - 1;
     return {
       upTo,
       state: passedAt ? 'passed' : !isLast ? 'promoted' : candidateRevision ? 'open' : 'ended',
-      members,
+      pods,
       needsApproval: plan[i]?.approval ?? false,
       approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),
       openedAt,
@@ -165,7 +165,7 @@ function wavesOf({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
     ({ upTo, approval, bakeMs }): WaveView => ({
       upTo: String(upTo),
       state: 'next',
-      members: null,
+      pods: null,
       needsApproval: approval,
       approvedBy: null,
       openedAt: null,
@@ -180,8 +180,8 @@ function gatesOf({ spec, status }: ReloadPolicy, lines: Known['lines']): readonl
   return mapGates(spec.gates, (kind, entry): GateView => {
     const { name } = kind.plan(entry);
     const last = status?.gates?.find((it) => it.name === name);
-    const because = oneLine(last?.because ?? 'measured while a wave bakes');
-    return { name, verdict: last?.verdict ?? null, because, line: lines?.get(name) ?? null };
+    const message = oneLine(last?.message ?? 'measured while a wave bakes');
+    return { name, verdict: last?.verdict ?? null, message, line: lines?.get(name) ?? null };
   });
 }
 
@@ -194,6 +194,6 @@ function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
     startedAt: status.startedAt ?? metadata.creationTimestamp ?? null,
     finishedAt: status.finishedAt ?? null,
     why: oneLine(why(spec.because, spec.changedBy)),
-    because: oneLine(status.because ?? ''),
+    message: oneLine(status.message ?? ''),
   };
 }

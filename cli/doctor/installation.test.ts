@@ -6,13 +6,13 @@ import { leaderMissing, overlooked, replicasMissing, secretsMissing, webhookMiss
 
 const lease = (renewTime: string) => ({ spec: { holderIdentity: 'fleet-reload-x', renewTime, leaseDurationSeconds: 15 } });
 
-for (const [found, says, because] of [
+for (const [found, says, message] of [
   [lease('2026-11-02T10:44:50Z'), null, 'it was renewed just now'],
   [lease('2026-11-02T10:44:00Z'), /^fleet-reload-x has not renewed the Lease in system since/, 'its holder is gone'],
   [{ spec: {} }, /^nobody holds the Lease/, 'it was given back'],
   [null, /^nobody holds the Lease my-fleet-reload in system: a replica/, 'there never was one'],
 ] as const)
-  test(`an operator leads or not: ${because}`, () => {
+  test(`an operator leads or not: ${message}`, () => {
     const wrong = leaderMissing(found, anOperator(), NOW);
     if (says === null) assert.equal(wrong, null);
     else assert.match(wrong ?? '', says);

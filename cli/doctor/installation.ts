@@ -30,7 +30,7 @@ export async function installation(cluster: Cluster, system?: string): Promise<r
     }),
     ...(await Promise.all(operators.map((operator) => ofOperator(cluster, operator)))).flat(),
     ...(operators.length === 0 ? [] : await ofAll(cluster, operators)),
-    await finding(`members in ${namespace} can trust the operator`, async () => {
+    await finding(`pods in ${namespace} can trust the operator`, async () => {
       if ((await policiesIn(cluster)).length === 0) return null;
       const ca = await kube.get(pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name: CA_CONFIG_MAP }));
       return ca === null ? `there is no ConfigMap ${CA_CONFIG_MAP}: an operator that leads makes it, so look at its log` : null;

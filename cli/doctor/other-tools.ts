@@ -22,10 +22,10 @@ export async function otherTools(cluster: Cluster): Promise<readonly Finding[]> 
 
 /** Which workloads of the policies another tool restarts, too: an edit then reaches all of their pods at once. Null where there are none. */
 export function restartedToo(policies: readonly ReloadPolicy[], objects: readonly Seen[]): string | null {
-  const members = objects.filter((it) =>
+  const pods = objects.filter((it) =>
     policies.some(({ spec }) => matches(spec.targets.selector, it.spec?.template?.metadata?.labels ?? {})),
   );
-  const restarted = members.flatMap((workload) =>
+  const restarted = pods.flatMap((workload) =>
     dutiesOf(workload, objects).map(({ tool }) => `${tool} restarts those of ${nameOf(workload)}`),
   );
   return restarted.length === 0 ? null : `${restarted.join('; ')}: remove its annotations there, as docs/migrate.md says`;

@@ -18,7 +18,7 @@ const POD: Pod = {
     volumes: [{ name: 'conf', configMap: { name: 'web-config' } }],
   },
 };
-const REFUSED = { attempt: '7.1', revision: CANDIDATE, because: 'nginx kept its workers' };
+const REFUSED = { attempt: '7.1', revision: CANDIDATE, message: 'nginx kept its workers' };
 
 const wrongOf = (pod: Pod, policies = [POLICY], words: Words | string = WORDS) =>
   podFindings(pod, policies, () => words).flatMap(({ wrong }) => wrong ?? []);
@@ -48,7 +48,7 @@ test('nor of one whose native sidecar is signalled, and runs as the user of ours
   assert.deepEqual(wrongOf(proxied(101), [signalsProxy]), []);
 });
 
-for (const [pod, policies, words, says, because] of [
+for (const [pod, policies, words, says, message] of [
   [{ ...POD, metadata: {} }, [POLICY], WORDS, /^none does: give it the labels/, 'no policy selects it'],
   [
     POD,
@@ -129,7 +129,7 @@ for (const [pod, policies, words, says, because] of [
   ],
   [POD, [POLICY], 'pods "web" is forbidden', /forbidden/, 'its log may not be read'],
 ] as const)
-  test(`something is wrong with a pod: ${because}`, () => {
+  test(`something is wrong with a pod: ${message}`, () => {
     const [wrong = '', ...more] = wrongOf(pod, [...policies], words);
     assert.deepEqual(more, []);
     assert.match(wrong, says);
@@ -154,7 +154,7 @@ const HASH = { 'pod-template-hash': '5d9c7b' };
 const PINNED = { 'fleetreload.dev/place': 'p-1', 'fleetreload.dev/revision': STABLE };
 const byRollout = { ownerReferences: [{ kind: 'ReplicaSet', name: 'web-77', controller: true }] };
 
-for (const [metadata, isLabelled, says, because] of [
+for (const [metadata, isLabelled, says, message] of [
   [{ ...byDeployment, labels: HASH, annotations: PINNED }, false, [], 'it is pinned'],
   [{ ...byDeployment, labels: HASH }, true, [], 'it was made before its policy, and the next rollout replaces it'],
   [
@@ -190,7 +190,7 @@ for (const [metadata, isLabelled, says, because] of [
     'a Rollout is not known',
   ],
 ] as const)
-  test(`a pod that restarts needs no sidecar: ${because}`, () => {
+  test(`a pod that restarts needs no sidecar: ${message}`, () => {
     const pod = {
       ...withSpec({ initContainers: [] }),
       metadata: { ...metadata, namespace: 'shop', labels: { app: 'web', ...('labels' in metadata && metadata.labels) } },

@@ -72,7 +72,7 @@ function findingsFor({ pod, policy, mine, sidecar, words, isLabelled }: Looked):
 function withoutSidecar(pod: Pod, policy: ReloadPolicy, mine: readonly ReloadPolicy[]): Finding {
   const each = injectEach(pod, mine, { image: 'sidecar', operator: 'fleet-reload:8443' });
   const injection = each.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ?? each[0];
-  if (injection.kind !== 'injected') return { what: SIDECAR, wrong: injection.because };
+  if (injection.kind !== 'injected') return { what: SIDECAR, wrong: injection.message };
   const wrong =
     pod.metadata?.labels?.[INJECT_LABEL] === 'true'
       ? 'nothing hinders it any more: let its controller make the pod again, kubectl rollout restart'
@@ -130,10 +130,10 @@ function wordsOf(words: Words | string, policy: ReloadPolicy, sidecar: string): 
   if ([running, asked, refused, trouble].every((it) => it === null))
     return [{ what: connected, wrong: 'its sidecar has said nothing of late: see whether it runs by kubectl describe pod', unknown: true }];
   const isRefused = refused !== null && refused.attempt === asked?.attempt;
-  const before = refused !== null && !isRefused ? `; before that it refused ${refused.revision}: ${oneLine(refused.because)}` : '';
+  const before = refused !== null && !isRefused ? `; before that it refused ${refused.revision}: ${oneLine(refused.message)}` : '';
   const answer: Finding = {
     what: applied + before,
-    wrong: isRefused ? `it refused ${refused.revision}: ${refused.because}` : answered ? null : `${asked?.revision} is under way`,
+    wrong: isRefused ? `it refused ${refused.revision}: ${refused.message}` : answered ? null : `${asked?.revision} is under way`,
   };
   const isAnswer = asked !== null || refused !== null;
   return [{ what: connected, wrong: trouble }, ...(isAnswer ? [answer] : []), filesOf(files, words, policy, sidecar)];

@@ -10,44 +10,44 @@ const conditions = (message: string) => [
 ];
 
 for (const [status, says, unknown, title] of [
-  [{ ...healthy, members: all }, null, undefined, 'one at rest'],
-  [{ ...rolling, members: all }, null, undefined, 'one that rolls out'],
+  [{ ...healthy, pods: all }, null, undefined, 'one at rest'],
+  [{ ...rolling, pods: all }, null, undefined, 'one that rolls out'],
   [{}, /^no operator has looked at it yet$/, true, 'one that is new'],
   [
-    { ...healthy, phase: 'Degraded', because: 'web-1 refused it' },
+    { ...healthy, phase: 'Degraded', message: 'web-1 refused it' },
     /^it is Degraded, web-1 refused it: see where by get web$/,
     undefined,
     'one that failed',
   ],
   [
-    { ...healthy, phase: 'Paused', because: 'ConfigMap web-config is not there' },
+    { ...healthy, phase: 'Paused', message: 'ConfigMap web-config is not there' },
     /^it is Paused, ConfigMap web-config is not there/,
     true,
     'one that is held, as a person may want it',
   ],
   [
-    { ...healthy, phase: 'Paused', because: 'it waits', conditions: conditions('it waits. 1 pod takes no part (web-1)') },
+    { ...healthy, phase: 'Paused', message: 'it waits', conditions: conditions('it waits. 1 pod takes no part (web-1)') },
     /^it is Paused, it waits\. 1 pod takes no part \(web-1\)/,
     true,
     'one that is held, and has pods that do not take part',
   ],
   [
-    { ...healthy, members: { ...all, total: 0, managed: 0, connected: 0 } },
+    { ...healthy, pods: { ...all, total: 0, managed: 0, connected: 0 } },
     /^its selector matches no pod: compare spec\.targets\.selector with the labels of the pods$/,
     true,
     'one without pods',
   ],
   [
-    { ...healthy, members: { ...all, managed: 3, connected: 3 } },
+    { ...healthy, pods: { ...all, managed: 3, connected: 3 } },
     /^1 of 4 pods takes no part: see which by get web, and why by doctor with its name$/,
     true,
     'one with pods that do not take part',
   ],
   [
-    { ...healthy, members: { ...all, connected: 2 } },
+    { ...healthy, pods: { ...all, connected: 2 } },
     /^2 of 4 sidecars are not connected: see which by get web, and why by doctor with its name$/,
     true,
-    'one with members that are away',
+    'one with pods that are away',
   ],
 ] as const satisfies readonly (readonly [ReloadPolicyStatus, RegExp | null, true | undefined, string])[])
   test(`of a policy is said whether it is well: ${title}`, () => {

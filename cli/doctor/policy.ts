@@ -11,14 +11,14 @@ export async function standings(cluster: Cluster): Promise<readonly Finding[]> {
 /** A failure is a fault. What is held, or has no pods, may be as somebody wants it. */
 export function policyFinding({ metadata: { name }, status = {} }: ReloadPolicy): Finding {
   const what = `policy ${name} is well`;
-  const { phase, because = '', conditions = [], members } = status;
+  const { phase, message: reason = '', conditions = [], pods } = status;
   if (phase === undefined) return { what, wrong: 'no operator has looked at it yet', unknown: true };
   if (phase === 'Degraded' || phase === 'Paused') {
-    const message = conditions.find(({ type }) => type === 'Ready')?.message ?? because;
+    const message = conditions.find(({ type }) => type === 'Ready')?.message ?? reason;
     const wrong = `it is ${phase}, ${message}: see where by get ${name}`;
     return phase === 'Degraded' ? { what, wrong } : { what, wrong, unknown: true };
   }
-  const wrong = members ? missingOf(name, members) : null;
+  const wrong = pods ? missingOf(name, pods) : null;
   return wrong === null ? { what, wrong } : { what, wrong, unknown: true };
 }
 

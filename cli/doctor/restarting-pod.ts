@@ -1,7 +1,7 @@
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import type { Finding } from './finding.ts';
-import { INJECT_LABEL, PLACE_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { INJECT_LABEL, SLOT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 
 const PINNED = 'its config is pinned';
 const LABELLED = `it takes part by the label ${INJECT_LABEL}`;
@@ -11,7 +11,7 @@ const ROLLOUT = 'rollouts-pod-template-hash';
 /** Of a pod whose policy gives it another revision by replacing it. `isLabelled`: its Namespace has the label; null where nobody may look. */
 export function restartFindings(pod: RawPod, isLabelled: boolean | null): readonly Finding[] {
   const { annotations = {} } = pod.metadata;
-  if (annotations[PLACE_ANNOTATION] !== undefined)
+  if (annotations[SLOT_ANNOTATION] !== undefined)
     return [replacedBy(pod), { what: `${PINNED} to revision ${annotations[REVISION_ANNOTATION]}`, wrong: null }];
   const unpinnable = annotations[UNPINNABLE_ANNOTATION];
   if (unpinnable !== undefined) return [replacedBy(pod), { what: PINNED, wrong: unpinnable }];
@@ -23,8 +23,8 @@ export function restartFindings(pod: RawPod, isLabelled: boolean | null): readon
 
 function replacedBy(pod: RawPod): Finding {
   const what = 'its owner makes a successor';
-  const { owner, isReleased } = stripPod(pod);
-  if (isReleased) return { what: `${what}: this pod leaves when that is Ready`, wrong: null };
+  const { owner, isDetached } = stripPod(pod);
+  if (isDetached) return { what: `${what}: this pod leaves when that is Ready`, wrong: null };
   if (owner !== null) return { what: `${what}: ${owner}`, wrong: null };
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
   if (controller === undefined) return { what, wrong: 'no controller makes it again: let a Deployment make it' };

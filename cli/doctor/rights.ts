@@ -13,12 +13,12 @@ const NEEDED = [
   { verb: 'patch', group: OURS, resource: 'reloads', for: 'approve, pause, resume, promote, abort and retry' },
   { verb: 'create', group: OURS, resource: 'reloads', for: 'undo' },
   { verb: 'list', group: '', resource: 'pods', for: 'get' },
-  { verb: 'get', group: '', resource: 'pods', subresource: 'log', for: 'what members say of themselves in get' },
+  { verb: 'get', group: '', resource: 'pods', subresource: 'log', for: 'what pods say of themselves in get' },
 ] as const;
 
 type Review = { readonly status?: { readonly allowed?: boolean } };
 
-/** Who may not do everything is not ill: they are told what they cannot do. */
+/** Who may not do everything is not unhealthy: they are told what they cannot do. */
 export async function rights({ kube, namespace }: Cluster): Promise<readonly Finding[]> {
   const lacking = await Promise.all(
     NEEDED.map(async ({ for: commands, ...attributes }) => {

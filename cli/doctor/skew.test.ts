@@ -15,7 +15,7 @@ const definition = (version?: string) => ({
   metadata: { name: 'reloads.fleetreload.dev', ...(version !== undefined && { labels: { 'app.kubernetes.io/version': version } }) },
 });
 
-for (const [found, says, because] of [
+for (const [found, says, message] of [
   [[definition('0.2.0')], null, 'they came with the operator'],
   [[definition()], null, 'somebody applied them by hand, and nobody can tell'],
   [
@@ -24,7 +24,7 @@ for (const [found, says, because] of [
     'one of them was left out of an upgrade',
   ],
 ] as const)
-  test(`definitions are the operator's or not: ${because}`, () => assert.equal(definitionsApart(found, [OPERATOR]), says));
+  test(`definitions are the operator's or not: ${message}`, () => assert.equal(definitionsApart(found, [OPERATOR]), says));
 
 type WithImages = Parameters<typeof sidecarsApart>[0][number];
 
@@ -36,7 +36,7 @@ function pod(image: string, kind: 'initContainers' | 'containers' = 'initContain
   return { metadata: { name: 'web', uid: '1', resourceVersion: '1' }, spec: { [kind]: containers } };
 }
 
-for (const [pods, says, because] of [
+for (const [pods, says, message] of [
   [[pod('sidecar:2'), pod('sidecar:2', 'containers')], null, 'all are of now'],
   [[{ metadata: { name: 'app', uid: '2', resourceVersion: '1' } }], null, 'none has one'],
   [
@@ -45,4 +45,4 @@ for (const [pods, says, because] of [
     'some are from before the upgrade',
   ],
 ] as const)
-  test(`sidecars are what pods get now or not: ${because}`, () => assert.equal(sidecarsApart(pods, [OPERATOR]), says));
+  test(`sidecars are what pods get now or not: ${message}`, () => assert.equal(sidecarsApart(pods, [OPERATOR]), says));

@@ -46,7 +46,7 @@ export function definitionsApart(found: readonly Labelled[], operators: readonly
 
 /** A sidecar is of the operator that gave it, and stays as it is until its pod is made again. */
 export function sidecars({ kube, namespace }: Cluster, operators: readonly Operator[]): Promise<Finding> {
-  return finding(`members in ${namespace} have the sidecar that pods get now`, async () => {
+  return finding(`pods in ${namespace} have the sidecar that pods get now`, async () => {
     const { items } = await kube.list<WithImages>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }));
     return sidecarsApart(items, operators);
   });

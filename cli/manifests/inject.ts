@@ -83,9 +83,9 @@ function changed(object: unknown, policies: readonly ReloadPolicy[], options: In
         case 'injected':
           return [];
         case 'refused':
-          return { exitCode: 1, says: `${what} is refused by policy ${it.policy}: ${it.because}` };
+          return { exitCode: 1, says: `${what} is refused by policy ${it.policy}: ${it.message}` };
         case 'none':
-          return { exitCode: 0, says: `${what} stays as it is: ${it.because}` };
+          return { exitCode: 0, says: `${what} stays as it is: ${it.message}` };
       }
     }),
   };

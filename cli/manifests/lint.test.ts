@@ -64,7 +64,7 @@ test('what is in none of the files may be elsewhere', () => {
   assert.equal(linted(POLICY).exitCode, 0);
 });
 
-for (const [texts, says, because] of [
+for (const [texts, says, message] of [
   [
     [POLICY.replace('100%', '50%')],
     /^all\.yaml, document 1: ReloadPolicy web: spec\.waves: waves: the last one must reach 100%$/,
@@ -106,7 +106,7 @@ for (const [texts, says, because] of [
     'a zone that there is not',
   ],
 ] as const)
-  test(`there is something to mend: ${because}`, () => {
+  test(`there is something to mend: ${message}`, () => {
     const { exitCode, stdout, said } = linted(...texts);
     assert.deepEqual([exitCode, stdout, said.length], [1, '', 1]);
     assert.match(said[0] ?? '', says);

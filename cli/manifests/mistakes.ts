@@ -29,7 +29,7 @@ export function mistakesIn(files: Files): readonly string[] {
 /** What the API server cannot tell: whether a cron or a zone means anything. */
 function windowMistakes({ place, policy }: PlacedPolicy): readonly string[] {
   const windows = windowOf(policy.spec.windows, 0);
-  return windows.kind === 'mistake' ? [`${place}: ReloadPolicy ${policy.metadata.name}: ${windows.because}`] : [];
+  return windows.kind === 'mistake' ? [`${place}: ReloadPolicy ${policy.metadata.name}: ${windows.message}`] : [];
 }
 
 function selectorMistakes({ place, policy }: PlacedPolicy, { templates }: Files): readonly string[] {
@@ -72,7 +72,7 @@ function templateMistakes({ place, template }: PlacedTemplate, { policies }: Fil
   if (claims.length === 0) return [];
   const replacing = claims.filter(replacesPods).map(({ metadata }) => metadata.name);
   const refused = injectEach(template.pod, claims, OPTIONS).flatMap((it) =>
-    it.kind === 'refused' ? [`${place}: ${template.what} is refused by policy ${it.policy}: ${it.because}`] : [],
+    it.kind === 'refused' ? [`${place}: ${template.what} is refused by policy ${it.policy}: ${it.message}`] : [],
   );
   return replacing.length > 1
     ? [`${place}: ${template.what} is restarted by ${replacing.join(' and ')}: only the oldest of them does it`, ...refused]

@@ -33,7 +33,7 @@ const CONFIG = { configMap: { name: 'web-config' } };
 const MORE = { configMap: { name: 'web-more' } };
 const LOGIN = { secret: { name: 'web-login' } };
 
-for (const [annotations, sources, because] of [
+for (const [annotations, sources, message] of [
   ['reloader.stakater.com/auto: "true"', null, 'all that its pods refer to'],
   ['configmap.reloader.stakater.com/auto: "true"', [CONFIG, MORE], 'ConfigMaps alone'],
   ['secret.reloader.stakater.com/auto: "true"', [LOGIN], 'Secrets alone'],
@@ -43,7 +43,7 @@ for (const [annotations, sources, because] of [
   ['reloader.stakater.com/search: "true"', [MORE], 'those that are marked'],
   ['wave.pusher.com/update-on-config-change: "true"', null, 'wave restarts for all that its pods refer to'],
 ] as const)
-  test(`${annotations} is a policy that names ${sources === null ? 'its targets alone' : `${sources.length} sources`}: ${because}`, () => {
+  test(`${annotations} is a policy that names ${sources === null ? 'its targets alone' : `${sources.length} sources`}: ${message}`, () => {
     const marked = 'kind: ConfigMap\nmetadata: { name: web-more, annotations: { reloader.stakater.com/match: "true" } }\n';
     const { exitCode, stdout } = migrated(`${web(annotations)}---\n${marked}`);
     assert.equal(exitCode, 0);

@@ -39,10 +39,10 @@ export function migrate(objects: readonly Seen[]): Outcome {
     const { workload, tool, sources, lacks } = duty;
     const what = `${nameOf(workload)} (${tool})`;
     said.push(...lacks.map((it) => `${what}: ${it}`), ...others.map((it) => `${what}: ${it.tool} tells it, too: remove its annotations`));
-    const because = noPolicy(duty);
-    if (because === null) policies.push(policyOf(duty, named(workload, workloads)));
-    else said.push(`${what}: no policy: ${because}`);
-    if (because === null && sources.some((source) => source.startsWith('Secret/')))
+    const message = noPolicy(duty);
+    if (message === null) policies.push(policyOf(duty, named(workload, workloads)));
+    else said.push(`${what}: no policy: ${message}`);
+    if (message === null && sources.some((source) => source.startsWith('Secret/')))
       said.push(`${what}: it has Secrets among its sources, which the chart's value secrets.enabled allows`);
   }
   return { exitCode: 0, stdout: policies.map((policy) => stringify(policy)).join('---\n'), said };

@@ -3,7 +3,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isNoRight, refusalIn, shortened } from '../../lib/kube/jobs.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { openCheck } from '../../lib/preflight/checker-job.ts';
+import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { checkedFor } from '../../lib/preflight/preflight.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -23,13 +23,13 @@ export async function checkHere(
   const checked = checkedFor(policy, { name: '', sources }, owner);
   const name = `${shortened(policy.metadata.name)}-plan-${randomBytes(3).toString('hex')}`;
   // Only the operator may set its mark.
-  const check = openCheck(kube, { ...checked, name, metadata: {}, marks: {} });
+  const check = createCheck(kube, { ...checked, name, metadata: {}, marks: {} });
   try {
     const verdict = await poll(async () => {
       const now = await check.look();
       return now.kind === 'running' ? null : now;
     }, LONGEST_MS);
-    return verdict?.kind === 'failed' ? verdict.because : null;
+    return verdict?.kind === 'failed' ? verdict.message : null;
   } catch (error) {
     const refusal = error instanceof KubeError && !isNoRight(error) ? refusalIn(error) : null;
     if (refusal === null) throw error;

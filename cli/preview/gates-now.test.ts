@@ -28,12 +28,12 @@ function api(answers: Readonly<Record<string, string | number>>): Kube {
 
 const QUERY = 'proxy/api/v1/query?query=e&timeout=10s';
 
-for (const [gates, answers, says, because] of [
+for (const [gates, answers, says, message] of [
   [
     { http: [health] },
     { [`${PODS}/a:8080/proxy/healthz?full`]: 'ok\n', [`${PODS}/b:8080/proxy/healthz?full`]: 'ok' },
-    'holds now, of 2 members asked',
-    'each member is asked through the API server',
+    'holds now, of 2 pods asked',
+    'each pod is asked through the API server',
   ],
   [
     { http: [{ ...health, scheme: 'HTTPS' }] },
@@ -74,15 +74,13 @@ for (const [gates, answers, says, because] of [
   ],
   [{ job: { template: { spec: {} } } }, {}, 'it is measured in each bake and no sooner', 'a Job is run in bakes only'],
 ] as const)
-  test(`a gate ${says}: ${because}`, async () => {
-    const policy = aPolicy({ ...healthy, gates: [{ name: 'errors', verdict: 'Pass', because: 'holds' }] }, 'web', { gates });
+  test(`a gate ${says}: ${message}`, async () => {
+    const policy = aPolicy({ ...healthy, gates: [{ name: 'errors', verdict: 'Pass', message: 'holds' }] }, 'web', { gates });
     const [gate, ...more] = await gatesNow(api(answers), policy, [pod('a'), pod('b'), pod('no-sidecar', false)]);
     assert.deepEqual([gate?.now, more], [says, []]);
   });
 
-test('where no member has an address yet, nobody is asked', async () => {
+test('where no pod has an address yet, nobody is asked', async () => {
   const policy = aPolicy(healthy, 'web', { gates: { http: [health] } });
-  assert.deepEqual(await gatesNow(api({}), policy, [{ ...pod('a'), ip: null }]), [
-    { name: 'health', now: 'there is no member to ask now' },
-  ]);
+  assert.deepEqual(await gatesNow(api({}), policy, [{ ...pod('a'), ip: null }]), [{ name: 'health', now: 'there is no pod to ask now' }]);
 });

@@ -19,13 +19,13 @@ export type GateNow = { readonly name: string; readonly now: string };
 type HttpSpec = NonNullable<GatesSpec['http']>[number];
 type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
 
-/** So many members are asked: enough to see what they answer. */
-const MEMBERS = 10;
+/** So many pods are asked: enough to see what they answer. */
+const PODS = 10;
 const WITHIN_MS = 10_000;
 
-/** Measured and judged by the operator's own code; members that run stable stand for the canary and for whom it is compared with. */
+/** Measured and judged by the operator's own code; pods that run stable stand for the canary and for whom it is compared with. */
 export async function gatesNow(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GateNow[]> {
-  const asked = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, MEMBERS);
+  const asked = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, PODS);
   return await Promise.all(
     mapGates(policy.spec.gates, async (gate, entry, kind) => {
       const { name } = gate.plan(entry);
@@ -46,11 +46,11 @@ const FROM_HERE: Readonly<Partial<Record<GateName, Look>>> = {
 };
 
 async function httpNow(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pods: readonly Pod[]): Promise<string> {
-  if (pods.length === 0) return 'there is no member to ask now';
-  if (spec.auth !== undefined || spec.ca !== undefined) return byOperator(policy, spec.name, 'the members have its login or its CA');
+  if (pods.length === 0) return 'there is no pod to ask now';
+  if (spec.auth !== undefined || spec.ca !== undefined) return byOperator(policy, spec.name, 'the pods have its login or its CA');
   const ask = throughPods(kube, policy.metadata.namespace);
-  const gate = httpGate(spec, { kube, ask, podOf: podOf(pods), inTurn: slots(1), askMember: () => Promise.resolve(null) });
-  return await measured(gate, policy, pods, `holds now, of ${pods.length} ${pods.length === 1 ? 'member' : 'members'} asked`);
+  const gate = httpGate(spec, { kube, ask, podOf: podOf(pods), inTurn: slots(1), askPod: () => Promise.resolve(null) });
+  return await measured(gate, policy, pods, `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
 }
 
 async function metricsNow(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, pods: readonly Pod[]): Promise<string> {
@@ -67,8 +67,8 @@ async function metricsNow(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, p
   return await measured(gate, policy, pods, (values) => `${values} now, where ${bounds.join(' and ')} is asked`);
 }
 
-function byOperator(policy: ReloadPolicy, name: string, because: string): string {
-  return `the operator alone measures it: ${because}${lastSaid(policy, name)}`;
+function byOperator(policy: ReloadPolicy, name: string, message: string): string {
+  return `the operator alone measures it: ${message}${lastSaid(policy, name)}`;
 }
 
 type Words = string | ((values: string) => string);
@@ -79,7 +79,7 @@ async function measured(gate: Measurable, policy: ReloadPolicy, pods: readonly P
   try {
     const outcome = await gate.measure({ policy, measure }, AbortSignal.timeout(WITHIN_MS));
     const measurement = { ...outcome, at: 0 } as Measurement;
-    if (measurement.kind === 'unknown') return `not known now: ${measurement.because}${lastSaid(policy, gate.name)}`;
+    if (measurement.kind === 'unknown') return `not known now: ${measurement.message}${lastSaid(policy, gate.name)}`;
     const plan = planned(policy.spec);
     const judged = plan.gates.find(({ name }) => name === gate.name);
     const wrong = judged ? faultIn(judged, measurement, { policy: plan }) : null;
@@ -93,7 +93,7 @@ async function measured(gate: Measurable, policy: ReloadPolicy, pods: readonly P
 /** By the last bake in which it was measured. */
 function lastSaid({ status }: ReloadPolicy, name: string): string {
   const last = status?.gates?.find((it) => it.name === name);
-  return last ? `; in its last bake: ${last.verdict}, ${last.because}` : '';
+  return last ? `; in its last bake: ${last.verdict}, ${last.message}` : '';
 }
 
 /** Through the API server a pod is found by its name, and not by its address. */

@@ -81,7 +81,7 @@ test('of several policies in a file one is named, and a file names its namespace
   assert.equal(it.metadata.namespace, 'elsewhere');
 });
 
-for (const [asked, says, because] of [
+for (const [asked, says, message] of [
   [{ name: undefined }, /^say which policy: its name, or -f/, 'nothing is named'],
   [
     { name: undefined, filename: [file('two-more.yaml', policy('a'), policy('b'))] },
@@ -119,7 +119,7 @@ for (const [asked, says, because] of [
     'a value is no text',
   ],
 ] as const)
-  test(`it is a mistake, and said to be one: ${because}`, () =>
+  test(`it is a mistake, and said to be one: ${message}`, () =>
     assert.rejects(proposed(cluster, asked), (error: Error) => error instanceof Misuse && says.test(error.message)));
 
 test('a name that is nearly right is told the right one', () =>

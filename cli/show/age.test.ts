@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { span } from './age.ts';
 
-for (const [ms, says, because] of [
+for (const [ms, says, message] of [
   [0, '0s', 'nothing has passed'],
   [-5000, '0s', 'the clocks of two machines differ'],
   [59_000, '59s', 'seconds below two minutes'],
@@ -12,4 +12,4 @@ for (const [ms, says, because] of [
   [3 * 3_600_000, '3h', 'hours below two days'],
   [50 * 3_600_000, '2d', 'days from then on'],
 ] as const)
-  test(`${ms} ms are ${says}: ${because}`, () => assert.equal(span(ms), says));
+  test(`${ms} ms are ${says}: ${message}`, () => assert.equal(span(ms), says));

@@ -11,7 +11,7 @@ function chain(last: number, historyLimit = 10): readonly Reload[] {
   const records: Reload[] = [];
   for (let rollout = 1; rollout <= last; rollout++) {
     const previous = records.at(-1)?.status?.digest;
-    const wave = { upTo: '100%', members: 2, openedAt: '2026-11-02T10:42:00Z', approvedBy: 'alice' };
+    const wave = { upTo: '100%', pods: 2, openedAt: '2026-11-02T10:42:00Z', approvedBy: 'alice' };
     const status: ReloadStatus = {
       outcome: 'Succeeded',
       finishedAt: '2026-11-02T10:43:00Z',

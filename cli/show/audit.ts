@@ -6,7 +6,7 @@ import { table } from './table.ts';
 type Seal = 'Sealed' | 'Changed' | 'Open';
 
 export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy' | 'because'> &
-  Pick<ReloadStatus, 'startedAt' | 'finishedAt' | 'outcome' | 'members' | 'pods' | 'heard' | 'historyLimit' | 'digest' | 'previous'> & {
+  Pick<ReloadStatus, 'startedAt' | 'finishedAt' | 'outcome' | 'podCounts' | 'pods' | 'heard' | 'historyLimit' | 'digest' | 'previous'> & {
     readonly rollout: number;
     /** Why it ended so. */
     readonly ended?: string | undefined;
@@ -45,7 +45,7 @@ export function auditOf(reloads: readonly Reload[], limit: number, ended: number
 function recordOf(reload: Reload): AuditRecord {
   const { spec, status = {} } = reload;
   const { revision, from, changedBy, because, rollout = 0 } = spec;
-  const { startedAt, finishedAt, outcome, members, pods, heard, historyLimit, digest, previous, waves = [] } = status;
+  const { startedAt, finishedAt, outcome, podCounts, pods, heard, historyLimit, digest, previous, waves = [] } = status;
   const approvals = waves.flatMap(({ approvedBy, openedAt }, index) =>
     approvedBy === undefined ? [] : [{ wave: index + 1, by: approvedBy, openedAt }],
   );
@@ -58,10 +58,10 @@ function recordOf(reload: Reload): AuditRecord {
     startedAt,
     finishedAt,
     outcome,
-    ended: status.because,
+    ended: status.message,
     approvals,
     heard,
-    members,
+    podCounts,
     pods,
     historyLimit,
     digest,
@@ -76,9 +76,9 @@ function sealIn(reload: Reload, status: ReloadStatus): Seal {
 }
 
 function numbersBetween(a: number, b: number): readonly number[] {
-  return Array.from({ length: Math.min(MOST_MISSING, Math.max(0, b - a - 1)) }, (_, index) => a + 1 + index);
+  return Array.from({ length: Math.min(MAX_MISSING, Math.max(0, b - a - 1)) }, (_, index) => a + 1 + index);
 }
-const MOST_MISSING = 100;
+const MAX_MISSING = 100;
 
 /**
  * Of each outcome the newest are kept. Nobody knows how a missing one ended: it may have been collected where any outcome has that many newer ones.

@@ -16,7 +16,7 @@ function took(seconds: Readonly<Record<string, number>>, approved: readonly stri
   const openedAt = new Date(NOW).toISOString();
   const records = Object.entries(seconds).map(([upTo, s]): Wave => {
     const approvedBy = approved.includes(upTo) ? { approvedBy: 'alice' } : {};
-    return { upTo, members: 1, openedAt, passedAt: new Date(NOW + s * 1000).toISOString(), ...approvedBy };
+    return { upTo, pods: 1, openedAt, passedAt: new Date(NOW + s * 1000).toISOString(), ...approvedBy };
   });
   return aReload(1, {}, { outcome, waves: records });
 }
@@ -24,7 +24,7 @@ function took(seconds: Readonly<Record<string, number>>, approved: readonly stri
 const slow = took({ 1: 9000, '50%': 9000, '100%': 9000 });
 const quick = took({ 1: 12, '50%': 50, '100%': 60 });
 
-for (const [reloads, seconds, says, because] of [
+for (const [reloads, seconds, says, message] of [
   [[], 62, 'It takes 62s of bakes at least: no rollout has succeeded yet that tells the rest.', 'nothing was rolled out yet'],
   [
     [took({ 1: 12 }, [], 'RolledBack' as 'Succeeded')],
@@ -51,7 +51,7 @@ for (const [reloads, seconds, says, because] of [
     'the first wave waited for a person, and is taken to be as the others',
   ],
 ] as const)
-  test(`a rollout takes ${seconds}s: ${because}`, () => assert.deepEqual(estimate(unapproved, reloads), { ms: seconds * 1000, says }));
+  test(`a rollout takes ${seconds}s: ${message}`, () => assert.deepEqual(estimate(unapproved, reloads), { ms: seconds * 1000, says }));
 
 test('who approves is not counted, and it is said', () => {
   assert.match(estimate(waves, [quick]).says, /^It takes about 2m, without what approvals take: /);

@@ -3,7 +3,7 @@ import { reach } from '../../operator/plan/pods/limits.ts';
 import type { Wave } from '../../operator/plan/situation.ts';
 import { span } from './age.ts';
 
-/** So many of the last rollouts tell how long members take. */
+/** So many of the last rollouts tell how long pods take. */
 const ROLLOUTS = 5;
 
 /** `ms`: at least so long, where no rollout tells of more than the bakes. */
@@ -11,10 +11,10 @@ export type Estimate = { readonly ms: number; readonly says: string };
 
 /**
  * How long a rollout takes: its bakes, and beside them what waves took of the last rollouts that succeeded. A wave that ended with somebody's
- * approval tells nothing: how long people take, nobody knows. `reloads`: those of the policy, oldest first. `members`: how many there are, where that is known.
+ * approval tells nothing: how long people take, nobody knows. `reloads`: those of the policy, oldest first. `pods`: how many there are, where that is known.
  */
-export function estimate(waves: readonly Wave[], reloads: readonly Reload[], members?: number): Estimate {
-  const bakes = bakesOf(waves, members);
+export function estimate(waves: readonly Wave[], reloads: readonly Reload[], pods?: number): Estimate {
+  const bakes = bakesOf(waves, pods);
   const last = reloads.filter(({ status }) => status?.outcome === 'Succeeded').slice(-ROLLOUTS);
   const taken = last.flatMap((reload) => takenBeside(waves, reload));
   const people = waves.some(({ approval }) => approval) ? ', without what approvals take' : '';
@@ -30,9 +30,9 @@ export function estimate(waves: readonly Wave[], reloads: readonly Reload[], mem
   return { ms, says: `It takes about ${span(ms)}${people}: ${span(bakes)} of bakes, and the rest as in ${from}.` };
 }
 
-/** Waves that reach the same members bake together: as long as the longest of them. */
-function bakesOf(waves: readonly Wave[], members: number | undefined): number {
-  const groups = Map.groupBy(waves, ({ upTo }) => (members === undefined ? upTo : reach(upTo, members)));
+/** Waves that reach the same pods bake together: as long as the longest of them. */
+function bakesOf(waves: readonly Wave[], pods: number | undefined): number {
+  const groups = Map.groupBy(waves, ({ upTo }) => (pods === undefined ? upTo : reach(upTo, pods)));
   return [...groups.values()].reduce((sum, together) => sum + Math.max(...together.map(({ bakeMs }) => bakeMs)), 0);
 }
 

@@ -39,7 +39,7 @@ function underWay(rollout: string, isCandidate: boolean, onNewRevision: ReloadPo
 function windowsNow(specs: ReloadPolicy['spec']['windows'], now: Millis, takesMs: Millis): readonly string[] {
   if (!specs) return [];
   const windows = windowOf(specs, now);
-  if (windows.kind === 'mistake') return [`It would wait: ${windows.because}.`];
+  if (windows.kind === 'mistake') return [`It would wait: ${windows.message}.`];
   const { open, changesAt } = windows.window;
   if (changesAt === null) return [];
   if (!open) return [`It would wait for the next window at ${toTheSecond(changesAt)}.`];

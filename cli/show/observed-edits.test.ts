@@ -9,7 +9,7 @@ test('of an observed edit is said what it did, as far as that is known', () => {
     { revision: 'r1', at, first: true, pods: 0, ready: 0 },
     { revision: 'r2', at, pods: 1, ready: 0 },
     { revision: 'r3', at, pods: 2, ready: 2 },
-    { revision: 'r4', at, pods: 1, ready: 0, wave: 1, because: 'web-1 failed on r4' },
+    { revision: 'r4', at, pods: 1, ready: 0, wave: 1, message: 'web-1 failed on r4' },
     { revision: 'r5', at, pods: 1, ready: 0 },
   ];
   const lines = observedEdits(edits, Date.parse(at) + 60_000)

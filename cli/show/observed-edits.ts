@@ -19,8 +19,8 @@ export function observedEdits(edits: readonly Edit[], now: number): string {
   return table(['AGE', 'REVISION', 'READY', 'STOPPED BY', 'WHAT IT DID'], rows);
 }
 
-function resultOf({ first, pods, ready, because }: Edit, isPresent: boolean): string {
-  if (because !== undefined) return oneLine(because);
+function resultOf({ first, pods, ready, message }: Edit, isPresent: boolean): string {
+  if (message !== undefined) return oneLine(message);
   if (pods === 0) return first ? 'no edit: observing began' : 'not known: no pod has started on it';
   if (ready > 0) return 'pods that started on it got Ready';
   return isPresent ? 'its pods are starting' : 'not known: the next edit came before its pods got Ready';

@@ -6,7 +6,7 @@ import { type Planned, plan } from './plan.ts';
 const ASKED: Planned = {
   policy: aPolicy(healthy),
   edited: '',
-  members: { total: 10, managed: 10, unready: [] },
+  pods: { total: 10, managed: 10, unready: [] },
   freeze: null,
   changes: 'ConfigMap web-config, a: new, 1 byte\n',
   unread: new Map(),
@@ -19,16 +19,16 @@ const ASKED: Planned = {
 };
 
 const WAVES = `
-WAVE   UP TO   MEMBERS   BAKE   APPROVAL
-1      1       1         2s     -
-2      50%     5         30s    Required
-3      100%    10        30s    -
+WAVE   UP TO   PODS   BAKE   APPROVAL
+1      1       1      2s     -
+2      50%     5      30s    Required
+3      100%    10     30s    -
 
-At most 2 of 10 members are unavailable at once.
+At most 2 of 10 pods are unavailable at once.
 It takes 62s of bakes at least, without what approvals take: no rollout has succeeded yet that tells the rest.
 
 Gates, in each bake:
-  readiness: every member asked is Ready, and none of its containers starts again; now 10 of 10 are Ready
+  readiness: every pod asked is Ready, and none of its containers starts again; now 10 of 10 are Ready
 `;
 
 test('a plan has what changes, whom each wave reaches, how long it takes, and its gates', () => {
@@ -40,7 +40,7 @@ test('where nothing changes there is no plan', () => {
 });
 
 test('of a policy that is not there yet everything is shown but what changes', () => {
-  const text = 'web is not in the cluster yet: members that have these files already are adopted, and the others get them so:\n';
+  const text = 'web is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n';
   assert.equal(plan({ ...ASKED, edited: null }), `${text}${WAVES}`);
 });
 
@@ -59,9 +59,9 @@ test('what may not be read is no change, and no sameness', () => {
 });
 
 const window = (cron: string) => ({ windows: [{ cron, duration: '1h' }] });
-const members = (total: number, managed: number, unready: readonly string[] = []) => ({ members: { total, managed, unready } });
+const pods = (total: number, managed: number, unready: readonly string[] = []) => ({ pods: { total, managed, unready } });
 
-for (const [asked, says, because] of [
+for (const [asked, says, message] of [
   [{ quarantined: 'web-b refused it' }, 'It would be passed over: it is in quarantine, web-b refused it.', 'it failed before'],
   [{ freeze: 'the namespace shop is frozen: the audit' }, 'It would wait: the namespace shop is frozen: the audit.', 'a freeze'],
   [{ policy: aPolicy(healthy, 'web', { paused: true }) }, 'It would wait: the policy is paused.', 'the policy is paused'],
@@ -93,16 +93,16 @@ for (const [asked, says, because] of [
     'It would send nothing: all is older and has some of these pods. Make their selectors exclude each other.',
     'another policy has them',
   ],
-  [members(0, 0), 'No pod is selected now.', 'no pod is selected'],
-  [members(5, 3), '2 of 5 pods take no part: edits reach them without waves.', 'some take no part'],
+  [pods(0, 0), 'No pod is selected now.', 'no pod is selected'],
+  [pods(5, 3), '2 of 5 pods take no part: edits reach them without waves.', 'some take no part'],
   [
-    members(5, 5, ['a', 'b', 'c', 'd']),
-    '  readiness: every member asked is Ready, and none of its containers starts again; now 1 of 5 are Ready, and not a, b, c and more',
-    'members are not Ready',
+    pods(5, 5, ['a', 'b', 'c', 'd']),
+    '  readiness: every pod asked is Ready, and none of its containers starts again; now 1 of 5 are Ready, and not a, b, c and more',
+    'pods are not Ready',
   ],
   [{ gates: [{ name: 'errors', now: '0.5 is\nabove 0.01' }] }, '  errors: 0.5 is above 0.01', 'a gate that is measured now, in a line'],
 ] as const)
-  test(`what stands in the way, or will be asked, is said: ${because}`, () => {
+  test(`what stands in the way, or will be asked, is said: ${message}`, () => {
     const lines = plan({ ...ASKED, ...asked }).split('\n');
     assert.ok(lines.includes(says), lines.join('\n'));
   });

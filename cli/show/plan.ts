@@ -12,8 +12,8 @@ import { table } from './table.ts';
 export type Planned = Standing & {
   /** What a file changes of the policy, as text; null where the cluster has none of that name. */
   readonly edited: string | null;
-  /** Members: all, those with our sidecar, and of them those that are not Ready. */
-  readonly members: { readonly total: number; readonly managed: number; readonly unready: readonly string[] };
+  /** Pods: all, those with our sidecar, and of them those that are not Ready. */
+  readonly pods: { readonly total: number; readonly managed: number; readonly unready: readonly string[] };
   /** What differs from stable, as text. */
   readonly changes: string;
   /** By name, sources that we may not read, and why. */
@@ -25,7 +25,7 @@ export type Planned = Standing & {
 
 /** What a rollout of these changes would do: by the planner's own shares, and by what holds it now. */
 export function plan(asked: Planned): string {
-  const { policy, edited, members, changes, unread, reloads } = asked;
+  const { policy, edited, pods, changes, unread, reloads } = asked;
   const { name } = policy.metadata;
   const isNothing = changes === '' && unread.size === 0 && edited !== null;
   const nothing =
@@ -37,22 +37,22 @@ export function plan(asked: Planned): string {
   const rows = waves.map(({ upTo, bakeMs, approval }, i) => [
     String(i + 1),
     String(upTo),
-    String(reach(upTo, members.managed)),
+    String(reach(upTo, pods.managed)),
     span(bakeMs),
     approval ? 'Required' : '',
   ]);
-  const { ms, says } = estimate(waves, reloads, members.managed || undefined);
+  const { ms, says } = estimate(waves, reloads, pods.managed || undefined);
   const paragraphs = [
-    edited ?? `${name} is not in the cluster yet: members that have these files already are adopted, and the others get them so:\n`,
+    edited ?? `${name} is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n`,
     edited === null ? '' : changes,
     isNothing ? `${nothing}The next edit of them would go so:\n` : '',
-    [...unread].map(([source, because]) => `Whether ${source} changed is not known: ${because}\n`).join(''),
-    table(['WAVE', 'UP TO', 'MEMBERS', 'BAKE', 'APPROVAL'], rows),
+    [...unread].map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`).join(''),
+    table(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
     lines([
-      ...unmanaged(members),
-      ...(members.managed === 0
+      ...unmanaged(pods),
+      ...(pods.managed === 0
         ? []
-        : [`At most ${allowedUnavailable(maxUnavailable, members.managed)} of ${members.managed} members are unavailable at once.`]),
+        : [`At most ${allowedUnavailable(maxUnavailable, pods.managed)} of ${pods.managed} pods are unavailable at once.`]),
       says,
       ...holds(asked, ms),
     ]),
@@ -61,16 +61,16 @@ export function plan(asked: Planned): string {
   return paragraphs.filter((it) => it !== '').join('\n');
 }
 
-function unmanaged({ total, managed }: Planned['members']): readonly string[] {
+function unmanaged({ total, managed }: Planned['pods']): readonly string[] {
   if (total === 0) return ['No pod is selected now.'];
   const outside = total - managed;
   return outside === 0 ? [] : [`${outside} of ${total} pods ${outside === 1 ? 'takes' : 'take'} no part: edits reach them without waves.`];
 }
 
-function readiness({ policy, members: { managed, unready } }: Planned): string {
+function readiness({ policy, pods: { managed, unready } }: Planned): string {
   const { restarts } = policy.spec.gates.readiness;
   const again = restarts === 0 ? 'none of its containers starts again' : `its containers start again ${restarts} times at most`;
-  const asks = `readiness: every member asked is Ready, and ${again}`;
+  const asks = `readiness: every pod asked is Ready, and ${again}`;
   if (managed === 0) return asks;
   const shown = unready.slice(0, 3).join(', ') + (unready.length > 3 ? ' and more' : '');
   return `${asks}; now ${managed - unready.length} of ${managed} are Ready${unready.length > 0 ? `, and not ${shown}` : ''}`;

@@ -1,39 +1,39 @@
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { Member } from '../cluster/pods.ts';
+import type { TargetPod } from '../cluster/pods.ts';
 import type { Words } from '../cluster/sidecar-log.ts';
 import type { Branch, Piece } from './tree.ts';
 
 /** Nobody reads a thousand lines: those in trouble come first, and the rest is counted. */
 const SHOWN = 20;
 
-export type Standing = { readonly mark: Piece; readonly state: string; readonly because?: string | undefined };
+export type Standing = { readonly mark: Piece; readonly state: string; readonly message?: string | undefined };
 
-export function memberBranches(members: readonly Member[], status: ReloadPolicyStatus): readonly Branch[] {
-  const shown = members.map((member) => ({ member, ...standingOf(member, status) }));
-  const width = Math.max(0, ...members.map(({ name }) => name.length));
-  const ordered = [...shown.filter(({ because }) => because), ...shown.filter(({ because }) => !because)];
-  const branches = ordered.slice(0, SHOWN).map(({ member: { name, words }, mark, state, because }): Branch => {
+export function podBranches(pods: readonly TargetPod[], status: ReloadPolicyStatus): readonly Branch[] {
+  const shown = pods.map((pod) => ({ pod, ...standingOf(pod, status) }));
+  const width = Math.max(0, ...pods.map(({ name }) => name.length));
+  const ordered = [...shown.filter(({ message }) => message), ...shown.filter(({ message }) => !message)];
+  const branches = ordered.slice(0, SHOWN).map(({ pod: { name, words }, mark, state, message }): Branch => {
     const revision = words !== null && typeof words !== 'string' ? (words.running?.revision ?? '') : '';
-    return { line: [mark, ` ${name.padEnd(width)}  ${revision ? `${revision}  ` : ''}${state}`], because };
+    return { line: [mark, ` ${name.padEnd(width)}  ${revision ? `${revision}  ` : ''}${state}`], message };
   });
-  return members.length > SHOWN ? [...branches, { line: [['dim', `and ${members.length - SHOWN} more`]] }] : branches;
+  return pods.length > SHOWN ? [...branches, { line: [['dim', `and ${pods.length - SHOWN} more`]] }] : branches;
 }
 
-/** How a member stands, and why where something is wrong with it. */
-export function standingOf(member: Member, status: ReloadPolicyStatus): Standing {
-  const { name, managed, ready, words } = member;
+/** How a pod stands, and why where something is wrong with it. */
+export function standingOf(pod: TargetPod, status: ReloadPolicyStatus): Standing {
+  const { name, managed, ready, words } = pod;
   const unready = ready ? '' : ', not Ready';
   if (!managed) return { mark: ['yellow', '!'], state: `takes no part${unready}` };
-  const offence = status.offenders?.find((it) => it.member === name)?.because;
+  const offence = status.offenders?.find((it) => it.member === name)?.message;
   if (words === null || typeof words === 'string')
     return {
       mark: offence ? ['red', '✗'] : ['dim', '?'],
       state: `${offence ? 'refused' : 'not known'}${unready}`,
-      because: offence ?? words ?? undefined,
+      message: offence ?? words ?? undefined,
     };
-  const because = refusalIn(words, status) ?? offence;
-  if (because) return { mark: ['red', '✗'], state: `refused${unready}`, because };
-  if (words.trouble) return { mark: ['yellow', '!'], state: `in trouble${unready}`, because: words.trouble };
+  const message = refusalIn(words, status) ?? offence;
+  if (message) return { mark: ['red', '✗'], state: `refused${unready}`, message };
+  if (words.trouble) return { mark: ['yellow', '!'], state: `in trouble${unready}`, message: words.trouble };
   if (!words.answered) return { mark: ['cyan', '●'], state: `is asked for ${words.asked?.revision ?? ''}${unready}` };
   return { mark: ready ? ['green', '✓'] : ['yellow', '!'], state: `${words.running?.proof ?? 'has said nothing yet'}${unready}` };
 }
@@ -41,5 +41,5 @@ export function standingOf(member: Member, status: ReloadPolicyStatus): Standing
 /** Of the present rollout, or of the last one where that failed; in the operator's words. */
 function refusalIn({ refused, running }: Words, { rollout = 0, outcome }: ReloadPolicyStatus): string | null {
   if (refused === null || !refused.attempt.startsWith(`${rollout}.`) || running?.revision === refused.revision) return null;
-  return outcome === 'Succeeded' || outcome === 'Superseded' ? null : `refused ${refused.revision}: ${refused.because}`;
+  return outcome === 'Succeeded' || outcome === 'Superseded' ? null : `refused ${refused.revision}: ${refused.message}`;
 }

@@ -22,13 +22,13 @@ test('of all namespaces, and wide, they say where they are and why', () => {
   assert.equal(
     policies(found.slice(1, 2), { everywhere: true, wide: true, now: NOW }),
     `
-NAMESPACE   NAME   PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   AGE   BECAUSE
+NAMESPACE   NAME   PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   AGE   MESSAGE
 shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/4          3h    wave 2 of 3 bakes
 `.slice(1),
   );
 });
 
 test('what somebody wrote into a reason stays in its line, and steers no terminal', () => {
-  const mean = aPolicy({ ...healthy, because: 'all\n\u001b[2Jgone\u202e' });
+  const mean = aPolicy({ ...healthy, message: 'all\n\u001b[2Jgone\u202e' });
   assert.match(policies([mean], { everywhere: false, wide: true, now: NOW }), /all \[2Jgone\n$/);
 });

@@ -9,13 +9,13 @@ const RELOADS = [
     { revision: STABLE, from: undefined },
     {
       outcome: 'Succeeded',
-      because: 'every wave passed',
+      message: 'every wave passed',
       startedAt: '2026-11-02T10:42:00Z',
       finishedAt: '2026-11-02T10:43:30Z',
-      members: { asked: 4, applied: 4, refused: 0 },
+      podCounts: { asked: 4, applied: 4, refused: 0 },
     },
   ),
-  aReload(7, {}, { startedAt: '2026-11-02T10:44:00Z', because: 'wave 1 of 3 bakes' }),
+  aReload(7, {}, { startedAt: '2026-11-02T10:44:00Z', message: 'wave 1 of 3 bakes' }),
 ];
 
 test('the history has the newest rollout first, with what it took so far', () => {

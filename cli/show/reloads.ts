@@ -7,17 +7,17 @@ import { why } from './why.ts';
 export function rollouts(reloads: readonly Reload[], { wide, now }: { readonly wide: boolean; readonly now: number }): string {
   const heads = ['ROLLOUT', 'REVISION', 'OUTCOME', 'TOOK', 'APPLIED', 'AGE', 'WHY'];
   const rows = reloads.toReversed().map(({ metadata, spec, status = {} }) => {
-    const { outcome = 'under way', startedAt, finishedAt, members, because = '' } = status;
+    const { outcome = 'under way', startedAt, finishedAt, podCounts, message = '' } = status;
     return [
       String(spec.rollout),
       spec.revision,
       outcome,
       startedAt ? span((finishedAt ? Date.parse(finishedAt) : now) - Date.parse(startedAt)) : '',
-      members ? `${members.applied}/${members.asked}` : '',
+      podCounts ? `${podCounts.applied}/${podCounts.asked}` : '',
       metadata.creationTimestamp ? span(now - Date.parse(metadata.creationTimestamp)) : '',
       why(spec.because, spec.changedBy),
-      ...(wide ? [spec.from ?? '', because] : []),
+      ...(wide ? [spec.from ?? '', message] : []),
     ];
   });
-  return table(wide ? [...heads, 'FROM', 'BECAUSE'] : heads, rows);
+  return table(wide ? [...heads, 'FROM', 'MESSAGE'] : heads, rows);
 }

@@ -5,9 +5,9 @@ import { type Branch, tree } from './tree.ts';
 
 const ROOT: Branch = {
   line: [['bold', 'web'], '  Progressing'],
-  because: 'web-b refused it: nginx kept its workers',
+  message: 'web-b refused it: nginx kept its workers',
   branches: [
-    { line: ['wave 1'], branches: [{ line: ['✗ web-b'], because: 'nginx master 7 kept its workers 12, 13 for 3s' }] },
+    { line: ['wave 1'], branches: [{ line: ['✗ web-b'], message: 'nginx master 7 kept its workers 12, 13 for 3s' }] },
     { line: ['wave 2 of a name that is longer than any line'] },
   ],
 };
@@ -41,5 +41,5 @@ test('a colour takes no room', () => {
 });
 
 test('a word that is longer than a line is broken where the line ends', () => {
-  assert.match(tree({ line: [''], because: 'x'.repeat(50) }, { columns: 30, paint: plain }), /^\n {3}x{27}\n {3}x{23}\n$/);
+  assert.match(tree({ line: [''], message: 'x'.repeat(50) }, { columns: 30, paint: plain }), /^\n {3}x{27}\n {3}x{23}\n$/);
 });

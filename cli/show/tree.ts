@@ -4,7 +4,7 @@ import type { Colour, Paint } from './paint.ts';
 export type Piece = string | readonly [Colour, string];
 
 /** A line, the reason below it, and what hangs on it. */
-export type Branch = { readonly line: readonly Piece[]; readonly because?: string | undefined; readonly branches?: readonly Branch[] };
+export type Branch = { readonly line: readonly Piece[]; readonly message?: string | undefined; readonly branches?: readonly Branch[] };
 
 /** `columns`: lines are cut there, and reasons broken; null where a line has no end. */
 export type Width = { readonly columns: number | null; readonly paint: Paint };
@@ -24,10 +24,10 @@ function below({ branches = [] }: Branch, indent: string, width: Width): readonl
   });
 }
 
-function own({ line, because, branches = [] }: Branch, first: string, rest: string, width: Width): readonly string[] {
+function own({ line, message, branches = [] }: Branch, first: string, rest: string, width: Width): readonly string[] {
   const indent = `${rest}${branches.length > 0 ? '│  ' : '   '}`;
-  const reason = because
-    ? broken(oneLine(because), width.columns === null ? null : Math.max(NARROWEST, width.columns - indent.length))
+  const reason = message
+    ? broken(oneLine(message), width.columns === null ? null : Math.max(NARROWEST, width.columns - indent.length))
     : [];
   return [
     first + painted(line, width.columns === null ? null : width.columns - first.length, width.paint),

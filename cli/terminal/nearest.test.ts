@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { meant } from './nearest.ts';
 
-for (const [typed, names, says, because] of [
+for (const [typed, names, says, message] of [
   ['wbe', ['api', 'web'], ': did you mean web?', 'two letters are swapped'],
   ['chekout', ['checkout', 'checkout-api'], ': did you mean checkout?', 'one is left out, and the nearest is taken'],
   ['webb', ['webs', 'web'], ': did you mean web?', 'of two that are as near the first one is taken'],
@@ -10,4 +10,4 @@ for (const [typed, names, says, because] of [
   ['a', ['xyz'], '', 'a name of one letter is near to nothing longer'],
   ['web', [], '', 'there is none'],
 ] as const)
-  test(`${typed}${says || ' is near to none'}: ${because}`, () => assert.equal(meant(typed, names), says));
+  test(`${typed}${says || ' is near to none'}: ${message}`, () => assert.equal(meant(typed, names), says));

@@ -3,10 +3,10 @@ const WRONG_MAX = 3;
 
 /** `: did you mean web?` where one of the names is near to what was typed; else nothing. */
 export function meant(typed: string, names: readonly string[]): string {
-  const most = Math.min(WRONG_MAX, Math.ceil(typed.length / 3));
+  const max = Math.min(WRONG_MAX, Math.ceil(typed.length / 3));
   const [nearest] = names
     .map((name) => ({ name, away: distance(typed, name) }))
-    .filter(({ away }) => away <= most)
+    .filter(({ away }) => away <= max)
     .toSorted((a, b) => a.away - b.away || a.name.localeCompare(b.name));
   return nearest ? `: did you mean ${nearest.name}?` : '';
 }

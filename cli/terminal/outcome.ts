@@ -5,12 +5,12 @@ export function done(stdout: string): Outcome {
   return { exitCode: 0, stdout: ended(stdout), said: [] };
 }
 
-export function refused(because: string): Outcome {
-  return { exitCode: 1, stdout: '', said: [because] };
+export function refused(message: string): Outcome {
+  return { exitCode: 1, stdout: '', said: [message] };
 }
 
-export function misused(because: string): Outcome {
-  return { exitCode: 2, stdout: '', said: [because] };
+export function misused(message: string): Outcome {
+  return { exitCode: 2, stdout: '', said: [message] };
 }
 
 /** Thrown where the command line, or a file that it names, is wrong: in words, and ends as `misused`. */

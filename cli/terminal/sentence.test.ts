@@ -12,7 +12,7 @@ const status = (code: number, reason: string, message: string) => ({
   details: { name: 'web-7' },
 });
 
-for (const [error, says, because] of [
+for (const [error, says, message] of [
   [
     refusalOf(PATCH, 403, status(403, 'Forbidden', 'reloads.fleetreload.dev "web-7" is forbidden: User "bob" cannot patch it')),
     'reloads.fleetreload.dev "web-7" is forbidden: User "bob" cannot patch it',
@@ -30,4 +30,4 @@ for (const [error, says, because] of [
   ],
   [new Error('there is no namespace shop'), 'there is no namespace shop', 'it is a sentence already'],
 ] as const)
-  test(`${says}: ${because}`, () => assert.equal(sentenceOf(error), says));
+  test(`${says}: ${message}`, () => assert.equal(sentenceOf(error), says));

@@ -28,27 +28,27 @@ export const counts = { total: 5, managed: 4, connected: 4, assigned: 4, applied
 /** Nothing to do, and nothing was ever rolled out. */
 export const healthy: ReloadPolicyStatus = {
   phase: 'Healthy',
-  because: 'every member is on stable',
+  message: 'every pod is on stable',
   stableRevision: STABLE,
   rollout: 0,
-  members: counts,
+  pods: counts,
 };
 
-/** Rollout 7: its canary has passed, and two members are in the second wave. */
+/** Rollout 7: its canary has passed, and two pods are in the second wave. */
 export const rolling: ReloadPolicyStatus = {
   phase: 'Progressing',
-  because: 'wave 2 of 3 bakes',
+  message: 'wave 2 of 3 bakes',
   stableRevision: STABLE,
   candidateRevision: CANDIDATE,
   rollout: 7,
   wave: 2,
   startedBy: { kind: 'Edit' },
   waves: [
-    { upTo: '1', members: 1, openedAt: '2026-11-02T10:42:00Z', passedAt: '2026-11-02T10:42:04Z' },
-    { upTo: '50%', members: 2, openedAt: '2026-11-02T10:43:00Z', approvedBy: 'alice' },
+    { upTo: '1', pods: 1, openedAt: '2026-11-02T10:42:00Z', passedAt: '2026-11-02T10:42:04Z' },
+    { upTo: '50%', pods: 2, openedAt: '2026-11-02T10:43:00Z', approvedBy: 'alice' },
   ],
-  members: { ...counts, assigned: 2, applied: 1, confirmed: 1, refused: 1 },
-  offenders: [{ member: 'web-b', because: `refused ${CANDIDATE}: nginx master 7 kept its workers 12, 13 for 3s after SIGHUP` }],
+  pods: { ...counts, assigned: 2, applied: 1, confirmed: 1, refused: 1 },
+  offenders: [{ member: 'web-b', message: `refused ${CANDIDATE}: nginx master 7 kept its workers 12, 13 for 3s after SIGHUP` }],
 };
 
 export function aReload(rollout: number, spec: Partial<Reload['spec']> = {}, status: NonNullable<Reload['status']> = {}): Reload {

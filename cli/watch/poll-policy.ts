@@ -1,19 +1,19 @@
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { membersOf } from '../cluster/pods.ts';
+import { targetPodsOf } from '../cluster/pods.ts';
 import { policyOf, reloadOf } from '../cluster/objects.ts';
 import { sentenceOf } from '../terminal/sentence.ts';
 import type { Seen } from '../show/standing.ts';
 
-/** A policy, its present or last rollout, and its members, as they are now. */
+/** A policy, its present or last rollout, and its pods, as they are now. */
 export async function look(cluster: Cluster, name: string): Promise<Seen> {
   const policy = await policyOf(cluster, name);
   const { rollout = 0 } = policy.status ?? {};
-  const [reload, members] = await Promise.all([
+  const [reload, pods] = await Promise.all([
     rollout === 0 ? null : reloadOf(cluster, `${name}-${rollout}`),
-    membersOf(cluster, policy).catch(whyForbidden),
+    targetPodsOf(cluster, policy).catch(whyForbidden),
   ]);
-  return { policy, reload, members };
+  return { policy, reload, pods };
 }
 
 /** Who approves may read the policy, and need not be allowed to read pods. */

@@ -18,7 +18,7 @@ const Readiness = z.object({
     .min(0)
     .max(100)
     .default(0)
-    .describe("How often a member's app containers, taken together, may start again between its ack and the end of the bake."),
+    .describe("How often a pod's app containers, taken together, may start again between its ack and the end of the bake."),
 });
 
 type Kinds = typeof GATES;

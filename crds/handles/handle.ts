@@ -105,7 +105,7 @@ export const Handle = ruled(
 
 type HandleSpec = z.output<typeof Handle>;
 
-/** What a member's sidecar is told of it, but for `verify`. */
+/** What a pod's sidecar is told of it, but for `verify`. */
 export function tellHandle(handle: HandleSpec): { readonly kind: HandleName } {
   const { name, kind, spec } = kindIn(handle);
   return { ...kind.tell(spec), kind: name };

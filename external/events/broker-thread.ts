@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { once, setMaxListeners } from 'node:events';
 import { parentPort } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { MessageRefused, MOST_BYTES } from './event.ts';
+import { MessageRefused, MAX_BYTES } from './event.ts';
 import { type Endpoint, type Job, type JobContext, type Report, type Start, weigh } from './job.ts';
 
 const currentJob = new AsyncLocalStorage<JobContext>();
@@ -38,7 +38,7 @@ function start({ job, login, port, unread }: Start): void {
     },
     onMessage: (text) => {
       // The queue of a port has no limit. While the program is behind, one null stands for all further messages.
-      const isBehind = Atomics.load(unread, 0) > MOST_BYTES;
+      const isBehind = Atomics.load(unread, 0) > MAX_BYTES;
       if (isBehind && isDropping) return;
       isDropping = isBehind;
       const kept = isBehind ? null : text;

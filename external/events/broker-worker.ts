@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import { extname } from 'node:path';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { NO_ROOM } from '../budget.ts';
+import { OVER_BUDGET } from '../budget.ts';
 import type { Place } from '../talk.ts';
 import { MessageRefused, type RunJob } from './event.ts';
 import { type Endpoint, type Report, type Start, weigh } from './job.ts';
@@ -38,7 +38,7 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
           Atomics.sub(unread, 0, weigh(report.text));
           return said(report.text);
         case 'buffered':
-          return fits(report.bytes) ? undefined : reject(new Error(NO_ROOM));
+          return fits(report.bytes) ? undefined : reject(new Error(OVER_BUDGET));
         case 'done':
           return resolve();
         case 'failed':

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { ANSWERS, deliver, frame, header, heardOf } from '../testing/a-rabbit.ts';
-import { aWorld } from '../testing/a-context.ts';
+import { aContext } from '../testing/a-context.ts';
 import { kafka } from './kafka.ts';
 
 const MAX_GROWTH_MB = 60;
@@ -15,8 +15,8 @@ const peakMb = () => process.resourceUsage().maxRSS / 1024;
 async function hearBatch(address: string): Promise<void> {
   const ending = new AbortController();
   let reports = 0;
-  const world = aWorld({ said: () => ++reports === 2 && ending.abort(), signal: ending.signal });
-  await assert.rejects(kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(world));
+  const context = aContext({ said: () => ++reports === 2 && ending.abort(), signal: ending.signal });
+  await assert.rejects(kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(context));
 }
 
 const repeat = (bytes: Buffer, times: number) => Buffer.concat(Array<Buffer>(times).fill(bytes));
@@ -38,7 +38,7 @@ test('a message of RabbitMQ that comes in tiny frames between large ones takes l
   const pair = Buffer.concat([frame(3, 1), frame(3, 1, Buffer.from('a')), frame(3, 1, Buffer.alloc(100_000))]);
   const flood = Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), deliver, header(2 ** 30), ...Array<Buffer>(1_000).fill(pair)]);
   const before = peakMb();
-  const { because } = await heardOf(t, { '60.20': flood });
-  assert.equal(because, 'a message has more than 512 KiB');
+  const { message } = await heardOf(t, { '60.20': flood });
+  assert.equal(message, 'a message has more than 512 KiB');
   assert.ok(peakMb() - before < MAX_GROWTH_MB, `${peakMb() - before} MB`);
 });

@@ -9,7 +9,7 @@ import type { Job, Outgoing } from './job.ts';
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
   readonly open: (spec: z.output<Schema>) => Reached & {
     /** Ends only with the signal, or throws why nobody can be heard. */
-    readonly listen: (world: World) => Promise<void>;
+    readonly listen: (context: Context) => Promise<void>;
   };
   /** Reads `messages.receivers[].broker.<kind>` of the chart. Messages about rollouts go to the same kinds of brokers. */
   readonly publisher: z.ZodType<Publisher>;
@@ -19,7 +19,7 @@ export type Publisher = {
   /** The keys of the receiver's Secret that make the login, in the order in which `publish` gets their values. */
   readonly loginKeys: readonly string[];
   /** Resolves when the broker has confirmed the message. Throws why it has not. */
-  readonly publish: (message: Outgoing, world: Publishing) => Promise<void>;
+  readonly publish: (message: Outgoing, context: Publishing) => Promise<void>;
 };
 
 /** The broker refuses this one message, for its size or content. It may take the next one. */
@@ -28,15 +28,15 @@ export class MessageRefused extends Error {}
 /** Runs a job in the thread for brokers. Resolves when a message is confirmed. Throws MessageRefused, the signal's reason, or why the job failed. */
 export type RunJob = (
   job: Job,
-  world: Pick<World, 'login' | 'placeOf' | 'fits' | 'signal'> & Partial<Pick<World, 'said'>>,
+  context: Pick<Context, 'login' | 'placeOf' | 'fits' | 'signal'> & Partial<Pick<Context, 'said'>>,
 ) => Promise<void>;
 
 /** The signal ends all connections of one message. */
-export type Publishing = Pick<World, 'login' | 'placeOf' | 'runJob' | 'signal'> & {
+export type Publishing = Pick<Context, 'login' | 'placeOf' | 'runJob' | 'signal'> & {
   readonly post: (request: Pick<Question, 'origin' | 'path' | 'headers' | 'body'>) => Promise<Answer>;
 };
 
-export type World = {
+export type Context = {
   readonly login: readonly string[];
   /** Where a connection is made. Throws where that address may not be asked. */
   readonly placeOf: (address: string) => Promise<Place>;
@@ -51,7 +51,7 @@ export type World = {
 };
 
 /** Of one message. A longer one ends the connection, and the next one has the server asked. */
-export const MOST_BYTES = 512 * 1024;
+export const MAX_BYTES = 512 * 1024;
 
 /** Between two requests for messages: a server that answers at once, whatever it is asked, would keep us busy. */
 export async function pause(signal: AbortSignal): Promise<void> {

@@ -5,7 +5,7 @@
 
 import { Connection, listOffsetsV1, metadataV4, produceV3, ResponseError, type SASLOptions, saslScramSha } from '@platformatic/kafka';
 import { slots } from '../../lib/limits/concurrency.ts';
-import { MessageRefused, MOST_BYTES, pause } from './event.ts';
+import { MessageRefused, MAX_BYTES, pause } from './event.ts';
 import { type JobContext, type Outgoing, type Topic, weigh } from './job.ts';
 import { boundedFetch, TooLargeToUnpack } from './kafka-fetch.ts';
 
@@ -16,7 +16,7 @@ const FIRST_PARTITION = 0;
 const [ALL_REPLICAS, NO_REPLICA, NO_EPOCH, LATEST] = [-1, -1, -1, -1n];
 const REPLICAS_MS = 5_000;
 const WAIT_MS = 20_000;
-const FETCH_BYTES = MOST_BYTES / 2;
+const FETCH_BYTES = MAX_BYTES / 2;
 
 /** Listens to all partitions of a topic, from their ends, until the job ends. */
 export async function listen(spec: Topic, context: JobContext): Promise<void> {
@@ -90,10 +90,10 @@ export async function openBroker({ address, topic, mechanism }: Topic, context: 
   socket.on('data', (piece: Buffer) => {
     buffered += weigh(piece);
     context.onBuffered(weigh(piece));
-    if (buffered > MOST_BYTES) context.fail(new Error(`an answer has more than ${MOST_BYTES / 1024} KiB`));
+    if (buffered > MAX_BYTES) context.fail(new Error(`an answer has more than ${MAX_BYTES / 1024} KiB`));
   });
   const broker: Broker = async (request) => {
-    if (socket.writableLength > MOST_BYTES) throw new Error('the server answers requests that it has not read');
+    if (socket.writableLength > MAX_BYTES) throw new Error('the server answers requests that it has not read');
     try {
       return await request(connection);
     } catch (error) {
@@ -181,7 +181,7 @@ async function fetchOnce(
       offsets.set(partitionIndex, firstOffset + BigInt(lastOffsetDelta) + 1n);
       const parts = records.flatMap(({ key, value, headers }) => [key, value, ...headers.flat()]).filter((part) => part !== null);
       bytes += parts.reduce((sum, { length }) => sum + length, 0);
-      if (bytes > 4 * MOST_BYTES) return false;
+      if (bytes > 4 * MAX_BYTES) return false;
       onMessage(parts.join('\n'));
     }
   }

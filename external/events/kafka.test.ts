@@ -9,9 +9,9 @@ import { located } from '../locate.ts';
 import { placeOf } from '../talk.ts';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { aRelay } from '../testing/a-relay.ts';
-import { aWorld } from '../testing/a-context.ts';
+import { aContext } from '../testing/a-context.ts';
 import { createBrokerWorker } from './broker-worker.ts';
-import type { World } from './event.ts';
+import type { Context } from './event.ts';
 import { findEnds, openBroker } from './kafka-client.ts';
 import { kafka } from './kafka.ts';
 
@@ -115,20 +115,20 @@ for (const [rounds, says] of [
 test('a listener logs in to one broker at a time', async (t) => {
   const { address, offsets } = await aKafka(t, [], { brokers: 5 });
   const { hostname: host, port } = new URL(address);
-  let [now, most] = [0, 0];
+  let [now, max] = [0, 0];
   const slowly = async () => {
-    most = Math.max(most, ++now);
+    max = Math.max(max, ++now);
     await setImmediate();
     now -= 1;
     return { isPlain: true, host, port: Number(port), lookup: () => {} };
   };
-  const world = aWorld({ placeOf: slowly, signal: t.signal });
+  const context = aContext({ placeOf: slowly, signal: t.signal });
   kafka
     .open({ address, topic: 'config', mechanism: 'PLAIN' })
-    .listen(world)
+    .listen(context)
     .catch(() => {});
   await until('all brokers are heard', () => offsets.length === 5);
-  assert.equal(most, 1);
+  assert.equal(max, 1);
 });
 
 for (const compression of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {
@@ -156,7 +156,7 @@ for (const advertised of ['127.0.0.2', 'localhost'])
         located(new URL(url), () => url === address),
         {},
       );
-    const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aWorld({ placeOf: onlyFirst }));
+    const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ placeOf: onlyFirst }));
     await assert.rejects(listening, { code: 'ERR_NEVER_ASKED' });
     assert.deepEqual(offsets, []);
   });
@@ -166,7 +166,7 @@ test('if the library throws outside of any promise, only that listener ends', as
   const other = listen(good.address, t.signal).catch((error: Error) => error.message);
   await until('the other listener waits', () => good.offsets.length === 1);
   const { address } = await aKafka(t, [], { challenge: 'nonsense' });
-  const listening = kafka.open({ address, topic: 'config', mechanism: 'SCRAM-SHA-512' }).listen(aWorld({ login: ['a', 'b'] }));
+  const listening = kafka.open({ address, topic: 'config', mechanism: 'SCRAM-SHA-512' }).listen(aContext({ login: ['a', 'b'] }));
   await assert.rejects(listening, /Malformed SCRAM parameter/);
   assert.equal(await Promise.race([other, setImmediate('listens')]), 'listens');
 });
@@ -183,7 +183,7 @@ test('a batch that fills the heap stops the thread, and the next listener gets a
 
 test('a thread that is too busy to answer is stopped', async (t) => {
   const { address } = await aKafka(t, [ENDLESS]);
-  const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aWorld({ runJob: createBrokerWorker(20) }));
+  const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ runJob: createBrokerWorker(20) }));
   await assert.rejects(listening, /the thread for brokers was stopped: it does not answer/);
 });
 
@@ -196,6 +196,6 @@ async function hear(address: string, count: number): Promise<readonly (string | 
   return heard;
 }
 
-function listen(address: string, signal: AbortSignal, said: World['said'] = () => {}, fits: World['fits'] = () => true): Promise<void> {
-  return kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aWorld({ said, fits, signal }));
+function listen(address: string, signal: AbortSignal, said: Context['said'] = () => {}, fits: Context['fits'] = () => true): Promise<void> {
+  return kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ said, fits, signal }));
 }

@@ -9,14 +9,14 @@ export const kafka = eventKind<typeof BROKERS.kafka.schema>({
     ca: authority,
     certificate: shown,
     login: passwordKeys(login),
-    listen: (world) => world.runJob({ kafka: { address, topic, mechanism } }, world),
+    listen: (context) => context.runJob({ kafka: { address, topic, mechanism } }, context),
   }),
   publisher: Topic.pick({ address: true, topic: true, mechanism: true })
     .strict()
     .transform(
       (topic): Publisher => ({
         loginKeys: ['username', 'password'],
-        publish: (message, world) => world.runJob({ kafka: topic, message }, world),
+        publish: (message, context) => context.runJob({ kafka: topic, message }, context),
       }),
     ),
 });

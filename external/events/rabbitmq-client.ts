@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { type ChannelModel, connect } from 'amqplib';
-import { MessageRefused, MOST_BYTES } from './event.ts';
+import { MessageRefused, MAX_BYTES } from './event.ts';
 import type { Exchange, JobContext, Outgoing } from './job.ts';
 
 const HEARTBEAT_S = 20;
@@ -54,7 +54,7 @@ export async function publish(spec: Exchange, { id, contentType, headers, body }
   await Promise.race([connection.close(), once(connection, 'close')]).catch(() => {});
 }
 
-/** amqplib collects a message of any size. So the job fails after MOST_BYTES without a call of `resetCount`. */
+/** amqplib collects a message of any size. So the job fails after MAX_BYTES without a call of `resetCount`. */
 async function open({ address, vhost }: Exchange, { login, locate, fail, signal }: JobContext) {
   const { ip, port, tls } = await locate(address);
   const [username = 'guest', password = 'guest'] = login;
@@ -72,7 +72,7 @@ async function open({ address, vhost }: Exchange, { login, locate, fail, signal 
     bytes += piece.length;
     // Heartbeats take less than one byte a second.
     const heartbeatBytes = (performance.now() - since) / 1000;
-    if (bytes > MOST_BYTES + heartbeatBytes) fail(new Error(`a message has more than ${MOST_BYTES / 1024} KiB`));
+    if (bytes > MAX_BYTES + heartbeatBytes) fail(new Error(`a message has more than ${MAX_BYTES / 1024} KiB`));
   });
   return { connection, resetCount: () => void ([bytes, since] = [0, performance.now()]) };
 }

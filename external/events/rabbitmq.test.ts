@@ -8,18 +8,18 @@ const CONSUMING = ANSWERS['60.20'] ?? Buffer.alloc(0);
 
 test('messages are heard from when the queue is there, and the server is asked then, too', async (t) => {
   const consuming = Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), message('{"a":1}'), message(''), close(320)]);
-  const { heard, because } = await heardOf(t, { '60.20': consuming });
+  const { heard, message: reason } = await heardOf(t, { '60.20': consuming });
   assert.deepEqual(heard, [null, '{"a":1}', '']);
-  assert.equal(because, 'RabbitMQ ended the connection with 320');
+  assert.equal(reason, 'RabbitMQ ended the connection with 320');
 });
 
 test('a message of more than 512 KiB ends the listener, and many small ones do not', async (t) => {
   const small = Array.from({ length: 8 }, () => message('a'.repeat(100_000)));
   const long = [deliver, header(3_000_000), ...Array.from({ length: 30 }, () => frame(3, 1, Buffer.alloc(100_000)))];
-  const { because } = await heardOf(t, { '60.20': Buffer.concat([CONSUMING, ...long]) });
-  assert.equal(because, 'a message has more than 512 KiB');
+  const { message: reason } = await heardOf(t, { '60.20': Buffer.concat([CONSUMING, ...long]) });
+  assert.equal(reason, 'a message has more than 512 KiB');
   const many = await heardOf(t, { '60.20': Buffer.concat([CONSUMING, ...small, close(320)]) });
-  assert.equal(many.because, 'RabbitMQ ended the connection with 320');
+  assert.equal(many.message, 'RabbitMQ ended the connection with 320');
 });
 
 test('messages do not pile up while the program is busy: one null stands for the rest', async (t) => {
@@ -33,13 +33,13 @@ test('messages do not pile up while the program is busy: one null stands for the
 });
 
 test('a wrong password is named', async (t) => {
-  const { because } = await heardOf(t, { '10.11': close(403) });
-  assert.match(because, /refuses the login/);
+  const { message } = await heardOf(t, { '10.11': close(403) });
+  assert.match(message, /refuses the login/);
 });
 
 test('a server may not begin a message before the last one has ended', async (t) => {
-  const { because } = await heardOf(t, { '60.20': Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), header(9), header(9), close(320)]) });
-  assert.equal(because, 'RabbitMQ ended the connection with 505');
+  const { message } = await heardOf(t, { '60.20': Buffer.concat([ANSWERS['60.20'] ?? Buffer.alloc(0), header(9), header(9), close(320)]) });
+  assert.equal(message, 'RabbitMQ ended the connection with 505');
 });
 
 for (const [code, status] of [
@@ -57,8 +57,8 @@ for (const [code, status] of [
   });
 
 test('a server that misses its heartbeats is gone', async (t) => {
-  const { because } = await heardOf(t, { '10.11': method(0, [10, 30], short(2047), int(131_072), short(1)) });
-  assert.equal(because, 'Heartbeat timeout');
+  const { message } = await heardOf(t, { '10.11': method(0, [10, 30], short(2047), int(131_072), short(1)) });
+  assert.equal(message, 'Heartbeat timeout');
 });
 
 const strange: readonly (readonly [string, Buffer])[] = [
@@ -72,6 +72,6 @@ const strange: readonly (readonly [string, Buffer])[] = [
 for (const asked of Object.keys(ANSWERS))
   for (const [title, answer] of strange)
     test(`whatever a server says, only its own listener ends: ${title} after ${asked}`, async (t) => {
-      const { because } = await heardOf(t, { [asked]: Buffer.concat([ANSWERS[asked] ?? Buffer.alloc(0), answer, close(320)]) });
-      assert.notEqual(because, 'the end');
+      const { message } = await heardOf(t, { [asked]: Buffer.concat([ANSWERS[asked] ?? Buffer.alloc(0), answer, close(320)]) });
+      assert.notEqual(message, 'the end');
     });

@@ -9,7 +9,7 @@ export const rabbitmq = eventKind<typeof BROKERS.rabbitmq.schema>({
     address,
     ca: authority,
     login: passwordKeys(login),
-    listen: (world) => world.runJob({ rabbitmq: { address, vhost, exchange, routingKey } }, world),
+    listen: (context) => context.runJob({ rabbitmq: { address, vhost, exchange, routingKey } }, context),
   }),
   publisher: Exchange.pick({ address: true, vhost: true, exchange: true })
     .extend({ routingKey: z.string().max(255).default('fleet-reload') })
@@ -17,7 +17,7 @@ export const rabbitmq = eventKind<typeof BROKERS.rabbitmq.schema>({
     .transform(
       (exchange): Publisher => ({
         loginKeys: ['username', 'password'],
-        publish: (message, world) => world.runJob({ rabbitmq: exchange, message }, world),
+        publish: (message, context) => context.runJob({ rabbitmq: exchange, message }, context),
       }),
     ),
 });

@@ -47,7 +47,7 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
       listen: async ({ read, said, signal }) => {
         for (let since: string | null = null; !signal.aborted; ) {
           const answer = await read(server, since);
-          if (answer.kind === 'refused') throw new Error(answer.because);
+          if (answer.kind === 'refused') throw new Error(answer.message);
           if (answer.kind === 'content') for (const message of Object.values(answer.content.data)) said(message);
           if (since !== null || answer.kind !== 'content') await pause(signal);
           since = answer.kind === 'content' ? answer.since : null;
@@ -69,11 +69,11 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
           ...(spec.queue.endsWith('.fifo') && { MessageGroupId: 'fleet-reload', MessageDeduplicationId: id }),
         };
         const answer = await post({ origin: new URL(spec.queue).origin, ...(await signRequest(spec, login, 'SendMessage', fields)) });
-        if (answer.kind !== 'answer') throw new Error(`SQS ${answer.because}`);
+        if (answer.kind !== 'answer') throw new Error(`SQS ${answer.message}`);
         if (jsonOf(Sent, answer.body) !== null) return;
         const failure = jsonOf(Failure, answer.body)?.__type ?? 'no MessageId';
-        const because = `SQS answered ${answer.status}: ${failure}`;
-        throw MESSAGE_ERRORS.test(failure) ? new MessageRefused(because) : new Error(because);
+        const message = `SQS answered ${answer.status}: ${failure}`;
+        throw MESSAGE_ERRORS.test(failure) ? new MessageRefused(message) : new Error(message);
       },
     }),
   ),

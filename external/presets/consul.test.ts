@@ -63,13 +63,13 @@ const strange: readonly [string, string | undefined, string, string][] = [
     '"a b" cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can',
   ],
 ];
-for (const [title, index, body, because] of strange) {
+for (const [title, index, body, message] of strange) {
   test(`nothing is written of an answer that is none: ${title}`, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
     server.answers((_, to) => to.writeHead(200, index === undefined ? {} : { 'x-consul-index': index }).end(body));
     const result = await aLooker(shop.kube)(aConfig({ consul: { address: server.address, prefix: 'shop/' } }));
-    assert.equal(result.kind === 'refused' && result.because, because);
+    assert.equal(result.kind === 'refused' && result.message, message);
     assert.deepEqual(shop.writes, []);
   });
 }

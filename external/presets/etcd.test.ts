@@ -65,7 +65,7 @@ test('a server that asks for a certificate is shown that of the Secret', async (
   shop.put('secrets', 'shop', { metadata: { name: 'shop', annotations: { 'fleetreload.dev/send-to': address } }, data });
   const config = aConfig({ etcd: { address, key: 'a', certificate: { secret: { name: 'shop' } }, ca: { configMap: { name: 'ca' } } } });
   const result = await aLooker(shop.kube)(config);
-  assert.equal(result.kind === 'refused' ? result.because : result.kind, 'copied');
+  assert.equal(result.kind === 'refused' ? result.message : result.kind, 'copied');
   assert.deepEqual(subjects, ['shop']);
 });
 

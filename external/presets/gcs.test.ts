@@ -24,7 +24,7 @@ for (const [title, digest] of [
     const config = aConfig({ gcs: { ...object, file: 'model.json', credentials: { secret: { name: 'gcs' } } } });
     const result = await aLooker(shop.kube)(config);
     assert.equal(server.asked[0]?.method, 'HEAD');
-    if (digest === undefined) return assert.ok(result.kind === 'refused' && /metadata sha256/.test(result.because));
+    if (digest === undefined) return assert.ok(result.kind === 'refused' && /metadata sha256/.test(result.message));
     const made = shop.read('configmaps', 'app');
     const uri = `${server.address}/models/fraud/model.onnx?generation=1766390000123456`;
     const files = [{ path: '1/model.onnx', uri, sha256: SHA256, size: 5_000_000_000 }];

@@ -76,13 +76,13 @@ export type Read =
   | { readonly kind: 'same'; readonly since?: string; readonly restMs?: number }
   /** The next request reads the content, and follows at once. */
   | { readonly kind: 'news'; readonly since: string | null }
-  /** The last content stays. `because` has no byte of the answer: it may be secret. */
+  /** The last content stays. `message` has no byte of the answer: it may be secret. */
   | Refused;
 
 export type Refused = {
   readonly kind: 'refused';
   readonly reason: Reason;
-  readonly because: string;
+  readonly message: string;
   /** Nobody accepts connections there, whatever is asked. */
   readonly isAway?: true;
   /** The answer was 502, 503 or 504, or did not come in time. The cause may be the whole server, or only this path. */
@@ -100,8 +100,8 @@ export type Content = {
   readonly isEtag?: true;
 };
 
-export function refused(reason: Reason, because: string): Refused {
-  return { kind: 'refused', reason, because };
+export function refused(reason: Reason, message: string): Refused {
+  return { kind: 'refused', reason, message };
 }
 
 /** What a Secret names in fleetreload.dev/send-to. `URL.origin` knows only that of the web. */

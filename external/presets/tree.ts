@@ -31,7 +31,7 @@ function decoded(base64: string): string | null {
 }
 
 /** The memory of the values in an answer, beside their text. 7,000 keys of Consul fit. A schema takes 1 KB for each value that it refuses. */
-const MOST_WEIGHT = 4 << 20;
+const MAX_WEIGHT = 4 << 20;
 
 export class TooManyValues extends Error {}
 
@@ -39,9 +39,9 @@ export class TooManyValues extends Error {}
  * What the schema makes of JSON; null where it is none, or of another shape. Numbers reach the schema as the text that the server wrote: a double would change
  * 1234567890123456789 and 1.10. Throws TooManyValues.
  */
-export function jsonOf<Schema extends z.ZodType>(schema: Schema, body: string, mostWeight = MOST_WEIGHT): z.output<Schema> | null {
+export function jsonOf<Schema extends z.ZodType>(schema: Schema, body: string, maxWeight = MAX_WEIGHT): z.output<Schema> | null {
   const bytes = Buffer.from(body);
-  if (weighJson(bytes) - bytes.length > mostWeight) throw new TooManyValues('answered JSON with too many values');
+  if (weighJson(bytes) - bytes.length > maxWeight) throw new TooManyValues('answered JSON with too many values');
   try {
     return schema.safeParse(JSON.parse(body, numberAsText)).data ?? null;
   } catch {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { framed, int, long, MOST_BYTES, onEachMessage, text } from '../framed.ts';
+import { framed, int, long, MAX_BYTES, onEachMessage, text } from '../framed.ts';
 import type { Reason } from '../reasons.ts';
 
 /**
@@ -28,8 +28,8 @@ export type Node = {
 
 export class ZooKeeperError extends Error {
   readonly reason: Reason;
-  constructor(reason: Reason, because: string) {
-    super(because);
+  constructor(reason: Reason, message: string) {
+    super(message);
     this.reason = reason;
   }
 }
@@ -99,7 +99,7 @@ export function openZooKeeper(socket: Socket): ZooKeeper {
         const child = `${path === '/' ? '' : path}/${body.toString('utf8', at + 4, end)}`;
         // Each child repeats the path of its parent, so a small answer can make gigabytes of paths.
         pathBytes += child.length + STRING_BYTES;
-        if (pathBytes > MOST_BYTES) throw new ZooKeeperError('TooLarge', `the paths of the nodes take more than ${MOST_BYTES / 1024} KiB`);
+        if (pathBytes > MAX_BYTES) throw new ZooKeeperError('TooLarge', `the paths of the nodes take more than ${MAX_BYTES / 1024} KiB`);
         names.push(child);
         at = end;
       }
@@ -131,7 +131,7 @@ export function openZooKeeper(socket: Socket): ZooKeeper {
 
   function take(message: Buffer): void {
     bytes += message.length;
-    if (bytes > MOST_BYTES) return fail(new ZooKeeperError('TooLarge', `the server answered more than ${MOST_BYTES / 1024} KiB`));
+    if (bytes > MAX_BYTES) return fail(new ZooKeeperError('TooLarge', `the server answered more than ${MAX_BYTES / 1024} KiB`));
     if (isBegun && message.length < 16) return fail(new RangeError('a message has no header'));
     if (isBegun && message.readInt32BE() === WATCH) return watch.resolve(true);
     const question = waiting.shift();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { located, openLocate } from '../locate.ts';
+import { located, createLocate } from '../locate.ts';
 import { readServer } from '../read-server.ts';
 import { aConfig, aLooker, aShop, noRoles } from '../testing/a-shop.ts';
 import { zookeeper } from './zookeeper.ts';
@@ -112,7 +112,7 @@ for (const [title, answer, reason] of troubles)
 test('a loopback address is not asked', async (t) => {
   const server = await aZooKeeper(t, {});
   const shop = aShop();
-  const result = await aLooker(shop.kube, openLocate(shop.kube, []))(aConfig({ zookeeper: { address: server.address, key: 'a' } }));
+  const result = await aLooker(shop.kube, createLocate(shop.kube, []))(aConfig({ zookeeper: { address: server.address, key: 'a' } }));
   assert.equal(result.kind === 'refused' && result.reason, 'AddressRefused');
   assert.deepEqual(server.asked, []);
 });

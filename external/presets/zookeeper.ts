@@ -5,7 +5,7 @@ import { passwordKeys, preset, type Read, refused } from './preset.ts';
 import { valuesIn } from './tree.ts';
 import { type Node, openZooKeeper, SESSION_MS, ZooKeeperError } from './zookeeper-client.ts';
 
-const MOST_NODES = 2_000;
+const MAX_NODES = 2_000;
 
 /** Each look has a session of its own: it reads the nodes, and where they are as before, their watches say when there is news. */
 export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
@@ -29,7 +29,7 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, values
     const nodes: Node[] = [];
     // A level at a time: the server answers in the order in which it is asked.
     for (let paths: readonly string[] = [top]; paths.length > 0; ) {
-      if (nodes.length + paths.length > MOST_NODES) return refused('TooLarge', `there are more than ${MOST_NODES} nodes below ${top}`);
+      if (nodes.length + paths.length > MAX_NODES) return refused('TooLarge', `there are more than ${MAX_NODES} nodes below ${top}`);
       const level = await Promise.all(paths.map(client.read));
       nodes.push(...level);
       const parents = tree.prefix === undefined ? [] : level.filter(({ hasChildren }) => hasChildren);

@@ -1,5 +1,5 @@
 import { createBrokerWorker } from '../events/broker-worker.ts';
-import type { World } from '../events/event.ts';
+import type { Context } from '../events/event.ts';
 import { located } from '../locate.ts';
 import { placeOf } from '../talk.ts';
 
@@ -7,7 +7,7 @@ import { placeOf } from '../talk.ts';
 const runJob = createBrokerWorker();
 
 /** What a listener gets. It may connect to any address. */
-export function aWorld(traits: Partial<World> = {}): World {
+export function aContext(traits: Partial<Context> = {}): Context {
   return {
     login: [],
     placeOf: async (address) =>

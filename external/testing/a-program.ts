@@ -1,10 +1,10 @@
 import type { TestContext } from 'node:test';
 import type { ExternalConfig } from '../../crds/external-config.ts';
-import { openAsk } from '../../lib/http/ask.ts';
+import { createAsk } from '../../lib/http/ask.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
-import { AT_ONCE, openCopying } from '../copying.ts';
-import { openListening } from '../listening.ts';
+import { AT_ONCE, createCopying } from '../copying.ts';
+import { createListening } from '../listening.ts';
 import { aShop, noRoles } from './a-shop.ts';
 
 /** The program beside an API server in memory, with the ExternalConfigs that are applied. It asks servers on the loopback, too. */
@@ -20,13 +20,13 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
   const shop = aShop();
   const edge = {
     kube: { ...shop.kube, patch },
-    ask: openAsk(machineClock, () => true, AT_ONCE),
+    ask: createAsk(machineClock, () => true, AT_ONCE),
     locate: async (url: URL) => ({ origin: originOf(url), headers: { host: url.host }, servername: '', mayAsk: () => true }),
     assumeRole,
     log: { debug: silent, info: silent, warn: (fields: object, says: string) => warnings.push({ ...fields, says }), error: silent },
   };
-  const copying = openCopying({ ...edge, configs: (key) => applied.get(key) });
-  const listening = openListening({ ...edge, clock: machineClock, lookNow: copying.lookNow });
+  const copying = createCopying({ ...edge, configs: (key) => applied.get(key) });
+  const listening = createListening({ ...edge, clock: machineClock, lookNow: copying.lookNow });
   t.after(() => {
     listening.stop();
     return copying.stop();

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { rabbitmq } from '../events/rabbitmq.ts';
 import { int } from '../framed.ts';
-import { aWorld } from './a-context.ts';
+import { aContext } from './a-context.ts';
 
 export const short = (value: number) => int(value).subarray(2);
 export const word = (value: string) => Buffer.concat([Buffer.of(value.length), Buffer.from(value)]);
@@ -66,18 +66,18 @@ export async function heardOf(t: TestContext, more: Readonly<Record<string, Buff
   const port = await aRabbit(t, { ...ANSWERS, ...more });
   const heard: (string | null)[] = [];
   const spec = { address: `tcp://127.0.0.1:${port}`, vhost: '/', exchange: 'config', routingKey: '#' };
-  const world = aWorld({
+  const context = aContext({
     said: (words) => {
       heard.push(words);
       onSaid();
     },
   });
-  const because = await rabbitmq
+  const message = await rabbitmq
     .open(spec)
-    .listen(world)
+    .listen(context)
     .then(
       () => 'the end',
       (error: Error) => error.message,
     );
-  return { heard, because };
+  return { heard, message };
 }

@@ -1,7 +1,7 @@
 import type { TestContext } from 'node:test';
 import type http from 'node:http';
 import { ExternalConfig } from '../../crds/external-config.ts';
-import { openAsk } from '../../lib/http/ask.ts';
+import { createAsk } from '../../lib/http/ask.ts';
 import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { machineClock } from '../../lib/process/process.ts';
@@ -71,7 +71,7 @@ export const noRoles: Edge['assumeRole'] = () => Promise.reject(new Error('not a
 
 /** Looks again and again, as the program does, with servers on the loopback. */
 export function aLooker(kube: Edge['kube'], locate = here, clock = machineClock, assumeRole = noRoles) {
-  const ask = openAsk(clock, () => true);
+  const ask = createAsk(clock, () => true);
   let seen: Seen | null = null;
   return async (config: ExternalConfig) => {
     const result = await look(config, seen, { kube, ask, locate, assumeRole }, new AbortController().signal);

@@ -2,12 +2,12 @@
 
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { claimsOf } from '../../operator/link/authenticate.ts';
-import { type Assignment, type Link, openLink, type SeenPod } from '../../operator/link/link.ts';
-import { keepHeapSmall, openLog } from '../../lib/process/process.ts';
+import { type Assignment, type Link, createLink, type SeenPod } from '../../operator/link/link.ts';
+import { keepHeapSmall, createLog } from '../../lib/process/process.ts';
 import { enclosedOf, revisionOf } from '../../lib/sources/content.ts';
 
 /** Pods are named by number, and so are their tokens. */
-export type AloneTold = { readonly kind: 'serve'; readonly members: number } | { readonly kind: 'assign'; readonly text: string };
+export type AloneTold = { readonly kind: 'serve'; readonly pods: number } | { readonly kind: 'assign'; readonly text: string };
 export type AloneSaid = { readonly port: number; readonly ca: string };
 
 const pods = new Map<string, SeenPod>();
@@ -17,17 +17,17 @@ keepHeapSmall();
 process.on('message', (told: AloneTold) => {
   switch (told.kind) {
     case 'serve':
-      return void serve(told.members);
+      return void serve(told.pods);
     case 'assign':
       return assign(Buffer.from(told.text));
   }
 });
 process.on('disconnect', () => process.exit());
 
-async function serve(members: number): Promise<void> {
-  for (let i = 0; i < members; i++) pods.set(`${i}`, { namespace: 'alone', name: `web-${i}`, managed: true });
+async function serve(targetPods: number): Promise<void> {
+  for (let i = 0; i < targetPods; i++) pods.set(`${i}`, { namespace: 'alone', name: `web-${i}`, managed: true });
   const authority = await makeAuthority(Date.now());
-  link = await openLink({
+  link = await createLink({
     host: '127.0.0.1',
     port: 0,
     serving: await issue(authority, ['localhost'], Date.now()),
@@ -38,13 +38,13 @@ async function serve(members: number): Promise<void> {
     },
     podOf: (uid) => pods.get(uid),
     onChange: () => {},
-    log: openLog('info', 'alone'),
+    log: createLog('info', 'alone'),
   });
   link.lead(1);
   process.send?.({ port: link.port, ca: authority.cert } satisfies AloneSaid);
 }
 
-/** As a pass does it: what is the same for all is one object. */
+/** As a reconcile does it: what is the same for all is one object. */
 function assign(bytes: Buffer): void {
   const revision = revisionOf([{ kind: 'ConfigMap', name: 'web', digest: null, files: [{ key: 'app', bytes }] }]);
   const { content, files } = revision;

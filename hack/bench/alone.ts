@@ -8,7 +8,7 @@ import type { AloneSaid, AloneTold } from './alone-server.ts';
 import { median } from './median.ts';
 import { nodeFlags } from './operator.ts';
 import { cpuMsOf, memoryOf } from './process.ts';
-import { openCrowd } from './sidecar-crowd.ts';
+import { createCrowd } from './sidecar-crowd.ts';
 import type { Findings } from './table.ts';
 import { waitUntil } from './wait-until.ts';
 
@@ -26,9 +26,9 @@ export async function aloneBench(): Promise<Findings> {
   });
   const pid = server.pid ?? 0;
   const tell = (told: AloneTold) => void server.send(told);
-  const crowd = openCrowd();
+  const crowd = createCrowd();
   try {
-    tell({ kind: 'serve', members: SESSIONS });
+    tell({ kind: 'serve', pods: SESSIONS });
     const [{ port, ca }] = (await once(server, 'message')) as [AloneSaid];
     const dials = Array.from({ length: SESSIONS }, (_, i) => ({ operator: `localhost:${port}`, token: tokenOf(`${i}`), ca }));
     const first = Math.floor(SESSIONS / 4);
@@ -52,7 +52,7 @@ export async function aloneBench(): Promise<Findings> {
       const { firstAssignedAt, lastAckedAt } = await crowd.count();
       rounds.push({ ms: lastAckedAt - firstAssignedAt, cpuMs: cpuMsOf(pid) - cpuBefore });
     }
-    // Their first files are for a member that has none.
+    // Their first files are for a pod that has none.
     const sent = rounds.slice(1);
     const afterwardsKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / (SESSIONS - first);
     const ofAll = (us: number) => ((us * 10_000) / 1e6).toFixed(2);

@@ -15,7 +15,7 @@ const NAMESPACE = 'bench-external';
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
 const HOOK = 's3cret';
 const KEY = 'shop/application.properties';
-const MOST_MS = 60_000;
+const MAX_MS = 60_000;
 
 /** Changes it where it lives, and resolves when that server has it. */
 type Change = (version: number) => Promise<void>;
@@ -29,7 +29,7 @@ export async function externalBench(): Promise<Findings> {
   try {
     await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${here}}`]);
     const rows: (readonly (string | number)[])[] = [];
-    for (const open of [openEtcd, openConsul, openGit]) {
+    for (const open of [createEtcd, createConsul, createGit]) {
       const { name, promisedMs, from, change } = await open(test, here);
       await change(0);
       await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
@@ -38,7 +38,7 @@ export async function externalBench(): Promise<Findings> {
       await kubectl(['wait', '-n', NAMESPACE, '--for=create', 'configmap/fleetreload-ca', '--timeout=60s']);
       await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], PODS);
       await kubectl(['rollout', 'status', '-n', NAMESPACE, 'deployment/shop', '--timeout=120s']);
-      await kubectl(['wait', '-n', NAMESPACE, 'rp/shop', '--for=jsonpath={.status.members.applied}=3', '--timeout=60s']);
+      await kubectl(['wait', '-n', NAMESPACE, 'rp/shop', '--for=jsonpath={.status.pods.applied}=3', '--timeout=60s']);
       const took: number[] = [];
       for (let version = 1; version <= ROUNDS; version++) took.push(await firstPod(change, version));
       rows.push([name, Math.round(median(took)), Math.round(Math.max(...took)), promisedMs]);
@@ -54,7 +54,7 @@ export async function externalBench(): Promise<Findings> {
 
 type Ends = { readonly after: (end: () => unknown) => void };
 
-async function openEtcd(test: Ends, here: string): Promise<Place> {
+async function createEtcd(test: Ends, here: string): Promise<Place> {
   const address = `http://${here}:12379`;
   const peer = 'http://127.0.0.1:12380';
   const options = {
@@ -79,7 +79,7 @@ async function openEtcd(test: Ends, here: string): Promise<Place> {
   return { name: 'a key in etcd', promisedMs: 1_000, from: { etcd: { address, key: KEY } }, change };
 }
 
-async function openConsul(test: Ends, here: string): Promise<Place> {
+async function createConsul(test: Ends, here: string): Promise<Place> {
   const address = `http://${here}:18500`;
   const ports = 'ports { http=18500 dns=-1 grpc=-1 grpc_tls=-1 server=18300 serf_lan=18301 serf_wan=18302 }';
   const args = [
@@ -102,7 +102,7 @@ async function openConsul(test: Ends, here: string): Promise<Place> {
   return { name: 'a key in Consul', promisedMs: 1_000, from: { consul: { address, key: KEY } }, change };
 }
 
-async function openGit(test: Ends, here: string): Promise<Place> {
+async function createGit(test: Ends, here: string): Promise<Place> {
   const address = `http://${here}:18888`;
   const folder = mkdtempSync(join(tmpdir(), 'bench-git-'));
   test.after(() => rmSync(folder, { recursive: true }));
@@ -142,7 +142,7 @@ async function firstPod(change: Change, version: number): Promise<number> {
   await change(version);
   const serves = async (ip: string) => (await (await fetch(`http://${ip}:8080/`)).text()) === textOf(version);
   while (!(await Promise.all(ips.map(serves))).includes(true)) {
-    if (performance.now() - start > MOST_MS) throw new Error(`no pod serves version ${version}`);
+    if (performance.now() - start > MAX_MS) throw new Error(`no pod serves version ${version}`);
     await sleep(10);
   }
   return performance.now() - start;

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { appConfig, appFleet } from '../../test/support/app-fleet.ts';
-import { openCluster } from '../../test/support/cluster.ts';
+import { createCluster } from '../../test/support/cluster.ts';
 import type { Pod } from '../../test/support/containers.ts';
-import { type Fleet, openFleet, since } from '../../test/support/fleet.ts';
+import { type Fleet, createFleet, since } from '../../test/support/fleet.ts';
 import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
-import { openStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
+import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
 import { median } from './median.ts';
 import type { Findings } from './table.ts';
 
@@ -13,16 +13,16 @@ const PODS = 8;
 /** The rollout is in the middle. */
 const DONE = 3;
 
-/** `twice`: members that were told, or pods that were replaced, more than once. */
+/** `twice`: pods that were told, or pods that were replaced, more than once. */
 type Round = { readonly handle: string; readonly leadsMs: number; readonly nextMs: number; readonly twice: number };
 
-/** The leader's process is killed in the middle of a rollout: how long until another one leads, and until the next member has its turn. */
+/** The leader's process is killed in the middle of a rollout: how long until another one leads, and until the next pod has its turn. */
 export async function failoverBench(): Promise<Findings> {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   try {
     const operator = await installOperator(cluster, USUAL_LEASE);
     const kind = appFleet({ replicas: PODS, waves: '[{ upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' });
-    const hot = await openFleet('bench-failover-hot', kind, cluster, operator);
+    const hot = await createFleet('bench-failover-hot', kind, cluster, operator);
     const rounds: Round[] = [];
     // On a busy machine an app may answer too late, so that its edit is rolled back: such a round tells nothing.
     const repeat = async (act: (version: string) => Promise<Round | null>) => {
@@ -32,7 +32,7 @@ export async function failoverBench(): Promise<Findings> {
     await repeat((version) => reload(hot, `v${version}`));
     await cluster.kube.remove(`/api/v1/namespaces/${hot.namespace}`);
     const waves = [{ upTo: '100%', bake: '0s' }];
-    const starting = await openStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
+    const starting = await createStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
     await repeat((version) => restart(starting, operator, version));
     await starting.close();
     return findings(rounds);
@@ -73,7 +73,7 @@ function isReplaced(pod: Pod | undefined): boolean {
   return pod?.metadata.deletionTimestamp !== undefined || pod?.metadata.labels?.['pod-template-hash']?.startsWith('released-') === true;
 }
 
-/** Kills the leader when so many members have had their turn. */
+/** Kills the leader when so many pods have had their turn. */
 async function killWhen(operator: Operator, count: () => number): Promise<Pick<Round, 'leadsMs' | 'nextMs'>> {
   await soon(() => count() >= DONE);
   const leader = operator.identity();
@@ -100,13 +100,13 @@ function findings(rounds: readonly Round[]): Findings {
   ]);
   // A pod that is made while no leader can be found starts on stable, and is replaced once more: that is no broken promise.
   const told = rounds.filter(({ handle, twice }) => handle === 'hot reload' && twice > 0);
-  const broken = told.map(({ twice }) => `${twice} members were told twice`);
+  const broken = told.map(({ twice }) => `${twice} pods were told twice`);
   return {
     tables: [
       {
         title: 'The leader is killed in the middle of a rollout',
-        says: `\`kill -9\` of its process when ${DONE} of ${PODS} members have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next member is told, or the next pod is replaced.`,
-        columns: ['handle', 'leads: median s', 'longest', 'next member: median s', 'longest', 'twice'],
+        says: `\`kill -9\` of its process when ${DONE} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`,
+        columns: ['handle', 'leads: median s', 'longest', 'next pod: median s', 'longest', 'twice'],
         rows,
       },
     ],

@@ -60,7 +60,7 @@ function aPolicy(i: number): ReloadPolicy {
 
 function injected(pod: Pod, policies: readonly ReloadPolicy[]): Pod {
   const injection = inject(pod, policies, OPTIONS);
-  if (injection.kind !== 'injected') throw new Error(`the large pod is not injected: ${injection.because}`);
+  if (injection.kind !== 'injected') throw new Error(`the large pod is not injected: ${injection.message}`);
   return injection.pod;
 }
 

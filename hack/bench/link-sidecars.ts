@@ -21,7 +21,7 @@ export type Count = {
   readonly lastAckedAt: number;
 };
 
-const MEMBERS_A_NODE = 100;
+const PODS_A_NODE = 100;
 const NOTHING: Count = { connected: 0, assigned: 0, acked: 0, fired: 0, firstAssignedAt: Number.POSITIVE_INFINITY, lastAckedAt: 0 };
 
 const sessions: Session[] = [];
@@ -84,7 +84,7 @@ function comeFromNodes(): void {
   const dial: (options: object) => tls.TLSSocket = tls.connect;
   let dialled = process.pid;
   const address = () => {
-    const node = Math.floor(dialled++ / MEMBERS_A_NODE);
+    const node = Math.floor(dialled++ / PODS_A_NODE);
     return `127.${1 + (process.pid % 250)}.${1 + (Math.floor(node / 250) % 250)}.${1 + (node % 250)}`;
   };
   // As ws calls it.

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kube } from '../../lib/kube/client.ts';
-import { openCluster } from '../../test/support/cluster.ts';
-import { type LinkFleet, openLinkFleet } from './link-fleet.ts';
+import { createCluster } from '../../test/support/cluster.ts';
+import { type LinkFleet, createLinkFleet } from './link-fleet.ts';
 import { median } from './median.ts';
 import { nodeFlags, type Operator, startOperator } from './operator.ts';
 import { cpuMsOf, memoryOf, untilIdle } from './process.ts';
@@ -18,9 +18,9 @@ const NAMESPACE = 'link';
 
 /** The operator's streams: what one costs in memory, what all of them cost at rest, in a rollout, and when it comes back. */
 export async function linkBench(): Promise<Findings> {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   const { kube } = cluster;
-  const fleet = await openLinkFleet(kube, NAMESPACE);
+  const fleet = await createLinkFleet(kube, NAMESPACE);
   let operator = await startOperator(kube);
   const measured: Measured[] = [];
   try {
@@ -83,7 +83,7 @@ async function cpuAtRest({ pid }: Operator): Promise<number> {
 }
 
 type Broadcast = {
-  /** From the first member's assignment until the last member's ack has left it. */
+  /** From the first pod's assignment until the last pod's ack has left it. */
   readonly ms: number;
   /** From the edit until the operator is at rest again, beyond what it needs at rest: its passes, and what it records, too. */
   readonly cpuMs: number;
@@ -149,7 +149,7 @@ function findings(measured: readonly Measured[]): Findings {
       },
     ],
     broken: measured.flatMap(({ size, comebacks }) =>
-      comebacks.some(({ fired }) => fired > 0) ? [`a restart of the operator signalled members of ${size}`] : [],
+      comebacks.some(({ fired }) => fired > 0) ? [`a restart of the operator signalled pods of ${size}`] : [],
     ),
   };
 }

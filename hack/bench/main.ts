@@ -17,7 +17,7 @@ import { externalBench } from './external.ts';
 import { failoverBench } from './failover.ts';
 import { floorBench } from './floor.ts';
 import { linkBench } from './link.ts';
-import { memberBench } from './pod.ts';
+import { podBench } from './pod.ts';
 import { memoryBench } from './memory.ts';
 import { tenantsBench } from './tenants.ts';
 import { webhookBench } from './webhook.ts';
@@ -28,7 +28,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   plan: planBench,
   inject: injectBench,
   status: statusBench,
-  sidecar: memberBench,
+  sidecar: podBench,
   writes: writesBench,
   memory: memoryBench,
   tenants: tenantsBench,

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { type Cluster, openCluster } from '../../test/support/cluster.ts';
+import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { each, makeNamespace, makePod, unlessThere } from './made-up-pods.ts';
 import { median } from './median.ts';
 import { nodeFlags, startOperator } from './operator.ts';
@@ -22,7 +22,7 @@ type Place = { readonly namespace: string; readonly name: string };
 
 /** The operator's memory and idle CPU beside a large cluster of made-up pods. Their sidecars are not connected: each stream over TLS comes on top. */
 export async function memoryBench(): Promise<Findings> {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   try {
     const places = await fill(cluster.kube);
     const rounds: Round[] = [];
@@ -50,7 +50,7 @@ async function measure({ kube, follow }: Cluster, places: readonly Place[], roun
   try {
     const policies = await follow<ReloadPolicy>('/apis/fleetreload.dev/v1alpha1/reloadpolicies');
     const ours = () => policies.list().filter(({ metadata }) => metadata.namespace?.startsWith('memory-'));
-    // A policy with members is adopted when they had their time to report.
+    // A policy with pods is adopted when they had their time to report.
     await waitUntil('all sources are adopted', () => ours().every(({ status }) => status?.stableRevision !== undefined));
     await untilIdle(pid);
     const syncedMb = memoryOf(pid).rssMb;

@@ -1,19 +1,19 @@
 import { plan } from '../../operator/plan/plan.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
-import type { Member, Situation } from '../../operator/plan/situation.ts';
-import { aFleet, aPolicy, apply, askedMembers, type Fleet, join, refuse } from '../../test/fleet/index.ts';
+import type { TargetPod, Situation } from '../../operator/plan/situation.ts';
+import { aFleet, aPolicy, apply, askedPods, type Fleet, join, refuse } from '../../test/fleet/index.ts';
 import { median, p99 } from './median.ts';
 import type { Findings } from './table.ts';
 
-const MEMBERS = 10_000;
+const PODS = 10_000;
 const ROUNDS = 60;
 /** A moment that takes long is measured less often. */
-const PATIENCE_MS = 6_000;
+const TIMEOUT_MS = 6_000;
 const PROMISED_MS = 50;
 
 type Moment = { readonly name: string; readonly situation: Situation };
 
-/** How long one pass decides over 10,000 members, at each moment of a rollout: nothing is read or written. */
+/** How long one reconcile decides over 10,000 pods, at each moment of a rollout: nothing is read or written. */
 export function planBench(): Findings {
   const rows = moments().map(({ name, situation }) => {
     const times = timesOf(situation);
@@ -21,7 +21,7 @@ export function planBench(): Findings {
     const wall = times.map((it) => it.wallMs);
     return [name, times.length, ...[median(cpu), p99(cpu), median(wall), p99(wall)].map((ms) => ms.toFixed(1))];
   });
-  const says = `\`plan()\` over ${MEMBERS} members in waves 1, 50%, 100%, in ms: the thread's CPU time, and by the clock. Promised: ${PROMISED_MS} ms.`;
+  const says = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms: the thread's CPU time, and by the clock. Promised: ${PROMISED_MS} ms.`;
   const columns = ['moment', 'rounds', 'median CPU', 'p99 CPU', 'median clock', 'p99 clock'];
   return { tables: [{ title: 'Planning', says, columns, rows }], broken: [] };
 }
@@ -32,7 +32,7 @@ type Took = { readonly cpuMs: number; readonly wallMs: number };
 function timesOf(situation: Situation): readonly Took[] {
   for (let i = 0; i < 5; i++) plan(situation);
   const times: Took[] = [];
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + TIMEOUT_MS;
   while (times.length < ROUNDS && performance.now() < end) {
     const [cpu, start] = [process.threadCpuUsage(), performance.now()];
     plan(situation);
@@ -44,7 +44,7 @@ function timesOf(situation: Situation): readonly Took[] {
 
 function moments(): readonly Moment[] {
   const found: Moment[] = [];
-  const fleet = openFleet('100%');
+  const fleet = createFleet('100%');
   const note = (name: string) => void found.push({ name, situation: fleet.situation() });
   note('at rest');
 
@@ -58,7 +58,7 @@ function moments(): readonly Moment[] {
   note('wave 2: 5,000 to ask');
   fleet.reconcile();
   note('wave 2: 5,000 asked');
-  for (const member of askedMembers(fleet).slice(0, MEMBERS / 4)) apply(fleet, member);
+  for (const pod of askedPods(fleet).slice(0, PODS / 4)) apply(fleet, pod);
   note('wave 2: half answered');
   answerAll(fleet, apply);
   fleet.reconcile();
@@ -67,14 +67,14 @@ function moments(): readonly Moment[] {
   note('wave 3: 5,000 to ask');
   fleet.reconcile();
   note('wave 3: 5,000 asked');
-  answerAll(fleet, (it, member) => refuse(it, member, `unknown key "timeout" in line ${it.members.size}`));
+  answerAll(fleet, (it, pod) => refuse(it, pod, `unknown key "timeout" in line ${it.scriptedPods.size}`));
   note('wave 3: all refused');
   fleet.reconcile();
   note('way back: 10,000 to ask');
   fleet.reconcile();
   note('way back: asked');
 
-  const tight = openFleet('25%');
+  const tight = createFleet('25%');
   tight.source = { kind: 'present', revision: 'r2' };
   tight.reconcile();
   tight.reconcile();
@@ -85,11 +85,11 @@ function moments(): readonly Moment[] {
   return found;
 }
 
-/** Its members run r1, which is stable. Names and uids are as long as real ones. */
-function openFleet(maxUnavailable: '25%' | '100%'): Fleet {
+/** Its pods run r1, which is stable. Names and uids are as long as real ones. */
+function createFleet(maxUnavailable: '25%' | '100%'): Fleet {
   const fleet = aFleet(0, aPolicy({ maxUnavailable }));
   fleet.reconcile();
-  for (let i = 0; i < MEMBERS; i++) {
+  for (let i = 0; i < PODS; i++) {
     const hex = (i * 2_654_435_761).toString(16).padStart(12, '0').slice(-12);
     join(fleet, `checkout-7d4b9c6f58-${hex.slice(-5)}-${i}`, { uid: `0f8fad5b-d9cb-469f-a165-${hex}` });
   }
@@ -98,9 +98,9 @@ function openFleet(maxUnavailable: '25%' | '100%'): Fleet {
   return fleet;
 }
 
-function answerAll(fleet: Fleet, answer: (fleet: Fleet, member: Member) => void): void {
+function answerAll(fleet: Fleet, answer: (fleet: Fleet, pod: TargetPod) => void): void {
   fleet.now += 1000;
-  for (const member of askedMembers(fleet)) answer(fleet, member);
+  for (const pod of askedPods(fleet)) answer(fleet, pod);
 }
 
 /** The open wave's bake is over, and the next one open, with nobody asked yet. */

@@ -23,7 +23,7 @@ const FOLDER = 'dist/bench';
 const REPORTING_APP = resolve(import.meta.dirname, '../../sidecar/test/reporting-app.ts');
 
 /** One sidecar beside a real app: what it costs at rest, and what is left of each reload. */
-export async function memberBench(): Promise<Findings> {
+export async function podBench(): Promise<Findings> {
   mkdirSync(FOLDER, { recursive: true });
   const program = join(FOLDER, 'sidecar.cjs');
   writeFileSync(program, await bundle('sidecar/main.ts', 'cjs'));

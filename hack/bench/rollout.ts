@@ -1,7 +1,7 @@
-import { openCluster } from '../../test/support/cluster.ts';
+import { createCluster } from '../../test/support/cluster.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator } from '../../test/support/operator.ts';
-import { openStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
+import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
 import { operatorsRequests } from './audit.ts';
 import { median } from './median.ts';
 import type { Findings } from './table.ts';
@@ -18,7 +18,7 @@ type Rollout = { readonly handle: string; readonly seconds: number; readonly req
 
 /** The same edit to the same pods on a real node, in one wave: told to reload, and made anew. */
 export async function rolloutBench(): Promise<Findings> {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   const fleets: [handle: string, fleet: StartingFleet][] = [];
   try {
     await installOperator(cluster);
@@ -26,7 +26,7 @@ export async function rolloutBench(): Promise<Findings> {
       const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
       fleets.push([
         name,
-        await openStartingFleet(`bench-${name.replace(' ', '-')}`, { replicas: PODS, policy, filesAlone: true }, cluster),
+        await createStartingFleet(`bench-${name.replace(' ', '-')}`, { replicas: PODS, policy, filesAlone: true }, cluster),
       ]);
     }
     const rollouts: Rollout[] = [];
@@ -49,8 +49,8 @@ async function rollOut(fleet: StartingFleet, version: string): Promise<Omit<Roll
   await fleet.edit(version);
   await waitUntil(`${fleet.namespace} has the edit`, () => fleet.status().rollout === rollout + 1 && fleet.status().outcome !== undefined);
   const seconds = (performance.now() - start) / 1000;
-  const { outcome, because } = fleet.status();
-  if (outcome !== 'Succeeded') throw new Error(`the rollout in ${fleet.namespace} ended ${outcome}: ${because}`);
+  const { outcome, message } = fleet.status();
+  if (outcome !== 'Succeeded') throw new Error(`the rollout in ${fleet.namespace} ended ${outcome}: ${message}`);
   return { seconds, requests: requests(fleet.namespace) - before };
 }
 

@@ -19,7 +19,7 @@ const SESSIONS_A_PROCESS = 2_500;
 /** In each process, so that the operator's entrance turns nobody away. */
 const BETWEEN_DIALS_MS = 20;
 
-export function openCrowd(): Crowd {
+export function createCrowd(): Crowd {
   const processes: ChildProcess[] = [];
   let dialled = 0;
   const tell = (child: ChildProcess, told: Told) => void child.send(told);

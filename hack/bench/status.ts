@@ -1,25 +1,25 @@
-import { LISTED_BECAUSE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { BY_MAX } from '../../crds/action.ts';
 import { bytesOf } from '../../lib/policy/fit-status.ts';
 import { plan } from '../../operator/plan/plan.ts';
-import type { Heard, Plan, Progress, WaveRecord } from '../../operator/plan/situation.ts';
+import type { Acknowledged, Plan, Progress, WaveRecord } from '../../operator/plan/situation.ts';
 import { statusOf } from '../../lib/policy/status.ts';
-import { aFleet, aPolicy, askedMembers, type Fleet, join, refuse } from '../../test/fleet/index.ts';
+import { aFleet, aPolicy, askedPods, type Fleet, join, refuse } from '../../test/fleet/index.ts';
 import type { Findings } from './table.ts';
 
-const MEMBERS = 10_000;
+const PODS = 10_000;
 const PROMISED_BYTES = 16 * 1024;
 const STABLE = '000000000000000a';
 const CANDIDATE = '000000000000000b';
 
-/** `full`: 16 waves, 16 gates, every verb said and refused, and as many revisions in quarantine as are kept, each with such a reason. */
-type Case = { readonly name: string; readonly member: number; readonly source: number; readonly reason: string; readonly full: boolean };
+/** `full`: 16 waves, 16 gates, every action said and refused, and as many revisions in quarantine as are kept, each with such a reason. */
+type Case = { readonly name: string; readonly pod: number; readonly source: number; readonly reason: string; readonly full: boolean };
 
-/** All 10,000 members refuse: what of it is written to the policy's status. */
+/** All 10,000 pods refuse: what of it is written to the policy's status. */
 export function statusBench(): Findings {
-  const usual = { member: 40, source: 20, reason: 'unknown key "timeot" in line 12', full: false };
-  const long = { ...usual, member: 253, reason: 'x'.repeat(500) };
+  const usual = { pod: 40, source: 20, reason: 'unknown key "timeot" in line 12', full: false };
+  const long = { ...usual, pod: 253, reason: 'x'.repeat(500) };
   const full = { ...long, full: true };
   const longest = { ...full, source: 253 };
   const cases: readonly Case[] = [
@@ -32,7 +32,7 @@ export function statusBench(): Findings {
     { name: '… in characters that JSON escapes', ...longest, reason: '\u0001'.repeat(500) },
   ];
   const measured = cases.map((given) => ({ given, ...sizesOf(given) }));
-  const says = `${MEMBERS} members that all refused, 16 sources; the rows with … add to the row above. Promised: under ${PROMISED_BYTES} bytes.`;
+  const says = `${PODS} pods that all refused, 16 sources; the rows with … add to the row above. Promised: under ${PROMISED_BYTES} bytes.`;
   return {
     tables: [
       {
@@ -56,13 +56,13 @@ export function statusBench(): Findings {
   };
 }
 
-function sizesOf({ member, source, reason, full }: Case) {
-  const fleet = refusedBy((i) => `${i}`.padStart(member, 'p'), reason);
+function sizesOf({ pod, source, reason, full }: Case) {
+  const fleet = refusedBy((i) => `${i}`.padStart(pod, 'p'), reason);
   const names = Array.from({ length: 16 }, (_, i) => `${i}`.padStart(source, 's'));
   const shown = factsOf(fleet, plan(fleet.situation()), names);
-  const facts = full ? { ...shown, ...fullOf(shown.progress, reason) } : { ...shown, progress: { ...shown.progress, because: reason } };
+  const facts = full ? { ...shown, ...fullOf(shown.progress, reason) } : { ...shown, progress: { ...shown.progress, message: reason } };
   const status = ReloadPolicyStatus.parse(statusOf(facts, undefined));
-  if (status.members?.refused !== MEMBERS) throw new Error('the members did not all refuse');
+  if (status.pods?.refused !== PODS) throw new Error('the pods did not all refuse');
   const spec = { sources: names.map((name) => ({ configMap: { name } })), ...fleet.policy };
   return {
     status: bytesOf(status),
@@ -79,11 +79,11 @@ function refusedBy(nameOf: (index: number) => string, reason: string): Fleet {
   const fleet = aFleet(0, aPolicy({ maxFailures: '100%', waves: [{ upTo: '100%', bakeMs: 30_000, approval: false, spread: null }] }));
   fleet.source = { kind: 'present', revision: STABLE };
   fleet.reconcile();
-  for (let i = 0; i < MEMBERS; i++) join(fleet, nameOf(i));
+  for (let i = 0; i < PODS; i++) join(fleet, nameOf(i));
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: CANDIDATE };
   for (let i = 0; i < 3; i++) fleet.reconcile();
-  for (const member of askedMembers(fleet)) refuse(fleet, member, reason);
+  for (const pod of askedPods(fleet)) refuse(fleet, pod, reason);
   return fleet;
 }
 
@@ -92,17 +92,17 @@ const AT = 1_790_000_000_000;
 
 function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
   const sources = names.map((name) => ({ kind: 'ConfigMap' as const, name, digest: '3f2a9c01d2e4b6a8' }));
-  const { fleet: members } = fleet.situation();
+  const { fleet: pods } = fleet.situation();
   return {
     progress: { ...planned.progress, candidate: CANDIDATE },
-    assignments: members.map(({ uid, name }) => ({ uid, member: name, revision: CANDIDATE, attempt: '1.1' })),
+    assignments: pods.map(({ uid, name }) => ({ uid, pod: name, revision: CANDIDATE, attempt: '1.1' })),
     generation: 1000,
     epoch: 1000,
     digestKey: '01234567',
     wakeAt: AT,
     revisions: [STABLE, CANDIDATE].map((name) => ({ name, sources })),
     observed: names.map((name) => ({ kind: 'ConfigMap', name, resourceVersion: '123456789012' })),
-    fleet: members,
+    fleet: pods,
     now: AT,
   };
 }
@@ -110,19 +110,19 @@ function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
 /** All that people may say and gates may answer, at its longest. */
 function fullOf(progress: Progress, reason: string): Pick<Facts, 'progress' | 'gates'> {
   const waves = Array.from({ length: 16 }, (_, i): WaveRecord => {
-    return { upTo: `${i + 10}%`, openedAt: AT, passedAt: AT, members: MEMBERS, approvedBy: 'u'.repeat(BY_MAX) };
+    return { upTo: `${i + 10}%`, openedAt: AT, passedAt: AT, pods: PODS, approvedBy: 'u'.repeat(BY_MAX) };
   });
   const quarantined = Array.from({ length: QUARANTINED_MAX }, (_, i) => {
-    return { revision: i.toString(16).padStart(16, '0'), at: AT, reason: 'MemberRefused' as const, because: reason, rollout: 1000 + i };
+    return { revision: i.toString(16).padStart(16, '0'), at: AT, reason: 'MemberRefused' as const, message: reason, rollout: 1000 + i };
   });
-  const heard = (['abort', 'pause', 'promote', 'approve'] as const).map((verb): Heard => {
-    return { verb, by: 'u'.repeat(BY_MAX), reason: reason.slice(0, LISTED_BECAUSE_MAX), wave: 2, at: AT, refused: reason };
+  const heard = (['abort', 'pause', 'promote', 'approve'] as const).map((verb): Acknowledged => {
+    return { verb, by: 'u'.repeat(BY_MAX), reason: reason.slice(0, LISTED_MESSAGE_MAX), wave: 2, at: AT, refused: reason };
   });
   const times = { startedAt: AT, bakeStartedAt: AT, progressedAt: AT };
-  const failed = { reason: 'MemberRefused' as const, because: reason };
+  const failed = { reason: 'MemberRefused' as const, message: reason };
   const reasons = [{ reason: failed.reason, revision: 'b'.repeat(16), text: reason }];
   return {
     progress: { ...progress, waves, quarantined, heard, ...times, reasons, startedBy: { kind: 'Retry', by: 'alice', reason }, failed },
-    gates: Array.from({ length: 16 }, (_, i) => ({ gate: `gate-${i}`, kind: 'fail', because: reason })),
+    gates: Array.from({ length: 16 }, (_, i) => ({ gate: `gate-${i}`, kind: 'fail', message: reason })),
   };
 }

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Session } from '../../sidecar/link/operator-stream.ts';
-import { type Cluster, openCluster } from '../../test/support/cluster.ts';
+import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { each, makeNamespace, makePod, tokenOf, unlessThere } from './made-up-pods.ts';
 import { median } from './median.ts';
 import { startOperator } from './operator.ts';
@@ -25,7 +25,7 @@ const PROMISED = 1.5;
 
 /** How long a rollout takes to reach its first pod, while another namespace does all it can. */
 export async function tenantsBench(): Promise<Findings> {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   const operator = await startOperator(cluster.kube);
   const { kube } = cluster;
   try {
@@ -139,7 +139,7 @@ async function openQuiet({ kube, follow }: Cluster, link: string) {
   const sessions: Session[] = [];
   for (const pod of pods)
     sessions.push(madeUpSidecar({ operator: link, token: await tokenOf(kube, pod), ca }, watch, { least: 5, most: 20 }));
-  await waitUntil('its sidecars are connected, and counted', () => status().members?.applied === pods.length);
+  await waitUntil('its sidecars are connected, and counted', () => status().pods?.applied === pods.length);
   let edits = 0;
   return {
     /** In ms. */

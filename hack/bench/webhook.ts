@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '../../lib/inject/inject.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
-import { type Cluster, openCluster } from '../../test/support/cluster.ts';
+import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator, type Operator } from '../../test/support/operator.ts';
 import { collectSpans } from './collector.ts';
@@ -44,7 +44,7 @@ const LARGE: Sized = { name: 'large', creates: Math.ceil(CREATES / 10), pod: lar
 
 /** What the webhook adds to the creation of a pod, by the API server's own measure and by ours, beside the same pods that do not ask for it. */
 export async function webhookBench(): Promise<Findings> {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   const traced = await connectTraced();
   const collector = await collectSpans(SPANS, isCall);
   try {

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { type Cluster, openCluster } from '../../test/support/cluster.ts';
+import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { operatorsWrites, type ApiRequest } from './audit.ts';
 import { each, makeNamespace, makePod, tokenOf } from './made-up-pods.ts';
 import { median } from './median.ts';
@@ -14,16 +14,16 @@ const SIZES = (process.env.SIZES ?? '10 100 1000').split(' ').map(Number);
 const WAVES = ['1', '50%', '100%'];
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const SESSIONS_A_PROCESS = 400;
-/** Counts of members are refreshed 10 s after a rollout's last write at the earliest: they are written because of it, and so they count. */
+/** Counts of pods are refreshed 10 s after a rollout's last write at the earliest: they are written because of it, and so they count. */
 const QUIET_MS = 13_000;
 
-/** What the operator writes to the API server in a rollout, by the server's own log, with members that speak the real protocol. */
+/** What the operator writes to the API server in a rollout, by the server's own log, with pods that speak the real protocol. */
 export async function writesBench(): Promise<Findings> {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   const operator = await startOperator(cluster.kube);
   const fleets = [];
   try {
-    for (const size of SIZES) fleets.push(await openFleet(size, operator.link, cluster));
+    for (const size of SIZES) fleets.push(await createFleet(size, operator.link, cluster));
     const counted: Counted[] = [];
     for (let round = 1; round <= ROUNDS; round++) {
       counted.push(...(await rollOut(fleets, 'good', round)), ...(await rollOut(fleets, 'refused', round)));
@@ -65,7 +65,7 @@ async function rollOut(fleets: readonly Fleet[], kind: Kind, round: number): Pro
       const start = performance.now();
       await fleet.edit({ app: `${kind} ${round}`, ...(kind === 'refused' && { [REFUSED_KEY]: 'yes' }) });
       const ended = () => fleet.reload(rollout)?.status?.outcome !== undefined;
-      await waitUntil(`rollout ${rollout} of ${fleet.size} members ends`, ended);
+      await waitUntil(`rollout ${rollout} of ${fleet.size} pods ends`, ended);
       return { fleet, ms: performance.now() - start, reload: fleet.reload(rollout) };
     }),
   );
@@ -73,7 +73,7 @@ async function rollOut(fleets: readonly Fleet[], kind: Kind, round: number): Pro
   const writes = operatorsWrites().slice(before);
   return rollouts.map(({ fleet: { size, namespace }, ms, reload }) => {
     const outcome = reload?.status?.outcome;
-    if (outcome !== (kind === 'good' ? 'Succeeded' : 'RolledBack')) throw new Error(`a ${kind} rollout of ${size} members: ${outcome}`);
+    if (outcome !== (kind === 'good' ? 'Succeeded' : 'RolledBack')) throw new Error(`a ${kind} rollout of ${size} pods: ${outcome}`);
     const waves = reload?.status?.waves?.length ?? 0;
     return { size, kind, waves, ms, writes: writes.filter((write) => write.namespace === namespace) };
   });
@@ -94,30 +94,30 @@ function findings(counted: readonly Counted[]): Findings {
   const groups = Map.groupBy(counted, ({ size, kind }) => `${size} ${kind}`);
   const rows = [...groups.values()].map((rounds) => {
     const [first] = rounds;
-    const most = (of: (write: ApiRequest) => boolean) => Math.max(...rounds.map(({ writes }) => writes.filter(of).length));
+    const max = (of: (write: ApiRequest) => boolean) => Math.max(...rounds.map(({ writes }) => writes.filter(of).length));
     const isPolicy = ({ resource }: ApiRequest) => resource === 'reloadpolicies';
     const isReload = ({ resource }: ApiRequest) => resource === 'reloads';
     const isEvent = ({ resource }: ApiRequest) => resource === 'events';
     const isContent = ({ resource }: ApiRequest) => resource === 'configmaps';
     const counts = {
-      members: first?.size ?? 0,
+      pods: first?.size ?? 0,
       kind: first?.kind ?? 'good',
       waves: Math.min(...rounds.map(({ waves }) => waves)),
-      policy: most(isPolicy),
-      reload: most(isReload),
+      policy: max(isPolicy),
+      reload: max(isReload),
       // Collection is not counted.
-      both: most((write) => (isPolicy(write) || isReload(write)) && write.verb !== 'delete'),
-      events: most(isEvent),
-      contents: most(isContent),
-      other: most((write) => !isPolicy(write) && !isReload(write) && !isEvent(write) && !isContent(write)),
+      both: max((write) => (isPolicy(write) || isReload(write)) && write.verb !== 'delete'),
+      events: max(isEvent),
+      contents: max(isContent),
+      other: max((write) => !isPolicy(write) && !isReload(write) && !isEvent(write) && !isContent(write)),
       seconds: (median(rounds.map(({ ms }) => ms)) / 1000).toFixed(1),
     };
     return counts;
   });
-  const broken = rows.flatMap(({ members, kind, waves, both, events, other }) => [
-    ...(both > 2 * waves + 4 ? [`${both} writes in a ${kind} rollout of ${members} members in ${waves} waves`] : []),
-    ...(events > waves + 2 ? [`${events} Events in a ${kind} rollout of ${members} members in ${waves} waves`] : []),
-    ...(other > 0 ? [`${other} writes of another kind in a ${kind} rollout of ${members} members`] : []),
+  const broken = rows.flatMap(({ pods, kind, waves, both, events, other }) => [
+    ...(both > 2 * waves + 4 ? [`${both} writes in a ${kind} rollout of ${pods} pods in ${waves} waves`] : []),
+    ...(events > waves + 2 ? [`${events} Events in a ${kind} rollout of ${pods} pods in ${waves} waves`] : []),
+    ...(other > 0 ? [`${other} writes of another kind in a ${kind} rollout of ${pods} pods`] : []),
   ]);
   return {
     tables: [
@@ -125,7 +125,7 @@ function findings(counted: readonly Counted[]): Findings {
         title: 'Writes to the API server',
         says: `The most of ${ROUNDS} rollouts each, by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size.`,
         columns: [
-          'members',
+          'pods',
           'rollout',
           'waves',
           'policy',
@@ -139,7 +139,7 @@ function findings(counted: readonly Counted[]): Findings {
           'median s',
         ],
         rows: rows.map((it) => [
-          it.members,
+          it.pods,
           it.kind,
           it.waves,
           it.policy,
@@ -158,7 +158,7 @@ function findings(counted: readonly Counted[]): Findings {
   };
 }
 
-async function openFleet(size: number, link: string, { kube, follow }: Cluster): Promise<Fleet> {
+async function createFleet(size: number, link: string, { kube, follow }: Cluster): Promise<Fleet> {
   const namespace = `writes-${size}`;
   await makeNamespace(kube, namespace);
   const source = `/api/v1/namespaces/${namespace}/configmaps`;
@@ -175,7 +175,7 @@ async function openFleet(size: number, link: string, { kube, follow }: Cluster):
   const ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${source}/fleetreload-ca`))?.data['ca.crt'] ?? '';
   const dials = await each(pods, async (pod) => ({ operator: link, token: await tokenOf(kube, pod), ca }));
   const processes = sidecarsOf(dials);
-  await waitUntil(`${size} sidecars are connected, and counted`, () => status().members?.applied === size);
+  await waitUntil(`${size} sidecars are connected, and counted`, () => status().pods?.applied === size);
   return {
     size,
     namespace,

@@ -29,8 +29,8 @@ export type Facts = {
   /** The operator has read this edit. */
   readonly seen: boolean;
   readonly quarantined: readonly Quarantined[];
-  readonly because: string;
-  /** Members whose app was told to take this edit's revision, by when it was told. */
+  readonly message: string;
+  /** Pods whose app was told to take this edit's revision, by when it was told. */
   readonly answers: readonly Answer[];
   /** Handles fired in any pod after the edit, for whatever revision. */
   readonly fired: number;
@@ -54,9 +54,9 @@ export async function perform(act: Act, fleet: Fleet, load: Load, live: (text: s
   const applied = await apply(act.edit);
   const hasSeen = () => (fleet.status().observedSources ?? []).some(({ resourceVersion }) => resourceVersion === applied.resourceVersion);
   await until(() => {
-    const { rollout = 0, outcome, phase, because = '', reasons = [] } = fleet.status();
+    const { rollout = 0, outcome, phase, message = '', reasons = [] } = fleet.status();
     const isChecked = reasons.every(({ reason }) => reason !== 'PreflightRunning');
-    live(rollout > before.rollout ? because : 'the edit is in the cluster');
+    live(rollout > before.rollout ? message : 'the edit is in the cluster');
     // Ended, or seen and found to be nothing to roll out.
     return (rollout > before.rollout ? outcome !== undefined : hasSeen() && isChecked && phase !== 'Progressing') || null;
   }, LONGEST_S);
@@ -69,10 +69,10 @@ export async function perform(act: Act, fleet: Fleet, load: Load, live: (text: s
     reload,
     seen: hasSeen(),
     quarantined: fleet.status().quarantined ?? [],
-    because: reload?.status?.because ?? fleet.status().because ?? '',
+    message: reload?.status?.message ?? fleet.status().message ?? '',
     answers,
     fired: fleet.answers().filter(({ firedAt }) => firedAt !== null && firedAt >= applied.answeredAt).length,
-    reached: Math.max(servedBy, reload?.status?.members?.asked ?? 0, new Set(answers.map(({ member }) => member)).size),
+    reached: Math.max(servedBy, reload?.status?.podCounts?.asked ?? 0, new Set(answers.map(({ pod }) => pod)).size),
     servedBy,
     serving: await fleet.serving(),
     requests: load.requests() - before.requests,

@@ -32,7 +32,7 @@ export const ACTS: readonly Act[] = [
 ];
 
 function goesThrough(facts: Facts, version: string): readonly Promised[] {
-  const reach = facts.reload?.status?.waves?.map(({ members }) => members).join(', ');
+  const reach = facts.reload?.status?.waves?.map(({ pods }) => pods).join(', ');
   const [first, second] = facts.answers.map(({ firedAt }) => firedAt);
   return [
     kept('it succeeded', facts.reload?.status?.outcome === 'Succeeded'),
@@ -62,7 +62,7 @@ function isRefusedByQuarantine(facts: Facts): readonly Promised[] {
     kept(
       'the status says why',
       // Of a long reason, quarantine keeps the beginning.
-      facts.quarantined.some(({ because }) => facts.because.includes(because.replace(/…$/, ''))),
+      facts.quarantined.some(({ message }) => facts.message.includes(message.replace(/…$/, ''))),
     ),
     ...always(facts, 'v2'),
   ];
@@ -72,7 +72,7 @@ function reachesNobody(facts: Facts): readonly Promised[] {
   return [
     kept('no rollout began', facts.reload === null),
     kept('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
-    kept("the status has nginx's own words", facts.because.includes('unknown directive')),
+    kept("the status has nginx's own words", facts.message.includes('unknown directive')),
     ...always(facts, 'v5'),
   ];
 }

@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { openDashboard } from '../../cli/dashboard/dashboard.ts';
+import { createDashboard } from '../../cli/dashboard/dashboard.ts';
 import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
 import { openBrowser, openTab } from '../../test/support/browser.ts';
 
@@ -16,7 +16,7 @@ const browser = await openBrowser();
 const ended = new AbortController();
 try {
   for (const { path, shop, colorScheme, last } of PICTURES) {
-    const { url } = await openDashboard(shop(), 'shop', { port: 0, canAct: true, signal: ended.signal });
+    const { url } = await createDashboard(shop(), 'shop', { port: 0, canAct: true, signal: ended.signal });
     const { page } = await openTab(browser, url, { colorScheme, reducedMotion: 'reduce' });
     // The colours of 3,000 pods take a minute: their logs are read in turns.
     page.setDefaultTimeout(300_000);

@@ -8,7 +8,7 @@ import { podUrls } from './there.ts';
 
 export type Fleet = {
   readonly status: () => ReloadPolicyStatus;
-  /** What members answered, first to last, by the operator's log. */
+  /** What pods answered, first to last, by the operator's log. */
   readonly answers: () => readonly Answer[];
   readonly reload: (rollout: number) => Promise<Reload>;
   /** How many pods serve which version, such as `v2 → 10`, each asked at its own address. */
@@ -16,8 +16,8 @@ export type Fleet = {
 };
 
 export type Answer = {
-  readonly msg: 'member applied' | 'member refused';
-  readonly member: string;
+  readonly msg: 'pod applied' | 'pod refused';
+  readonly pod: string;
   readonly revision: string;
   readonly attempt: string;
   /** When the app was told, by the machine's clock; null where nothing was fired. */
@@ -40,7 +40,7 @@ export function watchFleet(signal: AbortSignal): Fleet {
     ['logs', '-n', 'fleet-reload-system', '-l', 'app.kubernetes.io/name=fleet-reload', '--tail=-1', '--follow', '--max-log-requests=10'],
     (line) => {
       const answer = answerIn(line);
-      if (answer) answers.set(`${answer.msg} ${answer.member} ${answer.revision} ${answer.attempt}`, answer);
+      if (answer) answers.set(`${answer.msg} ${answer.pod} ${answer.revision} ${answer.attempt}`, answer);
     },
     signal,
   );
@@ -48,7 +48,7 @@ export function watchFleet(signal: AbortSignal): Fleet {
 }
 
 function answerIn(line: string): Answer | null {
-  if (!/"member (applied|refused)"/.test(line)) return null;
+  if (!/"pod (applied|refused)"/.test(line)) return null;
   return JSON.parse(line) as Answer;
 }
 

@@ -23,9 +23,9 @@ export function load(url: string, perSecond: number, signal: AbortSignal): Load 
   let requests = 0;
   let failed = 0;
   let lastFailure: string | null = null;
-  const fail = (because: string) => {
+  const fail = (message: string) => {
     failed += 1;
-    lastFailure = because;
+    lastFailure = message;
   };
   const served = (body: string) => {
     const [version = '', pod = ''] = body.trim().split(' ');

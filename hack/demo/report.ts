@@ -10,7 +10,7 @@ export function report(act: Act, facts: Facts, promises: readonly Promised[], { 
   const succeeded = reload?.status?.outcome === 'Succeeded';
   const runs = [...facts.serving].map(([version, pods]) => `${version} on ${pods}`).join(', ');
   line('runs', `${runs}; ${reload ? `${reload.status?.outcome ?? 'not ended'} after ${wavesOf(facts)}` : 'no rollout'}`);
-  line('because', facts.because);
+  line('message', facts.message);
   const first = firstMs(facts);
   const requests = `${facts.failed}/${facts.requests} requests failed`;
   if (succeeded) line('times', `first pod +${first} ms, all ${allConfirmed(facts)}; ${requests}`);
@@ -33,15 +33,15 @@ export function firstMs({ answers, applied }: Facts): number | null {
   return firedAt ? Math.round(firedAt - applied.answeredAt) : null;
 }
 
-/** To the last member's proof. */
+/** To the last pod's proof. */
 function allConfirmed({ answers, applied }: Facts): string {
   const last = Math.max(...answers.map(({ firedAt, tookMs }) => (firedAt ?? 0) + (tookMs ?? 0)));
   return `${answers.length} +${seconds(last - applied.answeredAt)}`;
 }
 
 function wavesOf({ reload }: Facts): string {
-  const members = (reload?.status?.waves ?? []).map(({ members }) => members);
-  return members.length === 1 ? `a wave of ${members[0]}` : `waves of ${members.join(', ')}`;
+  const pods = (reload?.status?.waves ?? []).map(({ pods }) => pods);
+  return pods.length === 1 ? `a wave of ${pods[0]}` : `waves of ${pods.join(', ')}`;
 }
 
 /** The kubelet may take another minute; the story is over before. */

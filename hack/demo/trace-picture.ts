@@ -24,7 +24,7 @@ function spansOfRollout(): readonly Span[] {
   ] as const;
   const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'errors' }] as never }));
   fleet.reconcile();
-  for (const { name } of fleet.members.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
+  for (const { name } of fleet.scriptedPods.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   return trace(fleet, 40, {
@@ -35,7 +35,7 @@ function spansOfRollout(): readonly Span[] {
     },
     happen: (second) => {
       const approve = second < APPROVED ? null : { by: 'alice', reason: null, wave: 2 };
-      fleet.verbs = { abort: null, pause: null, promote: null, approve };
+      fleet.actions = { abort: null, pause: null, promote: null, approve };
     },
   });
 }

@@ -1,7 +1,7 @@
 /** docs/reference/metrics.md, made of the registry. `node hack/generate/metrics-reference.ts` writes it; twice gives the same bytes. */
 
 import { writeFileSync } from 'node:fs';
-import { openMetrics, openWebhookMetrics } from '../../operator/report/metrics/registry.ts';
+import { createMetrics, createWebhookMetrics } from '../../operator/report/metrics/registry.ts';
 
 type Described = { readonly name: string; readonly type: string; readonly labelNames: readonly string[]; readonly help: string };
 
@@ -10,7 +10,7 @@ export const PAGE = new URL('../../docs/reference/metrics.md', import.meta.url);
 /** All that operator and webhook register, in that order; node's own last. */
 export function described(): readonly Described[] {
   // The labels are there, and only left out of prom-client's types.
-  const registered = [openMetrics(), openWebhookMetrics()].flatMap(({ registry }) =>
+  const registered = [createMetrics(), createWebhookMetrics()].flatMap(({ registry }) =>
     registry.getMetricsAsArray(),
   ) as unknown as Described[];
   const all = [...new Map(registered.map((metric) => [metric.name, metric])).values()];

@@ -5,8 +5,8 @@
  * `keepHeapSmall` beside these flags. Not earlier than this: with 10,000 streams, what looks through the heap at each tenth that it grows takes half of all CPU.
  *
  * V8 counts 115 KB for a TLS stream, and by itself compares what has come since it last looked with what the heap alone may grow: it would look
- * through all of it again for each hundred members that dial. The third flag has it compare with all memory, streams included. That is also
- * bounded by twice the old space, which by itself follows the pod's limit: with 1 GiB, 10,000 members would be at the bound, hence the last flag.
+ * through all of it again for each hundred pods that dial. The third flag has it compare with all memory, streams included. That is also
+ * bounded by twice the old space, which by itself follows the pod's limit: with 1 GiB, 10,000 pods would be at the bound, hence the last flag.
  * What the pod may have is the kernel's business.
  */
 export const OPERATOR_FLAGS: readonly string[] = [

@@ -18,7 +18,7 @@ export type Program = {
 const source = (path: string) => join(import.meta.dirname, '../..', path);
 
 export const PROGRAMS = {
-  /** As ESM: 117 MB of RSS beside a cluster of ten members, 119 MB as CommonJS. */
+  /** As ESM: 117 MB of RSS beside a cluster of ten pods, 119 MB as CommonJS. */
   operator: {
     files: {
       'app/operator.mjs': () => bundled(source('operator/main.ts'), 'esm'),

@@ -23,8 +23,8 @@ export function faultsIn(answer: string): readonly string[] | null {
   }
   if (vulnerabilities === undefined) return null;
   return Object.entries(vulnerabilities).map(([name, { severity, range, via }]) => {
-    const because = via.map((it) => (typeof it === 'string' ? `by ${it}` : [it.title, it.url].filter(Boolean).join(' ')));
-    return `${name} ${range}, ${severity}: ${because.join('; ')}`;
+    const message = via.map((it) => (typeof it === 'string' ? `by ${it}` : [it.title, it.url].filter(Boolean).join(' ')));
+    return `${name} ${range}, ${severity}: ${message.join('; ')}`;
   });
 }
 

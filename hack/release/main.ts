@@ -130,6 +130,6 @@ function rows(folder: string): readonly (readonly string[])[] {
   return lines.map((line) => line.split('\t'));
 }
 
-function failed(because: string): never {
-  throw new Error(because);
+function failed(message: string): never {
+  throw new Error(message);
 }

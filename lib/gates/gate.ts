@@ -10,7 +10,7 @@ import type { Ask, InTurn } from '../http/ask.ts';
 
 /** What the operator does for a kind of gate. The kind's fields are in crds/gates/. */
 export type GateRunner<Entry> = {
-  /** How the planner judges what is measured: by values, by answers of members, or by a Job. */
+  /** How the planner judges what is measured: by values, by answers of pods, or by a Job. */
   readonly plan: (entry: Entry) => Planned;
   /** What is measured in a bake, and when. */
   readonly measure: (entry: Entry, edge: Edge) => Gate;
@@ -44,7 +44,7 @@ export type GatedPolicy = {
   readonly status?: (QuotedStatus & { readonly stableRevision?: string | undefined }) | undefined;
 };
 
-/** As the last pass stated it. */
+/** As the last reconcile stated it. */
 export type Bake = { readonly policy: GatedPolicy; readonly measure: Measure };
 
 /** A measurement without its time. */
@@ -59,19 +59,19 @@ export type Edge = {
   /** Lets few measurements of a namespace run at once. It is for those that keep a large answer until their turn comes. */
   readonly fewAtOnce: InTurn;
   /** Has the sidecar of that pod ask its app: what is wrong with the answer, or null. */
-  readonly askMember: AskMember;
+  readonly askPod: AskPod;
 };
 
-type AskMember = (uid: string, question: Omit<Question, 'type' | 'id'>) => Promise<string | null>;
+type AskPod = (uid: string, question: Omit<Question, 'type' | 'id'>) => Promise<string | null>;
 
 export type PodOf = (
   uid: string,
 ) => { readonly name: string; readonly ip: string | null; readonly refersTo?: readonly string[] } | undefined;
 
-/** So many members are told to a Job or asked over HTTP: the first ones in the order of the rollout. */
-const MEMBERS = 256;
+/** So many pods are told to a Job or asked over HTTP: the first ones in the order of the rollout. */
+const PODS = 256;
 
-/** Members of the canary that have an address. */
+/** Pods of the canary that have an address. */
 export function reachable(
   { canary }: Measure,
   podOf: PodOf,
@@ -80,14 +80,14 @@ export function reachable(
     const pod = podOf(uid);
     return pod && pod.ip !== null ? [{ uid, name: pod.name, ip: pod.ip }] : [];
   });
-  return found.slice(0, MEMBERS);
+  return found.slice(0, PODS);
 }
 
-export function unknown(because: string): Outcome {
-  return { kind: 'unknown', because, mistake: false };
+export function unknown(message: string): Outcome {
+  return { kind: 'unknown', message, mistake: false };
 }
 
 /** What only a person can mend. */
-export function mistake(because: string): Outcome {
-  return { kind: 'unknown', because, mistake: true };
+export function mistake(message: string): Outcome {
+  return { kind: 'unknown', message, mistake: true };
 }

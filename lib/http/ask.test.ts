@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test } from 'node:test';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
-import { isElsewhere, openAsk, type Question } from './ask.ts';
+import { isElsewhere, createAsk, type Question } from './ask.ts';
 import { aServer } from '../gates/testing/a-bake.ts';
 
 const never = new AbortController().signal;
@@ -23,7 +23,7 @@ const misbehaving: readonly [string, http.RequestListener, RegExp][] = [
 for (const [title, answer, expected] of misbehaving) {
   test(title, async (t) => {
     const server = await aServer(t, answer);
-    assert.match(told(await openAsk(turnedClock(), () => true)(to(server.port), never)), expected);
+    assert.match(told(await createAsk(turnedClock(), () => true)(to(server.port), never)), expected);
     assert.equal(server.asked.length, 1);
   });
 }
@@ -36,7 +36,7 @@ for (const [title, answer] of hanging) {
   test(title, async (t) => {
     const clock = turnedClock();
     const server = await aServer(t, answer);
-    const asking = openAsk(clock, () => true)(to(server.port), never);
+    const asking = createAsk(clock, () => true)(to(server.port), never);
     await server.next();
     clock.turn(5_000);
     assert.equal(told(await asking), 'does not answer within 5s');
@@ -45,7 +45,7 @@ for (const [title, answer] of hanging) {
 
 test('who is not there does not answer', async (t) => {
   const { port } = await aServer(t, () => {}, { host: '127.0.0.2' });
-  assert.equal(told(await openAsk(turnedClock(), () => true)(to(port), never)), 'does not answer: ECONNREFUSED');
+  assert.equal(told(await createAsk(turnedClock(), () => true)(to(port), never)), 'does not answer: ECONNREFUSED');
 });
 
 test('of many questions, 32 are under way at once, and all are answered', async (t) => {
@@ -57,7 +57,7 @@ test('of many questions, 32 are under way at once, and all are answered', async 
     begun += 1;
     return clock.after(ms, run);
   };
-  const ask = openAsk({ ...clock, after }, () => true);
+  const ask = createAsk({ ...clock, after }, () => true);
   const answers = Promise.all(Array.from({ length: 40 }, () => ask(to(port), never)));
   await Promise.resolve();
   assert.equal(begun, 32);
@@ -68,7 +68,7 @@ test('of many questions, 32 are under way at once, and all are answered', async 
 test('a bake that ends cuts its questions off', async (t) => {
   const server = await aServer(t, () => {});
   const ending = new AbortController();
-  const asking = openAsk(turnedClock(), () => true)(to(server.port), ending.signal);
+  const asking = createAsk(turnedClock(), () => true)(to(server.port), ending.signal);
   await server.next();
   ending.abort(new Error('over'));
   await assert.rejects(asking, /over/);
@@ -78,8 +78,8 @@ function to(port: number): Question {
   return { origin: `http://127.0.0.1:${port}`, path: '/health', method: 'GET', tls: {}, timeoutMs: 5_000, maxBytes: 64 * 1024 };
 }
 
-function told(answer: Awaited<ReturnType<ReturnType<typeof openAsk>>>): string {
-  return answer.kind === 'answer' ? `${answer.status} ${answer.body}` : answer.because;
+function told(answer: Awaited<ReturnType<ReturnType<typeof createAsk>>>): string {
+  return answer.kind === 'answer' ? `${answer.status} ${answer.body}` : answer.message;
 }
 
 function flood(response: http.ServerResponse): void {
@@ -121,13 +121,13 @@ for (const [address, expected] of [
 
 test("nobody at the operator's own addresses is asked, however they are written, and it is not told who listens there", async (t) => {
   const { port, asked } = await aServer(t, (_, response) => response.end('ok'));
-  const ask = openAsk(turnedClock());
+  const ask = createAsk(turnedClock());
   for (const host of ['127.0.0.1', 'localhost', '2130706433', '0x7f.1', '[::1]', '[::ffff:127.0.0.1]', '0'])
     for (const at of [port, 1]) {
       const { origin } = new URL(`http://${host}:${at}`);
       const question = { origin, path: '/', method: 'GET', tls: {}, timeoutMs: 5_000, maxBytes: 1024 } as const;
       const answer = await ask(question, new AbortController().signal);
-      assert.match(answer.kind === 'never asked' ? answer.because : answer.kind, /^is never asked: /, `${host}:${at}`);
+      assert.match(answer.kind === 'never asked' ? answer.message : answer.kind, /^is never asked: /, `${host}:${at}`);
     }
   assert.equal(asked.length, 0);
 });
@@ -137,5 +137,5 @@ test('a server that sends 64 KB around each byte of its body is cut off', async 
   const server = await aServer(t, ({ socket }) =>
     socket.end(`HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${chunk.repeat(200)}0\r\n\r\n`),
   );
-  assert.match(told(await openAsk(turnedClock(), () => true)(to(server.port), never)), /far more bytes than its body has/);
+  assert.match(told(await createAsk(turnedClock(), () => true)(to(server.port), never)), /far more bytes than its body has/);
 });

@@ -28,7 +28,7 @@ export type Question = {
   /** From the connection to the answer's last byte. */
   readonly timeoutMs: number;
   readonly maxBytes: number;
-  /** In place of what `openAsk` was told. */
+  /** In place of what `createAsk` was told. */
   readonly mayAsk?: MayAsk;
   /** The lookup of the name waits for a slot here. A lookup cannot be cancelled, so it may take longer than its request. */
   readonly inLookupSlot?: InTurn;
@@ -46,11 +46,11 @@ export type Answer = { readonly kind: 'answer'; readonly status: number; readonl
 
 export type Unanswered =
   /** `answered 200 with more than 64 KiB`. */
-  | { readonly kind: 'too large'; readonly because: string }
+  | { readonly kind: 'too large'; readonly message: string }
   /** The address is one that means something else to the operator than to who wrote the policy. */
-  | { readonly kind: 'never asked'; readonly because: string }
+  | { readonly kind: 'never asked'; readonly message: string }
   /** `does not answer: ECONNREFUSED`. */
-  | { readonly kind: 'no answer'; readonly because: string; readonly code: string | null };
+  | { readonly kind: 'no answer'; readonly message: string; readonly code: string | null };
 
 /** Throws nothing but the signal's reason. */
 export type Ask = (question: Question, signal: AbortSignal) => Promise<Answer>;
@@ -69,7 +69,7 @@ export const TOO_SLOW = 'ERR_TOO_SLOW';
 const AT_ONCE = 32;
 
 /** Asks others over HTTP, never ourselves, and believes nothing of them: a connection each, no redirects, bounded in time and size. */
-export function openAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, atOnce = AT_ONCE): Ask {
+export function createAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, atOnce = AT_ONCE): Ask {
   const inSlot = slots(atOnce);
   return (question, signal) =>
     inSlot(async () => {
@@ -125,7 +125,7 @@ async function answerOf(
     try {
       for await (const piece of response.body as AsyncIterable<Buffer>) {
         const size = bytes + piece.length;
-        if (size > maxBytes) return { kind: 'too large', because: `answered ${status} with more than ${maxBytes / 1024} KiB` };
+        if (size > maxBytes) return { kind: 'too large', message: `answered ${status} with more than ${maxBytes / 1024} KiB` };
         if (fits?.(size) === false) return noAnswer('has to wait: too much is read at this moment');
         if (size > kept.length) kept = Buffer.concat([kept], Math.min(2 * size, maxBytes));
         bytes += piece.copy(kept, bytes);
@@ -147,12 +147,12 @@ async function answerOf(
 const FRAMING_BYTES = 512 * 1024;
 
 /** Cuts a connection that brings more bytes. A server may send gigabytes around a body of a few bytes. */
-function readingAtMost(connect: buildConnector.connector, mostBytes: number): buildConnector.connector {
+function readingAtMost(connect: buildConnector.connector, maxBytes: number): buildConnector.connector {
   return (options, done) =>
     connect(options, (...connected) => {
       const [, socket] = connected;
       socket?.on('readable', () => {
-        if (socket.bytesRead > mostBytes) socket.destroy(new Error('it sends far more bytes than its body has'));
+        if (socket.bytesRead > maxBytes) socket.destroy(new Error('it sends far more bytes than its body has'));
       });
       done(...connected);
     });
@@ -160,12 +160,12 @@ function readingAtMost(connect: buildConnector.connector, mostBytes: number): bu
 
 /** Of a connection that could not be made, or broke. */
 export function failureOf(error: unknown): Unanswered {
-  if (codeOf(error) === NEVER_ASKED) return { kind: 'never asked', because: `is never asked: ${reasonOf(error)}` };
+  if (codeOf(error) === NEVER_ASKED) return { kind: 'never asked', message: `is never asked: ${reasonOf(error)}` };
   return noAnswer(`does not answer: ${reasonOf(error)}`, error);
 }
 
-function noAnswer(because: string, error?: unknown): Unanswered {
-  return { kind: 'no answer', because, code: codeOf(error) };
+function noAnswer(message: string, error?: unknown): Unanswered {
+  return { kind: 'no answer', message, code: codeOf(error) };
 }
 
 function codeOf(error: unknown): string | null {

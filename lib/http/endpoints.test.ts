@@ -3,26 +3,26 @@ import { once } from 'node:events';
 import { get } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { METRICS_LIMITS, metricsPages, type Pages, PROBE_LIMITS, probePages, serveHttp } from './endpoints.ts';
+import { METRICS_LIMITS, metricsEndpoints, type Endpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from './endpoints.ts';
 import { type Clock, machineClock } from '../process/process.ts';
 import type { Limits } from './listener.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 
 const metrics = { text: async () => 'up 1\n', contentType: 'text/plain' };
 
-for (const [what, path, pages, limits] of [
-  ['probes', '/healthz', probePages(() => null), PROBE_LIMITS],
-  ['metrics', '/metrics', metricsPages(metrics, Date.now), METRICS_LIMITS],
+for (const [what, path, endpoints, limits] of [
+  ['probes', '/healthz', probeEndpoints(() => null), PROBE_LIMITS],
+  ['metrics', '/metrics', metricsEndpoints(metrics, Date.now), METRICS_LIMITS],
 ] as const) {
   test(`${what}: a stranger who holds 300 connections and says nothing, or half of something, keeps nobody else from an answer`, async (t) => {
-    const { ask, crowd } = await served(t, pages, limits);
+    const { ask, crowd } = await served(t, endpoints, limits);
     await crowd('127.0.0.2', 300);
     assert.equal(await ask(path), 200);
   });
 
   test(`${what}: strangers of ten addresses who fill it all make room for one who has no connection`, async (t) => {
     // None of them is cut because it takes too long.
-    const { ask, crowd } = await served(t, pages, { ...limits, withinMs: 3_600_000 }, machineClock);
+    const { ask, crowd } = await served(t, endpoints, { ...limits, withinMs: 3_600_000 }, machineClock);
     for (let i = 10; i < 20; i++) await crowd(`127.0.0.${i}`, 40);
     assert.equal(await ask(path), 200);
   });
@@ -31,7 +31,7 @@ for (const [what, path, pages, limits] of [
 test('who takes the metrics and does not read them is cut off, and what was kept for it is free again', async (t) => {
   const clock = turnedClock();
   const long = { ...metrics, text: async () => 'x'.repeat(64 << 20) };
-  const { port } = await served(t, metricsPages(long, Date.now), METRICS_LIMITS, clock);
+  const { port } = await served(t, metricsEndpoints(long, Date.now), METRICS_LIMITS, clock);
   const reader = connect({ port, host: '127.0.0.1' }).on('error', () => {});
   reader.write('GET /metrics HTTP/1.1\r\nhost: a\r\n\r\n');
   await once(reader, 'readable');
@@ -48,8 +48,8 @@ test('metrics are made anew for a tenth of the time at most, however many ask', 
     now += 100;
     return `made ${++made}`;
   };
-  const page = metricsPages({ ...metrics, text }, () => now)['/metrics'];
-  const body = async () => (await page?.())?.body;
+  const endpoint = metricsEndpoints({ ...metrics, text }, () => now)['/metrics'];
+  const body = async () => (await endpoint?.())?.body;
   assert.deepEqual(await Promise.all([body(), body(), body()]), ['made 1', 'made 1', 'made 1']);
   now += 800;
   assert.equal(await body(), 'made 1');
@@ -58,13 +58,13 @@ test('metrics are made anew for a tenth of the time at most, however many ask', 
 });
 
 test('where there is a token, the metrics are told to nobody without it', async () => {
-  const page = metricsPages(metrics, Date.now, 's3cret')['/metrics'];
-  const asked = [undefined, 'Bearer other', 'Bearer s3cret'].map(async (authorization) => (await page?.(authorization))?.status);
+  const endpoint = metricsEndpoints(metrics, Date.now, 's3cret')['/metrics'];
+  const asked = [undefined, 'Bearer other', 'Bearer s3cret'].map(async (authorization) => (await endpoint?.(authorization))?.status);
   assert.deepEqual(await Promise.all(asked), [401, 401, 200]);
 });
 
-async function served(t: TestContext, pages: Pages, limits: Limits, clock: Clock = turnedClock()) {
-  const http = await serveHttp(0, pages, limits, clock);
+async function served(t: TestContext, endpoints: Endpoints, limits: Limits, clock: Clock = turnedClock()) {
+  const http = await serveHttp(0, endpoints, limits, clock);
   const sockets: Socket[] = [];
   t.after(() => {
     for (const socket of sockets) socket.destroy();

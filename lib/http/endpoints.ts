@@ -2,12 +2,12 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../process/process.ts';
-import { type Limits, openFront } from './listener.ts';
+import { type Limits, createListener } from './listener.ts';
 import { stopReadingAfter } from '../limits/stop-reading.ts';
 
-export type Page = { readonly status: number; readonly type: string; readonly body: string };
+export type Endpoint = { readonly status: number; readonly type: string; readonly body: string };
 /** `authorization`: the header of the request. */
-export type Pages = Readonly<Record<string, (authorization?: string) => Page | Promise<Page>>>;
+export type Endpoints = Readonly<Record<string, (authorization?: string) => Endpoint | Promise<Endpoint>>>;
 export type Http = { readonly port: number; readonly close: () => void };
 
 /** Prometheus reads for 10 s at most, unless it is told otherwise. Who takes a page and does not read it holds it in our memory. */
@@ -35,9 +35,9 @@ export const PROBE_LIMITS: Limits = {
 };
 
 /** `/healthz` and `/readyz`, for the kubelet alone: a NetworkPolicy that does not name their port keeps everybody else out. */
-export function probePages(unready: () => string | null): Pages {
-  const verdict = (because: string | null): Page =>
-    because === null ? { status: 200, type: 'text/plain', body: 'ok\n' } : { status: 503, type: 'text/plain', body: `${because}\n` };
+export function probeEndpoints(unready: () => string | null): Endpoints {
+  const verdict = (message: string | null): Endpoint =>
+    message === null ? { status: 200, type: 'text/plain', body: 'ok\n' } : { status: 503, type: 'text/plain', body: `${message}\n` };
   return {
     // That it answers is the answer: to start a replica again cures nothing that the next pass would not.
     '/healthz': () => verdict(null),
@@ -47,11 +47,11 @@ export function probePages(unready: () => string | null): Pages {
 }
 
 /** `token`: what Prometheus has to send as its bearer token. Without one, whoever reaches the port may read the names of all policies. */
-export function metricsPages(
+export function metricsEndpoints(
   { text, contentType }: { readonly text: () => Promise<string>; readonly contentType: string },
   now: () => number,
   token: string | null = null,
-): Pages {
+): Endpoints {
   const frugal = atMostATenth(text, now);
   return {
     '/metrics': async (authorization = '') => {
@@ -69,10 +69,10 @@ function isSame(a: string, b: string): boolean {
 }
 
 /** Whoever reaches the port may ask, and hold none of it for long. Nothing of it can change anything. Each connection has one answer. */
-export async function serveHttp(port: number, pages: Pages, limits: Limits, clock: Clock): Promise<Http> {
-  const says = `there is ${Object.keys(pages).join(' and ')}\n`;
-  const answer = async (path: string, authorization?: string): Promise<Page> =>
-    (await pages[path]?.(authorization)) ?? { status: 404, type: 'text/plain', body: says };
+export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<Http> {
+  const says = `there is ${Object.keys(endpoints).join(' and ')}\n`;
+  const answer = async (path: string, authorization?: string): Promise<Endpoint> =>
+    (await endpoints[path]?.(authorization)) ?? { status: 404, type: 'text/plain', body: says };
   const server = createServer((request, response) => {
     answer((request.url ?? '').replace(/\?.*/, ''), request.headers.authorization).then(
       ({ status, type, body }) => response.writeHead(status, { 'content-type': type, connection: 'close' }).end(body),
@@ -84,8 +84,8 @@ export async function serveHttp(port: number, pages: Pages, limits: Limits, cloc
     server.emit('connection', socket);
     socket.resume();
   };
-  const front = await openFront({ port, limits, clock, enter });
-  return { port: front.port, close: () => void front.close() };
+  const listener = await createListener({ port, limits, clock, enter });
+  return { port: listener.port, close: () => void listener.close() };
 }
 
 /** The same again, for nine times as long as it took: so it costs a tenth of a core at most, however many ask. */

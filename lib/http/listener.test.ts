@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { test } from 'node:test';
-import { ENTRANCE, openEntrance } from './listener.ts';
+import { LISTENER_LIMITS, createAdmission } from './listener.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 
 /** A connection, and whether it was cut. */
@@ -13,7 +13,7 @@ function aSocket(remoteAddress: string, remotePort: number) {
 
 test('a handshake under way is not cut to make room: only one that had a second for it is', () => {
   const clock = turnedClock();
-  const gate = openEntrance(clock, { ...ENTRANCE, atOnce: 3 });
+  const gate = createAdmission(clock, { ...LISTENER_LIMITS, atOnce: 3 });
   const entered: string[] = [];
   const many = [1, 2, 3].map((port) => aSocket('10.0.0.1', port));
   for (const socket of many) gate.admit(socket, () => entered.push('one of many'));
@@ -26,7 +26,7 @@ test('a handshake under way is not cut to make room: only one that had a second 
 
 test('who has a place already waits for one that is slow, and no longer', () => {
   const clock = turnedClock();
-  const gate = openEntrance(clock, { ...ENTRANCE, atOnce: 4 });
+  const gate = createAdmission(clock, { ...LISTENER_LIMITS, atOnce: 4 });
   const enter = (address: string, port: number) => {
     let isIn = false;
     gate.admit(aSocket(address, port), () => (isIn = true));

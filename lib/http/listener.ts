@@ -1,8 +1,8 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { Cancel, Clock } from '../process/process.ts';
-import { openBucket, type Rate } from '../limits/rate-limits.ts';
+import { createBucket, type Rate } from '../limits/rate-limits.ts';
 
-export type FrontOptions = {
+export type ListenerOptions = {
   /** Default: all addresses. */
   readonly host?: string | undefined;
   /** 0 takes a free one. */
@@ -15,10 +15,10 @@ export type FrontOptions = {
   readonly onBusy?: (() => void) | undefined;
 };
 
-export type Front = {
+export type Listener = {
   readonly port: number;
   /** The connection has done what it came for, and is not timed any more. */
-  readonly entered: Entrance['entered'];
+  readonly entered: Admission['entered'];
   /** Lets no connection in any more, and cuts those that have not entered. */
   readonly shut: () => void;
   /** Shuts, and cuts what is still open. */
@@ -37,28 +37,28 @@ const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE_M
  * Listens on a port that strangers reach, and hands connections to the server behind it. Every port of the operator has one.
  * Connections are limited before TLS, so that a refused connection costs no handshake.
  */
-export async function openFront({ host, port, limits, clock, enter, onBusy }: FrontOptions): Promise<Front> {
-  const entrance = openEntrance(clock, limits);
+export async function createListener({ host, port, limits, clock, enter, onBusy }: ListenerOptions): Promise<Listener> {
+  const admission = createAdmission(clock, limits);
   const open = new Set<Socket>();
-  const front = createServer(TCP, (socket) => {
+  const listener = createServer(TCP, (socket) => {
     socket.on('error', () => socket.destroy());
-    if (!entrance.admit(socket, () => enter(socket))) {
+    if (!admission.admit(socket, () => enter(socket))) {
       onBusy?.();
       return void socket.destroy();
     }
     open.add(socket);
     socket.once('close', () => open.delete(socket));
   });
-  await new Promise<void>((resolve, reject) => front.once('error', reject).listen({ port, host, backlog: BACKLOG }, resolve));
+  await new Promise<void>((resolve, reject) => listener.once('error', reject).listen({ port, host, backlog: BACKLOG }, resolve));
 
-  const closed = new Promise<void>((resolve) => front.once('close', resolve));
+  const closed = new Promise<void>((resolve) => listener.once('close', resolve));
   const shut = () => {
-    front.close();
-    entrance.shut();
+    listener.close();
+    admission.shut();
   };
   return {
-    port: (front.address() as AddressInfo).port,
-    entered: entrance.entered,
+    port: (listener.address() as AddressInfo).port,
+    entered: admission.entered,
     shut,
     close: () => {
       shut();
@@ -69,11 +69,11 @@ export async function openFront({ host, port, limits, clock, enter, onBusy }: Fr
 }
 
 /**
- * A line of connections that wait for their handshake. Each member of a fleet that dials at once costs one handshake, and not one for each try.
+ * A line of connections that wait for their handshake. Each pod of a fleet that dials at once costs one handshake, and not one for each try.
  * Addresses take turns, so that nobody waits for the crowd of another address.
  * Two things are limited: connections in a second, and handshakes under way. One address may have fewer than all together.
  */
-export type Entrance = {
+export type Admission = {
   /** Calls `enter` when the connection has its turn, now or later. False: too many wait already, and the caller destroys the socket. */
   readonly admit: (socket: Socket, enter: () => void) => boolean;
   /** The connection has become a stream, and is not timed any more. */
@@ -101,7 +101,7 @@ export type Limits = Rate & {
  * For the sidecars' port. Behind a NAT all pods of a node share an address, so one address has room for a node's pods.
  * As many may wait as have their turn within 30 s: then a sidecar gives up its dial.
  */
-export const ENTRANCE: Limits = {
+export const LISTENER_LIMITS: Limits = {
   perSecond: 400,
   burst: 800,
   atOnce: 128,
@@ -116,9 +116,9 @@ export const ENTRANCE: Limits = {
 /** While the limits are reached, the line is looked at this often. */
 const AGAIN_MS = 20;
 
-export function openEntrance(clock: Clock, limits: Limits = ENTRANCE): Entrance {
-  const take = openBucket(limits, clock);
-  const handshakes = openHandshakes(clock, limits, () => letIn());
+export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS): Admission {
+  const take = createBucket(limits, clock);
+  const handshakes = createHandshakes(clock, limits, () => letIn());
   /** By address, the next one first: its connections that wait, each with what happens at its turn. */
   const lines = new Map<string, Map<Socket, () => void>>();
   let waiting = 0;
@@ -193,7 +193,7 @@ export function openEntrance(clock: Clock, limits: Limits = ENTRANCE): Entrance 
 type Handshake = { readonly socket: Socket; readonly from: string; readonly cancel: Cancel; readonly since: number };
 
 /** Connections that have had their turn and have not become a stream: TLS, the request and the TokenReview together. */
-function openHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
+function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
   /** By address and port, the oldest first. */
   const underWay = new Map<string, Handshake>();
   /** By address, the oldest first. */
@@ -238,10 +238,10 @@ function openHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
     },
     /** Cuts the oldest handshake of the address that has the most: if it is slow, and the address has more than `count`. */
     makeRoom: (count: number): boolean => {
-      let most: Set<Socket> = new Set();
-      for (const sockets of byAddress.values()) if (sockets.size > most.size) most = sockets;
-      const [oldest] = most;
-      if (oldest === undefined || most.size <= count || !isSlow(underWay.get(nameOf(oldest)))) return false;
+      let max: Set<Socket> = new Set();
+      for (const sockets of byAddress.values()) if (sockets.size > max.size) max = sockets;
+      const [oldest] = max;
+      if (oldest === undefined || max.size <= count || !isSlow(underWay.get(nameOf(oldest)))) return false;
       forget(nameOf(oldest));
       oldest.destroy();
       return true;

@@ -2,7 +2,7 @@ import { createSecureContext, type SecureContext } from 'node:tls';
 import type { InTurn } from './ask.ts';
 
 /** All public CAs together fit. They take 100 ms to read, and nothing else runs meanwhile. */
-const MOST_KIB = 256;
+const MAX_KIB = 256;
 
 /** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a message if they are too large. */
 export async function trustIn(certificates: string, inTurn: InTurn): Promise<SecureContext | string> {
@@ -11,7 +11,7 @@ export async function trustIn(certificates: string, inTurn: InTurn): Promise<Sec
 
 /** Why CA certificates are too large to read; null if they are not. */
 export function caFault(certificates: string): string | null {
-  return certificates.length > MOST_KIB * 1024
-    ? `ca has more than ${MOST_KIB} KiB: give only the CAs that sign the server's certificate`
+  return certificates.length > MAX_KIB * 1024
+    ? `ca has more than ${MAX_KIB} KiB: give only the CAs that sign the server's certificate`
     : null;
 }

@@ -91,14 +91,14 @@ export type SidecarOf = (pod: Pick<Pod, 'managed' | 'sidecars' | 'refersTo'>) =>
 
 /** Whether a pod has the policy's sidecar or pin. */
 export function ownedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
-  if (isReplacing(policy)) return ({ place }) => place !== undefined;
+  if (isReplacing(policy)) return ({ slot }) => slot !== undefined;
   const sidecar = sidecarOf(policy);
   return (pod) => sidecar(pod) !== null;
 }
 
 /**
  * Where several policies reload a pod, each has a sidecar with its name. A sidecar without a policy's name belongs to the policy that has one of the sources
- * which the sidecar starts on. So a policy that is made again under another name keeps its members, and a new policy does not take the members of another.
+ * which the sidecar starts on. So a policy that is made again under another name keeps its pods, and a new policy does not take the pods of another.
  */
 export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>): SidecarOf {
   const own = sidecarNameFor(metadata.name);

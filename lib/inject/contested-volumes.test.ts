@@ -127,7 +127,7 @@ test('of two policies that claim one volume the older one has it, and the other 
   assert.deepEqual(second, {
     kind: 'refused',
     policy: 'proxy',
-    because:
+    message:
       'volume tls shows ConfigMap cert, which belongs to policy web in this pod: give each app a volume of its own for it, or let one policy have the sources of both',
   });
 });

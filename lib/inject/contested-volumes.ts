@@ -51,7 +51,7 @@ export function contestedIn(pod: Pod, policies: readonly ReloadPolicy[]): (polic
 }
 
 /** A pod has one for each policy. One that is said to have thousands keeps nobody waiting. */
-const MOST_SIDECARS = 64;
+const MAX_SIDECARS = 64;
 
 /** By volume: the containers of the app that mount it. */
 function usersIn(pod: Pod): ReadonlyMap<string, ReadonlySet<string>> {
@@ -103,7 +103,7 @@ function shownIn(pod: Pod): ShownIn {
   };
   for (const volume of pod.spec.volumes ?? []) for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOf(it));
   const sidecars = new Set(allContainers(pod).flatMap(({ name }) => (isSidecar(name) ? name : [])));
-  for (const name of [...sidecars].slice(0, MOST_SIDECARS)) {
+  for (const name of [...sidecars].slice(0, MAX_SIDECARS)) {
     const found = foundIn(pod, name);
     if (found.kind === 'injected') for (const volume of found.filled) for (const { source } of volume.sources) add(volume.name, source);
   }

@@ -220,7 +220,7 @@ for (const { title, spec = '{}', policy = '{}', user, says } of REFUSED) {
     assert.deepEqual(inject(pod, [aPolicy({ ...parse(POLICY), ...parse(policy) })], OPTIONS), {
       kind: 'refused',
       policy: 'web',
-      because: says,
+      message: says,
     });
   });
 }
@@ -257,7 +257,7 @@ test('refused: a folder that somebody mounts where a filled volume shows an item
     OPTIONS,
   );
   assert.equal(again.kind, 'refused');
-  assert.match(again.because, /^the pod mounts something at a inside volume conf, which hides the volume's item a\/b/);
+  assert.match(again.message, /^the pod mounts something at a inside volume conf, which hides the volume's item a\/b/);
 });
 
 test('not refused: a folder mounted where the keys that a volume shows are not known, or another one’s item is', () => {

@@ -69,15 +69,15 @@ function ofNetwork({ pod: { spec }, operator }: Question): string | null {
 }
 
 /** Ten times the size of 400 files with an item and a mount each. The API server allows 3 MiB. */
-const MOST_KIB = 256;
+const MAX_KIB = 256;
 
 /** Why a pod is too large to be looked at: it would keep other pods waiting for their review. */
 export function tooMuchIn({ pod, found }: Question): string | null {
   const looked = [pod.spec.volumes, allContainers(pod).map(({ volumeMounts }) => volumeMounts), found];
   const kib = Math.ceil(JSON.stringify(looked).length / 1024);
-  return kib <= MOST_KIB
+  return kib <= MAX_KIB
     ? null
-    : `the pod's volumes and mounts are ${kib} KiB of JSON, and ${MOST_KIB} is the most: mount whole folders, without items`;
+    : `the pod's volumes and mounts are ${kib} KiB of JSON, and ${MAX_KIB} is the most: mount whole folders, without items`;
 }
 
 /** Why the sidecar cannot make the folder for something that is mounted inside a volume: the name is taken. */

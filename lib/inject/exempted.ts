@@ -7,5 +7,5 @@ export function exemptedBy({ status }: ReloadPolicy, { metadata = {} }: Pod, par
   const template = templateOf(metadata);
   const exemption = status?.exemptions?.find((it) => it.template === template && it.verdict !== 'Cleared');
   if (exemption === undefined) return null;
-  return `with the ${part} ${exemption.because}. Pods of the workload's next template, as after kubectl rollout restart, get it again`;
+  return `with the ${part} ${exemption.message}. Pods of the workload's next template, as after kubectl rollout restart, get it again`;
 }

@@ -104,6 +104,6 @@ for (const [title, pod, handle, mayShare] of [
   ],
 ] as const)
   test(`a pod of ${title} ${mayShare ? 'gets' : 'is asked before it gets'} the sidecar`, () => {
-    const because = unsharedIn(parse(pod) as Pod, parse(handle) as ReloadPolicy['spec']['handle']);
-    assert.equal(because === null, mayShare, because ?? '');
+    const message = unsharedIn(parse(pod) as Pod, parse(handle) as ReloadPolicy['spec']['handle']);
+    assert.equal(message === null, mayShare, message ?? '');
   });

@@ -9,10 +9,10 @@ import { referencesIn, type Referring } from '../kube/references.ts';
 /** An annotation with the app's user, for pods whose spec does not have it: `101`, or `101:101` with the group. */
 export const RUN_AS_USER = 'fleetreload.dev/run-as-user';
 
-const MOST_ID = 2 ** 31 - 1;
+const MAX_ID = 2 ** 31 - 1;
 
 /** The user that the sidecar runs as. Without `runAsUser` it is the user of the sidecar's image, which is not root. */
-export type Identity = { readonly kind: 'known'; readonly user: User } | { readonly kind: 'refused'; readonly because: string };
+export type Identity = { readonly kind: 'known'; readonly user: User } | { readonly kind: 'refused'; readonly message: string };
 
 /** The user of that container in another pod of the same owner, such as `101:101`. */
 export type Reported = (container: string) => string | undefined;
@@ -74,7 +74,7 @@ function unreached(targets: readonly Container[], users: readonly User[], handle
 
 function annotated(annotation: string): Identity {
   const [, uid, gid] = /^(\d{1,10})(?::(\d{1,10}))?$/.exec(annotation) ?? [];
-  if (uid === undefined || Math.max(Number(uid), Number(gid ?? 0)) > MOST_ID)
+  if (uid === undefined || Math.max(Number(uid), Number(gid ?? 0)) > MAX_ID)
     return refused(
       `the annotation ${RUN_AS_USER} is ${JSON.stringify(annotation.slice(0, 40))}: write a user such as "101", or "101:101" with its group`,
     );
@@ -96,8 +96,8 @@ function userOf({ spec }: Pod, { securityContext }: Container): User {
   return { runAsUser, runAsGroup, runAsNonRoot };
 }
 
-function refused(because: string): Identity {
-  return { kind: 'refused', because };
+function refused(message: string): Identity {
+  return { kind: 'refused', message };
 }
 
 type ContainerUsers = NonNullable<ReloadPolicyStatus['users']>;

@@ -5,8 +5,8 @@ import { parse, parseAllDocuments } from 'yaml';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { hasSidecarOf, inject, type Pod } from './inject.ts';
 import { aPolicy, OPTIONS, type Shape, shapes } from './testing/shapes.ts';
-import { openPinning } from '../../operator/webhook/pinning.ts';
-import { openPlaces } from '../../operator/webhook/slots/slots.ts';
+import { createPinning } from '../../operator/webhook/pinning.ts';
+import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 
 for (const { name, why, policy, pod, answer } of shapes()) {
@@ -46,9 +46,9 @@ test('a pod whose sources are no revision starts on the live objects; with a sta
       text: 'ConfigMap web-config has more than 5000 keys, the limit for all sources of a policy together: remove keys',
     },
   ];
-  const because =
+  const message =
     'it starts on the live objects, since no revision can be made of them: ConfigMap web-config has more than 5000 keys, the limit for all sources of a policy together: remove keys';
-  assert.deepEqual(inject(pod, [{ ...policy, status: { reasons } }], OPTIONS), { kind: 'refused', policy: 'web', because });
+  assert.deepEqual(inject(pod, [{ ...policy, status: { reasons } }], OPTIONS), { kind: 'refused', policy: 'web', message });
   const noRoom = reasons.map((it) => ({ ...it, reason: 'RevisionsTooLarge' }));
   assert.equal(inject(pod, [{ ...policy, status: { reasons: noRoom } }], OPTIONS).kind, 'refused');
   assert.equal(inject(pod, [{ ...policy, status: { reasons, stableRevision: 'r1' } }], OPTIONS).kind, 'injected');
@@ -87,7 +87,7 @@ function byName<T extends { readonly name: string }>(all: readonly T[]): readonl
   return all.toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** A pod whose sidecar fills its files, and whose variables are pinned: both are of the revision that its place allows. */
+/** A pod whose sidecar fills its files, and whose variables are pinned: both are of the revision that its slot allows. */
 
 const POD = `
 metadata: { labels: { app: web } }
@@ -110,10 +110,10 @@ async function made(pod: Pod, restartOn: object): Promise<Pod> {
   assert.equal(injection.kind, 'injected', JSON.stringify(injection));
   if (injection.kind !== 'injected') return pod;
   assert.ok(hasSidecarOf(policy, injection.pod));
-  const places = openPlaces({ now: () => 0, newPlace: () => 'p-1' });
+  const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
   const stable = { revision: 'r1', sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const] };
-  places.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
-  const pin = openPinning({ askPlace: () => places.take('web'), newPlace: () => 'p-1' });
+  slots.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
+  const pin = createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
   const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
   assert.equal(pinning.kind, 'pinned', JSON.stringify(pinning));
   return pinning.kind === 'pinned' ? pinning.pod : pod;
@@ -132,7 +132,7 @@ test('the webhook may be asked again', async () => {
 
 test('a variable of a source is refused, unless the policy restarts pods for it', () => {
   const injection = inject(parse(POD), [policyOf({ keys: ['listen.conf'] })], OPTIONS);
-  assert.match(injection.kind === 'refused' ? injection.because : '', /variables never change .*, or set handle.restartOn.variables$/);
+  assert.match(injection.kind === 'refused' ? injection.message : '', /variables never change .*, or set handle.restartOn.variables$/);
 });
 
 test('a variable of a key that the policy does not take stays as it is', async () => {
@@ -144,10 +144,10 @@ test('a variable of a key that the policy does not take stays as it is', async (
   const pod: Pod = parse(POD);
   const injection = inject({ ...pod, spec: { ...pod.spec, volumes } }, [policy], OPTIONS);
   assert.ok(injection.kind === 'injected');
-  const places = openPlaces({ now: () => 0, newPlace: () => 'p-1' });
+  const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
   const stable = { revision: 'r1', sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const] };
-  places.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
-  const pin = openPinning({ askPlace: () => places.take('web'), newPlace: () => 'p-1' });
+  slots.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
+  const pin = createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
   const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
   assert.deepEqual(pinning.kind === 'pinned' && refsIn(pinning.pod), ['ConfigMap/web', PINNED]);
 });
@@ -161,7 +161,7 @@ test('pods of a template whose first one did not start with the sidecar come wit
       at: '2026-11-24T22:41:07Z',
       verdict,
       cause: 'NotStarted' as const,
-      because: 'the pod did not start',
+      message: 'the pod did not start',
     };
     const ownerReferences = [{ kind: 'ReplicaSet', name: template, controller: true }];
     const pod: Pod = {
@@ -174,7 +174,7 @@ test('pods of a template whose first one did not start with the sidecar come wit
     return inject(pod, [{ ...policy, status: { exemptions: [exemption] } }], OPTIONS);
   };
   const refused = answerTo('web-1a', 'Trying');
-  assert.match(refused.kind === 'refused' ? refused.because : refused.kind, /^with the sidecar the pod did not start/);
+  assert.match(refused.kind === 'refused' ? refused.message : refused.kind, /^with the sidecar the pod did not start/);
   assert.equal(answerTo('web-1a', 'Proved').kind, 'refused');
   assert.equal(answerTo('web-1a', 'Cleared').kind, 'injected');
   assert.equal(answerTo('web-2b', 'Proved').kind, 'injected');

@@ -21,13 +21,13 @@ export type { InjectOptions } from './sidecar-container.ts';
 
 export type Injection =
   /** The pod stays as it is, and that is as it should be. */
-  | { readonly kind: 'none'; readonly because: string }
+  | { readonly kind: 'none'; readonly message: string }
   /** A policy reloads the pod, but the sidecar cannot own its files. */
-  | { readonly kind: 'refused'; readonly policy: string; readonly because: string }
+  | { readonly kind: 'refused'; readonly policy: string; readonly message: string }
   | { readonly kind: 'injected'; readonly policy: string; readonly pod: Pod };
 
 /** A pod has at most so many, for the oldest policies that reload it. */
-const MOST_SIDECARS = 8;
+const MAX_SIDECARS = 8;
 
 const JOB =
   'the pod has restartPolicy Never or OnFailure, like a Job pod: it reads its ConfigMaps and Secrets directly, and is never reloaded';
@@ -39,14 +39,14 @@ const JOB =
  */
 export function injectEach(pod: Pod, policies: readonly ReloadPolicy[], options: InjectOptions): readonly [Injection, ...Injection[]] {
   const labels = pod.metadata?.labels ?? {};
-  if (labels[INJECT_LABEL] === 'false') return [{ kind: 'none', because: `the label ${INJECT_LABEL} is "false"` }];
+  if (labels[INJECT_LABEL] === 'false') return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
   const claims = claimsOf(labels, policies);
   const replacing = claims.find(isReplacing);
-  const [oldest, ...others] = claims.filter((policy) => !isReplacing(policy)).slice(0, MOST_SIDECARS);
-  if (claims.length === 0) return [{ kind: 'none', because: 'no ReloadPolicy selects the pod' }];
-  if (oldest === undefined) return [{ kind: 'none', because: `policy ${replacing?.metadata.name} restarts pods: they need no sidecar` }];
+  const [oldest, ...others] = claims.filter((policy) => !isReplacing(policy)).slice(0, MAX_SIDECARS);
+  if (claims.length === 0) return [{ kind: 'none', message: 'no ReloadPolicy selects the pod' }];
+  if (oldest === undefined) return [{ kind: 'none', message: `policy ${replacing?.metadata.name} restarts pods: they need no sidecar` }];
 
-  if (isJob(pod.spec)) return [{ kind: 'none', because: JOB }];
+  if (isJob(pod.spec)) return [{ kind: 'none', message: JOB }];
 
   const contestedFor = contestedIn(
     pod,
@@ -90,10 +90,10 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
   const { name } = policy.metadata;
   const container = sidecarOf(policy)(sidecarsOf(pod)) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
   const found = foundIn(pod, container);
-  if (found.kind === 'byHand') return { kind: 'none', because: `the manifest has the container ${container} already, written by hand` };
+  if (found.kind === 'byHand') return { kind: 'none', message: `the manifest has the container ${container} already, written by hand` };
 
   const sources = sourcesOf(policy.spec.sources);
-  const refused = (because: string): Injection => ({ kind: 'refused', policy: name, because });
+  const refused = (message: string): Injection => ({ kind: 'refused', policy: name, message });
   const lost =
     lostIn(pod, sources, contested) ?? (found.kind === 'injected' ? null : (tooLargeFor(policy) ?? exemptedBy(policy, pod, 'sidecar')));
   if (lost !== null) return refused(lost);
@@ -107,10 +107,10 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
     logins: loginsFor(policy.spec),
     writes: writtenFor(handle),
   };
-  const because = refusalOf({ ...own, pod: ownPart, handle, found, operator: options.operator });
-  if (because !== null) return refused(because);
+  const message = refusalOf({ ...own, pod: ownPart, handle, found, operator: options.operator });
+  if (message !== null) return refused(message);
   const identity = identityOf(ownPart, handle, (each) => userSeen(policy, pod, each));
-  if (identity.kind === 'refused') return refused(identity.because);
+  if (identity.kind === 'refused') return refused(identity.message);
   const unshared = unsharedIn(ownPart, handle);
   if (unshared !== null) return refused(unshared);
   const signals = targetOf(handle) !== null;

@@ -78,7 +78,7 @@ for (const [many, spec] of Object.entries(pods)) {
     const pod = { metadata: { labels: { app: 'web' } }, spec };
     const injection = inject(pod, [policy], OPTIONS);
     if (injection.kind === 'injected') patchOf(pod, injection.pod);
-    else assert.match(injection.because, /^the pod's volumes and mounts are \d+ KiB of JSON, and 256 is the most/);
+    else assert.match(injection.message, /^the pod's volumes and mounts are \d+ KiB of JSON, and 256 is the most/);
   });
 }
 
@@ -113,7 +113,7 @@ test('what does not fit into a variable is said, and the sidecar is not left una
   assert.deepEqual(inject({ metadata: { labels: { app: 'web' } }, spec: { containers: [app], volumes } }, [policy], OPTIONS), {
     kind: 'refused',
     policy: 'web',
-    because:
+    message:
       "the sidecar's list of the pod's volumes is 153 KiB, and an environment variable holds at most 127 KiB: mount whole folders, without items",
   });
 });
@@ -161,6 +161,6 @@ test('a pod with 50,000 references is pinned to 64 sources with long names of da
     digest: 'f'.repeat(16),
   }));
   const envFrom = [...Array(50_000).fill('x-0123456789abcdef'), sources[0]?.name].map((name: string) => ({ configMapRef: { name } }));
-  const pod = pinned({ spec: { containers: [{ name: 'app', envFrom }] } }, { revision: 'r1', place: 'p', sources });
+  const pod = pinned({ spec: { containers: [{ name: 'app', envFrom }] } }, { revision: 'r1', slot: 'p', sources });
   assert.equal(pod?.spec.containers[0]?.envFrom?.at(-1)?.configMapRef?.name, `${sources[0]?.name}-${'f'.repeat(16)}`);
 });

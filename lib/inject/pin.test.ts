@@ -6,7 +6,7 @@ import { pinned } from './pin.ts';
 const web = { kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const;
 const login = { kind: 'Secret', name: 'login', digest: 'bbbbbbbbbbbbbbbb' } as const;
 const absent = { kind: 'ConfigMap', name: 'extra' } as const;
-const revision = { revision: 'cccccccccccccccc', sources: [web, login, absent], place: 'p-1' };
+const revision = { revision: 'cccccccccccccccc', sources: [web, login, absent], slot: 'p-1' };
 
 const POD = `
 metadata: { labels: { app: web } }

@@ -2,7 +2,7 @@ import { allContainers, type Container, type EnvFrom, type EnvVar, type Pod, typ
 import type { SourceKind } from '../sources/content.ts';
 import { optionalIn, referencesIn, type Referring } from '../kube/references.ts';
 import { isPin, pinnedName, type SourceRef, stableName, stableNameFor, withoutDigest } from '../sources/revisions.ts';
-import { PLACE_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
+import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Renewed } from '../sources/read.ts';
 import { sourceIn } from './filled-volumes.ts';
@@ -14,7 +14,7 @@ export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 export type Pinned = {
   readonly revision: string;
   readonly sources: readonly SourceRef[];
-  readonly place: string;
+  readonly slot: string;
   /** What machines renew. The pod reads it live, and remembers what it started with. */
   readonly renewed?: readonly Renewed[] | undefined;
   /** The policy's sidecar fills the pod's files: the sidecar then starts on this revision in place of `<source>-stable`. */
@@ -25,7 +25,7 @@ export type Pinned = {
  * Pins a pod to one revision: its volumes and variables refer to the revision's immutable objects in place of the sources. The kubelet mounts them as any other.
  * A copy of a pinned pod is pinned again. Null where the pod refers to no source.
  */
-export function pinned(pod: Pod, { revision, sources, place, renewed = [], sidecar }: Pinned): Pod | null {
+export function pinned(pod: Pod, { revision, sources, slot, renewed = [], sidecar }: Pinned): Pod | null {
   const refersTo = new Set(referencesIn(pod.spec as Referring));
   const optional = new Set(optionalIn(pod.spec as Referring));
   const namesOf = (source: SourceRef): readonly string[] => {
@@ -50,7 +50,7 @@ export function pinned(pod: Pod, { revision, sources, place, renewed = [], sidec
   const annotations = {
     ...pod.metadata?.annotations,
     [REVISION_ANNOTATION]: revision,
-    [PLACE_ANNOTATION]: place,
+    [SLOT_ANNOTATION]: slot,
     ...(startsWith.length > 0 && { [RENEWED_ANNOTATION]: startsWith.join(',') }),
   };
   return { ...(renamed ?? pod), metadata: { ...pod.metadata, annotations } };
@@ -117,12 +117,12 @@ function withSecretName(secretName: string | undefined): { readonly secretName?:
 /** Why a pod cannot be pinned; null where it can. A source with `keys` is kept with these keys only, and the pod must read no others. */
 export function unkeptIn(pod: Pod, sources: readonly Source[]): string | null {
   for (const volume of pod.spec.volumes ?? []) {
-    const because = lacking(volume, sources);
-    if (because !== null) return because;
+    const message = lacking(volume, sources);
+    if (message !== null) return message;
   }
   for (const container of allContainers(pod)) {
-    const because = variableIn(container, sources);
-    if (because !== null) return because;
+    const message = variableIn(container, sources);
+    if (message !== null) return message;
   }
   return null;
 }

@@ -12,10 +12,10 @@ export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: re
   const shared = pods.filter(({ labels }) => matches(spec.targets.selector, labels));
   const [first] = shared;
   if (first === undefined) return null;
-  const because = (pod: Pod, what: string) => `conflict: pod ${pod.name} ${what}. This policy rolls out nothing`;
+  const message = (pod: Pod, what: string) => `conflict: pod ${pod.name} ${what}. This policy rolls out nothing`;
   if (isReplacing(older) && isReplacing(policy))
-    return because(first, `is replaced by the older policy ${metadata.name}, which rolls out the sources of both`);
-  if (replacesPods(older) && replacesPods(policy)) return because(first, `is replaced by the older policy ${metadata.name} too`);
+    return message(first, `is replaced by the older policy ${metadata.name}, which rolls out the sources of both`);
+  if (replacesPods(older) && replacesPods(policy)) return message(first, `is replaced by the older policy ${metadata.name} too`);
 
   const [ofOlder, ofPolicy] = [sidecarOf(older), sidecarOf(policy)];
   const sources = sourcesOf(policy.spec.sources);
@@ -26,8 +26,8 @@ export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: re
     // With a sidecar of its own it has volumes of its own.
     const source = container === null || isOne ? both.find(isShownIn(pod)) : undefined;
     if (source !== undefined)
-      return because(pod, `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${metadata.name}`);
-    if (isOne) return because(pod, `has one sidecar, and it belongs to the older policy ${metadata.name}: recreate the pod`);
+      return message(pod, `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${metadata.name}`);
+    if (isOne) return message(pod, `has one sidecar, and it belongs to the older policy ${metadata.name}: recreate the pod`);
   }
   return null;
 }

@@ -19,10 +19,10 @@ type Asked = { readonly request: number; readonly limit: number | null };
 export function resourcesFor(pod: Pod, filled: readonly FilledVolume[], files: number, bounds: ContainerBounds): Resources {
   // The pod has resources as a whole. The requests of its containers have to fit into these.
   if (pod.spec.resources !== undefined) return {};
-  const most = PROGRAM_MIB + roomFor(files) * timesShown(filled);
+  const max = PROGRAM_MIB + roomFor(files) * timesShown(filled);
   const isFixed = isGuaranteed(pod);
   const cpu = withinBounds({ request: isFixed ? CPU : 5, limit: isFixed || hasCpuLimits(pod) ? CPU : null }, bounds.cpu, CPU);
-  const memory = withinBounds({ request: isFixed ? most : 24, limit: most }, bounds.memory, most);
+  const memory = withinBounds({ request: isFixed ? max : 24, limit: max }, bounds.memory, max);
   return {
     requests: { cpu: `${cpu.request}m`, memory: `${memory.request}Mi` },
     limits: { memory: `${memory.limit}Mi`, ...(cpu.limit !== null && { cpu: `${cpu.limit}m` }) },
@@ -33,21 +33,21 @@ export function resourcesFor(pod: Pod, filled: readonly FilledVolume[], files: n
 function withinBounds({ request, limit }: Asked, { min = 0, max = Infinity, ratio = Infinity }: Bounds = {}, usual: number): Asked {
   const wanted = limit ?? (max < Infinity || ratio < Infinity ? usual : null);
   if (wanted === null) return { request: Math.max(request, min), limit: null };
-  const most = Math.min(max, Math.max(min, wanted));
-  return { request: Math.min(most, Math.max(request, min, Math.ceil(most / ratio))), limit: most };
+  const highest = Math.min(max, Math.max(min, wanted));
+  return { request: Math.min(highest, Math.max(request, min, Math.ceil(highest / ratio))), limit: highest };
 }
 
 /** How often the most shown source is shown. Files in memory count as the sidecar's memory, and a source in two volumes is there twice. */
 function timesShown(filled: readonly FilledVolume[]): number {
   const times = new Map<string, number>();
-  let most = 0;
+  let max = 0;
   for (const { sources } of filled)
     for (const { source } of sources) {
       const now = (times.get(source) ?? 0) + 1;
       times.set(source, now);
-      most = Math.max(most, now);
+      max = Math.max(max, now);
     }
-  return most;
+  return max;
 }
 
 function hasCpuLimits(pod: Pod): boolean {

@@ -41,8 +41,8 @@ export function readOnceIn({ pod, sources, handle, found }: Question): string | 
       if (handleKind?.kind.swapTells)
         return `${part}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the folder whole`;
     }
-    const because = handle.restartOn?.variables ? null : variableIn({ name, ...container }, sources);
-    if (because !== null) return because;
+    const message = handle.restartOn?.variables ? null : variableIn({ name, ...container }, sources);
+    if (message !== null) return message;
   }
   return null;
 }
@@ -86,8 +86,8 @@ export function unshownIn({ pod: { spec }, sources, found }: Question): string |
   if (volumes.length === 0 && found.kind !== 'injected')
     return `no volume of the pod shows a source of its policy (${sources.map(wordFor).join(', ')}): mount one, or let the policy not select the pod`;
   for (const volume of volumes) {
-    const because = mixed(volume, sources) ?? lacking(volume, sources);
-    if (because !== null) return because;
+    const message = mixed(volume, sources) ?? lacking(volume, sources);
+    if (message !== null) return message;
   }
   return null;
 }

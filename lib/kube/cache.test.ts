@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Change, openCache, openMade, openOnce } from './cache.ts';
+import { type Change, createCache, createMade, createOnce } from './cache.ts';
 
 const object = (name: string, version: string, uid = `uid-of-${name}`) => ({
   metadata: { name, namespace: 'shop', uid, resourceVersion: version },
@@ -8,7 +8,7 @@ const object = (name: string, version: string, uid = `uid-of-${name}`) => ({
 
 function start() {
   const told: Change<string>[] = [];
-  const cache = openCache(
+  const cache = createCache(
     ({ metadata }: ReturnType<typeof object>) => `${metadata.uid}@${metadata.resourceVersion}`,
     (change) => told.push(change),
   );
@@ -71,7 +71,7 @@ test('a list of one namespace has no object of another, nor of one whose name be
 
 test('what is kept of an object may go on from what was kept before, of the same uid alone', () => {
   const versions = ({ metadata }: ReturnType<typeof object>, before: readonly string[] = []) => [...before, metadata.resourceVersion];
-  const cache = openCache<ReturnType<typeof object>, readonly string[]>(versions, () => {});
+  const cache = createCache<ReturnType<typeof object>, readonly string[]>(versions, () => {});
   cache.put(object('a', '1'));
   cache.put(object('a', '2'));
   assert.deepEqual(cache.get('shop/a'), ['1', '2']);
@@ -82,7 +82,7 @@ test('what is kept of an object may go on from what was kept before, of the same
 const labels = (app: string) => ({ labels: { app }, name: 'web' });
 
 test('two objects that say the same have one value for it, and each its own for the rest', () => {
-  const once = openOnce();
+  const once = createOnce();
   const [a, b, c] = ['web', 'web', 'api'].map((app) => once(labels(app), 'labels'));
   assert.equal(a?.labels, b?.labels);
   assert.deepEqual([a, c], [labels('web'), labels('api')]);
@@ -90,21 +90,21 @@ test('two objects that say the same have one value for it, and each its own for 
 });
 
 test('the same text is the same in each field, and a text is never taken for the list that it spells', () => {
-  const once = openOnce();
+  const once = createOnce();
   const list = once({ of: ['a'] as readonly string[] }, 'of');
   assert.equal(once({ of: ['a'] as readonly string[] }, 'of').of, list.of);
   assert.equal(once({ of: '["a"]' }, 'of').of, '["a"]');
 });
 
 test('a field that is absent or null stays so', () => {
-  const once = openOnce();
+  const once = createOnce();
   const pod: { node: string | null; owner?: string } = { node: null };
   assert.deepEqual(once(pod, 'node'), { node: null });
   assert.equal('owner' in once(pod, 'owner'), false);
 });
 
 test('of what was not met lately nothing is kept, however much of it there is; what is met again and again stays', () => {
-  const once = openOnce(2);
+  const once = createOnce(2);
   const first = once(labels('web'), 'labels').labels;
   for (const app of ['a', 'b', 'c']) {
     once(labels(app), 'labels');
@@ -115,7 +115,7 @@ test('of what was not met lately nothing is kept, however much of it there is; w
 });
 
 test('what was made is known for as long as the watch may be late, and forgotten with the next that is made', () => {
-  const made = openMade();
+  const made = createMade();
   made.add('a', 1_000);
   made.add('b', 2_000);
   assert.deepEqual([made.isRecent('a', 5_999), made.isRecent('a', 6_000), made.isRecent('c', 2_000)], [true, false, false]);

@@ -27,7 +27,7 @@ type Kept<T> = { readonly uid: string; readonly version: string; readonly object
  * The stripped objects of one reflector. An object that comes again with the same uid and resourceVersion is no change. `before`: what was kept of the same
  * object.
  */
-export function openCache<R extends KubeObject, T>(strip: (object: R, before?: T) => T, tell: (change: Change<T>) => void): Cache<R, T> {
+export function createCache<R extends KubeObject, T>(strip: (object: R, before?: T) => T, tell: (change: Change<T>) => void): Cache<R, T> {
   // By namespace, then by key, so that a namespace is listed without a look at all others.
   const kept = new Map<string, Map<string, Kept<T>>>();
   const find = (key: string) => kept.get(namespaceOf(key))?.get(key);
@@ -86,7 +86,7 @@ const MET_LATELY = 500;
 const MET_CHARS = 500_000;
 
 /** Values are compared as JSON, and must not be changed. A value is freed with the last object that has it. */
-export function openOnce(metLately = MET_LATELY): Once {
+export function createOnce(metLately = MET_LATELY): Once {
   let met = new Map<string, unknown>();
   let before = new Map<string, unknown>();
   let chars = 0;
@@ -118,7 +118,7 @@ export type Made = {
 
 const WATCH_MS = 5_000;
 
-export function openMade(): Made {
+export function createMade(): Made {
   const made = new Map<string, number>();
   return {
     isRecent: (key, now) => now < (made.get(key) ?? Number.NEGATIVE_INFINITY) + WATCH_MS,

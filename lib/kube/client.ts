@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { type Credentials, findCredentials } from './credentials.ts';
 import { isKube } from './errors.ts';
 import { answerOf, type CallOptions, streamOf } from './exchange.ts';
-import { openTransport, type Sent } from './transport.ts';
+import { createTransport, type Sent } from './transport.ts';
 
 export type { CallOptions, Query } from './exchange.ts';
 
@@ -15,7 +15,7 @@ export type ConnectOptions = {
   readonly server?: string | undefined;
   /** For one call from first to last byte. */
   readonly timeoutMs?: number | undefined;
-  /** `mostWeight` of each list that names none. Set it in a program that reads the objects of all tenants. */
+  /** `maxWeight` of each list that names none. Set it in a program that reads the objects of all tenants. */
   readonly listWeight?: number | undefined;
 };
 
@@ -61,7 +61,7 @@ export async function connect(options: ConnectOptions): Promise<Kube> {
 }
 
 export function connectAs(credentials: Credentials, options: ConnectOptions): Kube {
-  const transport = openTransport(credentials, `${FIELD_MANAGER}/${options.version}`);
+  const transport = createTransport(credentials, `${FIELD_MANAGER}/${options.version}`);
   const timeoutMs = options.timeoutMs ?? 10_000;
 
   const bounded = (given: CallOptions = {}) => ({ ...given, timeoutMs: given.timeoutMs ?? timeoutMs });
@@ -73,7 +73,7 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
     namespace: credentials.namespace,
     get: (path, given) => call<never>('GET', path, given).catch(nullWhereMissing),
     list: async <T>(path: string, given?: CallOptions) => {
-      const list = await answerOf<List<T>>(transport, bounded({ mostWeight: options.listWeight, ...given }), {
+      const list = await answerOf<List<T>>(transport, bounded({ maxWeight: options.listWeight, ...given }), {
         method: 'GET',
         path,
         as: 'PartialObjectMetadataList',

@@ -13,7 +13,7 @@ export type Container = {
 };
 
 /** More of them are no news: a policy forgives 100 restarts at most. */
-const MOST_STARTS = 101;
+const MAX_STARTS = 101;
 
 export type ContainerStatus = {
   readonly name: string;
@@ -52,7 +52,7 @@ export function startsOf(states: readonly (ContainerState | undefined)[], before
   return [...new Set([...before, ...told])]
     .filter((at) => at > 0)
     .sort((a, b) => a - b)
-    .slice(-MOST_STARTS);
+    .slice(-MAX_STARTS);
 }
 
 /** A pod may have 20,000 containers: none is looked for in a list of them. */
@@ -65,7 +65,7 @@ export type Trouble = {
   /** `ended`: a container ended. `config`: one cannot start, and its config can be the reason. `outside`: it cannot, such as a missing node or image. */
   readonly cause: 'ended' | 'config' | 'outside';
   /** Without a word of the app: `container app ended with exit code 1`. */
-  readonly because: string;
+  readonly message: string;
   /** What the app, or the kubelet, said. It may quote the config; null where nothing was said. */
   readonly words: string | null;
   /** The image of our own sidecar is not there. */
@@ -101,7 +101,7 @@ const WORDS_MAX = 120;
 /** Null while the pod runs, or is only starting. */
 export function troubleOf({ conditions = [], initContainerStatuses = [], containerStatuses = [] }: Troubled): Trouble | null {
   const unscheduled = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
-  if (unscheduled) return { cause: 'outside', because: `no node takes it (${unscheduled.reason})`, words: said(unscheduled.message) };
+  if (unscheduled) return { cause: 'outside', message: `no node takes it (${unscheduled.reason})`, words: said(unscheduled.message) };
   const troubles = [...initContainerStatuses, ...containerStatuses].flatMap((status) => inContainer(status) ?? []);
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;
 }
@@ -111,17 +111,17 @@ function inContainer({ name, state, lastState }: Status): Trouble | null {
   if (waiting && IMAGE.has(waiting.reason ?? ''))
     return {
       cause: 'outside',
-      because: `the image of container ${name} is not there (${waiting.reason})`,
+      message: `the image of container ${name} is not there (${waiting.reason})`,
       words: said(waiting.message),
       ...(isSidecar(name) && { isSidecar: true }),
     };
   const ended = state?.terminated ?? (waiting ? lastState?.terminated : undefined);
   if (ended && ended.exitCode !== 0) {
     const why = ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
-    return { cause: 'ended', because: `container ${name} ended with exit code ${ended.exitCode}${why}`, words: said(ended.message) };
+    return { cause: 'ended', message: `container ${name} ended with exit code ${ended.exitCode}${why}`, words: said(ended.message) };
   }
   if (!waiting || USUAL.has(waiting.reason) || SLOW_CACHE.test(waiting.message ?? '')) return null;
-  return { cause: 'config', because: `container ${name} does not start (${waiting.reason})`, words: said(waiting.message) };
+  return { cause: 'config', message: `container ${name} does not start (${waiting.reason})`, words: said(waiting.message) };
 }
 
 /** On one line, and nothing that steers a terminal. */

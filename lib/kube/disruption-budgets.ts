@@ -17,11 +17,11 @@ export type RawBudget = KubeObject & {
 };
 
 /** The largest selector. Each pod is compared with every budget of its namespace, so that takes time. A policy has the same limit. */
-const MOST_CONDITIONS = 100;
+const MAX_CONDITIONS = 100;
 
 /** A budget whose selector is too large counts as one that covers all pods, and lets none be disrupted. */
 export function stripBudget({ metadata, spec, status }: RawBudget): DisruptionBudget {
-  if (conditionsIn(spec?.selector ?? {}) > MOST_CONDITIONS)
+  if (conditionsIn(spec?.selector ?? {}) > MAX_CONDITIONS)
     return { name: metadata.name, namespace: metadata.namespace ?? '', selector: {}, left: 0 };
   // The controller's count is of no use until it is for the present spec.
   const isCounted = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);

@@ -4,7 +4,7 @@ import { backoffMs, isExpired, KubeError, outageOf, refusalOf, type Status } fro
 
 const status = (code: number, reason: string, rest: Partial<Status> = {}): Status => ({ kind: 'Status', code, reason, ...rest });
 
-for (const [http, body, kind, reason, because] of [
+for (const [http, body, kind, reason, message] of [
   [409, status(409, 'Conflict'), 'refusal', 'Conflict', 'another write was faster'],
   [422, status(422, 'Invalid', { details: {} }), 'refusal', 'Conflict', 'the object is not what a JSON patch tests'],
   [422, status(422, 'Invalid', { details: { name: 'a', causes: [] } }), 'refusal', 'Invalid', 'the object breaks its schema'],
@@ -15,7 +15,7 @@ for (const [http, body, kind, reason, because] of [
   [404, status(404, 'NotFound', { details: { name: 'a' } }), 'refusal', 'NotFound', 'that object is missing'],
   [404, null, 'refusal', 'UnknownKind', 'the CRD is not installed'],
 ] as const) {
-  test(`HTTP ${http} with reason ${body?.reason ?? 'none'} is a ${kind} '${reason}', since ${because}`, () => {
+  test(`HTTP ${http} with reason ${body?.reason ?? 'none'} is a ${kind} '${reason}', since ${message}`, () => {
     const error = refusalOf('GET /api/v1/pods/a', http, body);
     assert.deepEqual([error.kind, error.status, error.reason], [kind, http, reason]);
   });

@@ -11,7 +11,7 @@ export type Reason =
   | 'Gone'
   | 'TooManyRequests'
   | 'Timeout'
-  /** Our own: the answer is over `mostWeight`. */
+  /** Our own: the answer is over `maxWeight`. */
   | 'TooHeavy'
   | (string & {});
 

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { KubeError, outageOf, refusalOf, type Status } from './errors.ts';
-import { openWeighing } from './json-weight.ts';
+import { createWeighing } from './json-weight.ts';
 import type { Sent, Transport } from './transport.ts';
 
 export type CallOptions = {
@@ -10,7 +10,7 @@ export type CallOptions = {
   readonly signal?: AbortSignal | undefined;
   readonly timeoutMs?: number | undefined;
   /** In bytes, by `weighJson`. A heavier answer is not parsed: KubeError 'TooHeavy'. */
-  readonly mostWeight?: number | undefined;
+  readonly maxWeight?: number | undefined;
 };
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -33,18 +33,18 @@ export async function answerOf<T>(transport: Transport, options: Bounded, asked:
       over: 'call',
       signal,
     });
-    const text = await (options.mostWeight === undefined ? response.body.text() : readUpTo(options.mostWeight, response.body, what));
+    const text = await (options.maxWeight === undefined ? response.body.text() : readUpTo(options.maxWeight, response.body, what));
     if (response.statusCode >= 400) throw refusalOf(what, response.statusCode, statusOf(text), headerOf(response.headers['retry-after']));
     return parsed<T>(what, text);
   });
 }
 
-async function readUpTo(mostWeight: number, body: AsyncIterable<Buffer>, what: string): Promise<string> {
+async function readUpTo(maxWeight: number, body: AsyncIterable<Buffer>, what: string): Promise<string> {
   const pieces: Buffer[] = [];
-  const weigh = openWeighing();
+  const weigh = createWeighing();
   for await (const piece of body) {
-    if (weigh(piece) > mostWeight)
-      throw new KubeError(`${what}: the answer needs more than ${mostWeight} bytes of memory`, { status: null, reason: 'TooHeavy' });
+    if (weigh(piece) > maxWeight)
+      throw new KubeError(`${what}: the answer needs more than ${maxWeight} bytes of memory`, { status: null, reason: 'TooHeavy' });
     pieces.push(piece);
   }
   return Buffer.concat(pieces).toString();

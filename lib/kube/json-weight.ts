@@ -9,11 +9,11 @@ const [ZERO, NINE] = [0x30, 0x39];
 
 /** About how many bytes of memory a JSON text takes when it is parsed. Its length does not tell: a megabyte of `{},` takes twenty. */
 export function weighJson(json: Uint8Array): number {
-  return openWeighing()(json);
+  return createWeighing()(json);
 }
 
 /** The same for a text that comes in pieces. Answers with the weight of all pieces so far. */
-export function openWeighing(): (piece: Uint8Array) => number {
+export function createWeighing(): (piece: Uint8Array) => number {
   let weight = 0;
   let place: 'outside' | 'first' | 'inside' | 'escaped' = 'outside';
   let mayBeIndex = false;

@@ -10,7 +10,7 @@ export type ElectOptions = {
   /** The pod's name; a random part is added for each process. */
   readonly identity: string;
   readonly durations?: Durations;
-  /** We lead from now on. `transitions`: the number of this reign, which only grows. `signal`: aborts when the reign ends. */
+  /** We lead from now on. `transitions`: the number of this leadership, which only grows. `signal`: aborts when the leadership ends. */
   readonly onLead: (transitions: number, signal: AbortSignal) => void;
   /** We lead no more. The Lease is released when this has resolved, so that work under way can end first. */
   readonly onLost: () => void | Promise<void>;
@@ -35,7 +35,7 @@ export type Seat = ElectOptions & {
   readonly path: string;
   readonly identity: string;
   readonly durations: Durations;
-  reign: Reign | null;
+  leadership: Reign | null;
   holder: string | null;
   /** Ends the wait for the next look. */
   wake: () => void;
@@ -53,14 +53,14 @@ export type Reign = {
 
 const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
 
-export function openSeat(options: ElectOptions, durations: Durations): Seat {
+export function createSeat(options: ElectOptions, durations: Durations): Seat {
   const { namespace, name } = options;
   const identity = `${options.identity}_${randomUUID()}`;
-  return { ...options, path: pathOf(LEASES, { namespace, name }), identity, durations, reign: null, holder: null, wake: () => {} };
+  return { ...options, path: pathOf(LEASES, { namespace, name }), identity, durations, leadership: null, holder: null, wake: () => {} };
 }
 
 /** `askedAt`: when the write began, since the server may count from then on. */
-export function openReign({ durations }: Seat, lease: Lease, askedAt: number): Reign {
+export function createLeadership({ durations }: Seat, lease: Lease, askedAt: number): Reign {
   const heldUntil = askedAt + durations.renewDeadlineMs;
   return { lease, transitions: lease.spec?.leaseTransitions ?? 0, heldUntil, over: new AbortController(), writing: Promise.resolve() };
 }
@@ -117,7 +117,7 @@ export function isFree({ spec = {} }: Lease, identity: string, observed: Observe
   return now - observed.at >= promisedMs;
 }
 
-/** The Lease with us as its holder. Each reign has its own number, also the second one of the same process. */
+/** The Lease with us as its holder. Each leadership has its own number, also the second one of the same process. */
 export function taken(lease: Lease, identity: string, leaseMs: number, wall: number): Lease {
   const leaseTransitions = (lease.spec?.leaseTransitions ?? 0) + 1;
   const time = microTime(wall);

@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { type TestContext, test } from 'node:test';
 import type { CallOptions, Kube } from './client.ts';
 import { elect } from './lease.ts';
-import { isHeld, type Lease, openReign, openSeat } from './lease-state.ts';
+import { isHeld, type Lease, createLeadership, createSeat } from './lease-state.ts';
 
 test('a leader whose renewal hangs has lost at its deadline, not when the call ends', { timeout: 10_000 }, async (t) => {
   const { leading, election } = stand(t, { hang: true, renewDeadlineMs: 50 });
@@ -16,7 +16,7 @@ test('a leader whose renewal hangs has lost at its deadline, not when the call e
 
 test('a process that was frozen beyond its deadline does not lead, before any timer has told it', (t) => {
   const { seat } = stand(t, {});
-  const reign = (askedMsAgo: number) => openReign(seat, { metadata: { name: 'l' } }, performance.now() - askedMsAgo);
+  const reign = (askedMsAgo: number) => createLeadership(seat, { metadata: { name: 'l' } }, performance.now() - askedMsAgo);
   assert.deepEqual([isHeld(reign(0)), isHeld(reign(60_000))], [true, false]);
 });
 
@@ -90,7 +90,7 @@ function stand(t: TestContext, { hang = false, renewDeadlineMs = 60_000, work = 
     writes,
     leading: leading.promise,
     election: elect(options),
-    seat: openSeat(options, options.durations),
+    seat: createSeat(options, options.durations),
     stop: () => ours.abort(),
   };
 }

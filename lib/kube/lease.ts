@@ -7,8 +7,8 @@ import {
   type Lease,
   observe,
   type Observed,
-  openReign,
-  openSeat,
+  createLeadership,
+  createSeat,
   type Reign,
   released,
   renewed,
@@ -26,7 +26,7 @@ export type Election = {
   readonly isLeading: () => boolean;
   /** The last holder that we saw; null while there is none. */
   readonly holder: () => string | null;
-  /** Raises this reign's number to at least `transitions`, and answers with the new number. Throws where we do not lead. */
+  /** Raises this leadership's number to at least `transitions`, and answers with the new number. Throws where we do not lead. */
   readonly raise: (transitions: number) => Promise<number>;
   /** Looks at the Lease now: `hasEnded` may have another answer. */
   readonly look: () => void;
@@ -38,10 +38,10 @@ const DURATIONS: Durations = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs
 
 /** Elects one leader at a time, by the rules of client-go: each process trusts its own clock only. */
 export function elect(options: ElectOptions): Election {
-  const seat = openSeat(options, options.durations ?? DURATIONS);
+  const seat = createSeat(options, options.durations ?? DURATIONS);
   return {
     identity: seat.identity,
-    isLeading: () => isHeld(seat.reign),
+    isLeading: () => isHeld(seat.leadership),
     holder: () => seat.holder,
     raise: (transitions) => raise(seat, transitions),
     look: () => seat.wake(),
@@ -67,7 +67,7 @@ export async function campaign(seat: Seat): Promise<Reign | null> {
       seat.holder = lease?.spec?.holderIdentity ?? null;
       const hasEnded = seat.holder !== null && seat.hasEnded?.(seat.holder) === true;
       if (!lease || !observed || hasEnded || isFree(lease, seat.identity, observed, performance.now(), seat.durations.leaseMs)) {
-        return openReign(seat, await take(seat, lease), startedAt);
+        return createLeadership(seat, await take(seat, lease), startedAt);
       }
     } catch (error) {
       if (!seat.signal.aborted) explain(seat, error);
@@ -96,7 +96,7 @@ export async function rule(seat: Seat, reign: Reign): Promise<void> {
   signal.addEventListener('abort', onStop, { once: true });
   if (signal.aborted) onStop();
   const disarm = armExpiry(seat, reign);
-  [seat.reign, seat.holder] = [reign, seat.identity];
+  [seat.leadership, seat.holder] = [reign, seat.identity];
   log.info({ path, transitions: reign.transitions }, 'we lead');
   try {
     seat.onLead(reign.transitions, reign.over.signal);
@@ -105,16 +105,16 @@ export async function rule(seat: Seat, reign: Reign): Promise<void> {
     signal.removeEventListener('abort', onStop);
     disarm();
     reign.over.abort(lapsed(seat));
-    seat.reign = null;
-    log.info({ path, transitions: reign.transitions, because: String(reign.over.signal.reason) }, 'we lead no more');
+    seat.leadership = null;
+    log.info({ path, transitions: reign.transitions, message: String(reign.over.signal.reason) }, 'we lead no more');
     await seat.onLost();
     if (signal.aborted && reign.over.signal.reason === signal.reason) await release(seat, reign);
   }
 }
 
-/** Raises this reign's number. A sidecar may have seen a higher one, if the Lease was deleted or restored. */
+/** Raises this leadership's number. A sidecar may have seen a higher one, if the Lease was deleted or restored. */
 export async function raise(seat: Seat, transitions: number): Promise<number> {
-  const { reign } = seat;
+  const { leadership: reign } = seat;
   if (!isHeld(reign)) throw new Error('only the leader may raise the transitions of the Lease');
   await write(seat, reign, transitions);
   return reign.transitions;
@@ -150,7 +150,7 @@ async function swap(seat: Seat, reign: Reign, atLeast: number, tries: number): P
   }
 }
 
-/** Somebody changed or deleted the Lease. Another holder ends this reign. Any other change is kept. */
+/** Somebody changed or deleted the Lease. Another holder ends this leadership. Any other change is kept. */
 async function readAgain(seat: Seat, reign: Reign): Promise<void> {
   const options = callOptions(seat, reign.over.signal);
   const lease = await seat.kube.get<Lease>(seat.path, options);
@@ -170,7 +170,7 @@ async function readAgain(seat: Seat, reign: Reign): Promise<void> {
   }
 }
 
-/** Ends the reign at `heldUntil`, which each renewal moves. Returns how to cancel this. */
+/** Ends the leadership at `heldUntil`, which each renewal moves. Returns how to cancel this. */
 function armExpiry(seat: Seat, reign: Reign): () => void {
   let timer: NodeJS.Timeout;
   const check = () => {

@@ -8,15 +8,15 @@ export const LIST_WEIGHT = 32 << 20;
 export async function* listInPages<T>(
   kube: Pick<Kube, 'list'>,
   path: string,
-  most: number,
+  max: number,
   options: CallOptions = {},
 ): AsyncGenerator<List<T>> {
-  let limit = most;
+  let limit = max;
   let next: string | undefined;
   for (;;) {
     const query = { ...options.query, limit, continue: next };
-    const page = await kube.list<T>(path, { ...options, query, mostWeight: limit === 1 ? Infinity : LIST_WEIGHT }).catch(unlessTooHeavy);
-    limit = page === null ? Math.ceil(limit / 8) : Math.min(most, limit * 2);
+    const page = await kube.list<T>(path, { ...options, query, maxWeight: limit === 1 ? Infinity : LIST_WEIGHT }).catch(unlessTooHeavy);
+    limit = page === null ? Math.ceil(limit / 8) : Math.min(max, limit * 2);
     if (page === null) continue;
     yield page;
     next = page.metadata.continue;

@@ -76,7 +76,7 @@ export async function listPages<R extends KubeObject, T>(run: Run<R, T>): Promis
 export async function watchOnce<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
   const { state, path } = run;
   const startedAt = performance.now();
-  const watchdog = openWatchdog(run.tuning.stallMs, run.signal);
+  const watchdog = createWatchdog(run.tuning.stallMs, run.signal);
   const seen = state.version === null ? new Set<string>() : null;
   try {
     const start = state.version === null ? WATCH_LIST : { resourceVersion: state.version };
@@ -129,7 +129,7 @@ function take<R extends KubeObject, T>(run: Run<R, T>, event: WatchEvent<R>, see
 
 function skip<R extends KubeObject, T>({ state, log, path }: Run<R, T>): void {
   state.counts.garbled += 1;
-  log.error({ path, mostBytes: MAX_LINE_BYTES }, 'an object is too large to read; the watch goes on without it');
+  log.error({ path, maxBytes: MAX_LINE_BYTES }, 'an object is too large to read; the watch goes on without it');
 }
 
 function put<R extends KubeObject, T>({ cache, state, log, path }: Run<R, T>, object: R, seen: Set<string> | null): void {
@@ -152,8 +152,8 @@ function whole<R extends KubeObject, T>({ cache, state, onWhole }: Run<R, T>, se
   onWhole();
 }
 
-function interrupted(path: string, reason: string, because: string): KubeError {
-  return new KubeError(`WATCH ${path}: ${because}`, { status: null, reason });
+function interrupted(path: string, reason: string, message: string): KubeError {
+  return new KubeError(`WATCH ${path}: ${message}`, { status: null, reason });
 }
 
 /** Aborts its signal when nothing was heard for `ms`, or when `outer` aborts. */
@@ -165,7 +165,7 @@ export type Watchdog = {
   readonly end: () => void;
 };
 
-export function openWatchdog(ms: number, outer: AbortSignal): Watchdog {
+export function createWatchdog(ms: number, outer: AbortSignal): Watchdog {
   const controller = new AbortController();
   let barked = false;
   const timer = setTimeout(() => {

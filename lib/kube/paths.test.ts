@@ -5,7 +5,7 @@ import { type At, pathIn, pathOf } from './paths.ts';
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 const POLICIES = { apiVersion: 'fleetreload.dev/v1alpha1', plural: 'reloadpolicies' };
 
-for (const [resource, at, path, because] of [
+for (const [resource, at, path, message] of [
   [PODS, {}, '/api/v1/pods', 'the core group has no name'],
   [PODS, { namespace: 'shop', name: 'a' }, '/api/v1/namespaces/shop/pods/a', 'an object lives in a namespace'],
   [POLICIES, { namespace: 'shop' }, '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies', 'other groups are below /apis'],
@@ -17,7 +17,7 @@ for (const [resource, at, path, because] of [
   ],
   [PODS, { namespace: 'shop', name: 'a/../b?x' }, '/api/v1/namespaces/shop/pods/a%2F..%2Fb%3Fx', 'a name cannot leave its place'],
 ] as const) {
-  test(`a path is ${path}, since ${because}`, () => assert.equal(pathOf(resource, at), path));
+  test(`a path is ${path}, since ${message}`, () => assert.equal(pathOf(resource, at), path));
 }
 
 for (const at of [{ name: '' }, { namespace: '', name: 'a' }, { name: '..' }, { subresource: 'status' }] satisfies At[]) {

@@ -22,7 +22,7 @@ export function sidecarNameFor(policy: string): string {
 /** A label of a pod, or of a Namespace for all its pods. `true`: pods take part. `false` on a pod: it stays as it is. */
 export const INJECT_LABEL = 'fleetreload.dev/inject';
 /** An annotation of a pinned pod with its place. The pod is on the revision whose objects it refers to. */
-export const PLACE_ANNOTATION = 'fleetreload.dev/place';
+export const SLOT_ANNOTATION = 'fleetreload.dev/place';
 /** An annotation with the digests of what machines renew, as the pod started with them: `Secret/app-tls=3f2a9c01d2e4b6a8`, joined by commas. */
 export const RENEWED_ANNOTATION = 'fleetreload.dev/renewed';
 /** An annotation that says why a pod could not be pinned. */
@@ -30,7 +30,7 @@ export const UNPINNABLE_ANNOTATION = 'fleetreload.dev/unpinnable';
 /** An annotation that says why a pod got no sidecar, with a line for each policy. */
 export const LEFT_OUT_ANNOTATION = 'fleetreload.dev/left-out';
 /** The prefix that takes a pod from its ReplicaSet. It is put before the hash in the label `pod-template-hash`. */
-export const RELEASED = 'released-';
+export const DETACHED = 'released-';
 export const TEMPLATE_HASH = 'pod-template-hash';
 
 /** The scheduling gate of a pod that waits for the first one of its release. The label is there as long as the gate. */
@@ -50,9 +50,9 @@ export const LONGEST_NAME = 253;
 /** Of the reasons that the webhook writes into annotations. */
 export const LONGEST_REASON = 2_048;
 /** The app's containers. */
-export const MOST_CONTAINERS = 64;
+export const MAX_CONTAINERS = 64;
 /** This limit holds for our sidecars, and separately for the user's native sidecars. */
-export const MOST_SIDECARS = 16;
+export const MAX_SIDECARS = 16;
 
 /** The bound of a list. Each item takes memory, however short it is: 2,000 labels with 4,000 characters in all took 100 KB. */
 type Room = { readonly items: number; readonly bytes: number };

@@ -8,10 +8,10 @@ import {
   LEFT_OUT_ANNOTATION,
   LONGEST_NAME,
   LONGEST_REASON,
-  MOST_CONTAINERS,
-  MOST_SIDECARS,
-  PLACE_ANNOTATION,
-  RELEASED,
+  MAX_CONTAINERS,
+  MAX_SIDECARS,
+  SLOT_ANNOTATION,
+  DETACHED,
   RENEWED_ANNOTATION,
   SAFE_TO_EVICT,
   SIDECAR_CONTAINER,
@@ -72,7 +72,7 @@ export type Pod = {
   /** Of a pod with a sidecar: what it takes variables from, such as `ConfigMap/web/LEVEL`. Absent where there is nothing. */
   readonly variables?: readonly string[];
   /** Its config was pinned as it was made, for that place. */
-  readonly place?: string;
+  readonly slot?: string;
   /** What machines renew, with the digests that it started with, as the webhook wrote them. */
   readonly renewed?: string;
   /** Why the webhook could not pin its config. */
@@ -82,7 +82,7 @@ export type Pod = {
   /** It runs to its end, as the pods of a Job do. */
   readonly isJob?: true;
   /** Its ReplicaSet was made to let go of it, so that a successor comes while this pod still serves. */
-  readonly isReleased?: true;
+  readonly isDetached?: true;
   /** It is released, and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
   readonly isOrphan?: true;
   /** It waits for the first pod of its release, and no node has it yet. */
@@ -176,7 +176,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...sidecars,
     containers: (status?.containerStatuses ?? [])
       .filter(({ name }) => !isSidecar(name))
-      .slice(0, MOST_CONTAINERS)
+      .slice(0, MAX_CONTAINERS)
       .map((its) => containerOf(its, known)),
     ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
     ...configOf(metadata, spec, sidecars, before),
@@ -200,7 +200,7 @@ function deletionOf({ deletionTimestamp, deletionGracePeriodSeconds = 0 }: RawPo
 function sidecarsIn({ initContainers = [], containers = [] }: NonNullable<RawPod['spec']> = {}): Pick<Pod, 'managed' | 'sidecars'> {
   const names = [...initContainers, ...containers].flatMap(({ name }) => (isSidecar(name) ? name : []));
   const sidecars = names.filter((name) => name !== SIDECAR_CONTAINER);
-  return { managed: names.length > sidecars.length, ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MOST_SIDECARS) }) };
+  return { managed: names.length > sidecars.length, ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MAX_SIDECARS) }) };
 }
 
 /** Of most pods the spec says it, or that they are root: nothing is kept of these. */
@@ -210,7 +210,7 @@ function usersIn(spec: RawPod['spec'], { containerStatuses = [], initContainerSt
     const { uid = 0, gid = 0 } = its.user?.linux ?? {};
     return uid === 0 || isSidecar(its.name) ? [] : [[its.name, `${uid}:${gid}`] as const];
   });
-  return users.length === 0 ? {} : { users: Object.fromEntries(users.slice(0, MOST_CONTAINERS)) };
+  return users.length === 0 ? {} : { users: Object.fromEntries(users.slice(0, MAX_CONTAINERS)) };
 }
 
 /** Of the digests of 64 sources, with long names. A longer text is none of ours. */
@@ -229,7 +229,7 @@ function configOf(
   | 'optional'
   | 'startupMs'
   | 'variables'
-  | 'place'
+  | 'slot'
   | 'renewed'
   | 'unpinnable'
   | 'leftOut'
@@ -243,22 +243,22 @@ function configOf(
   const startupMs = startupMsIn(spec);
   const variables = before?.variables ?? (managed || sidecars.length > 0 ? boundVariables(variablesIn(spec ?? {})) : []);
   const {
-    [PLACE_ANNOTATION]: said,
+    [SLOT_ANNOTATION]: said,
     [UNPINNABLE_ANNOTATION]: unpinnable,
     [LEFT_OUT_ANNOTATION]: leftOut,
     [RENEWED_ANNOTATION]: renewed,
   } = annotations;
   // The leader gives short ones.
-  const place = said !== undefined && said.length <= LONGEST_NAME ? said : undefined;
+  const slot = said !== undefined && said.length <= LONGEST_NAME ? said : undefined;
   return {
     ...(refersTo.length > 0 && { refersTo }),
     ...(startsOn.length > 0 && { startsOn }),
     ...(optional.length > 0 && { optional }),
     ...(startupMs > 0 && { startupMs }),
     ...(variables.length > 0 && { variables }),
-    ...(place !== undefined && { place }),
+    ...(slot !== undefined && { slot }),
     ...(renewed !== undefined && sizeOfText(renewed) <= RENEWED_MAX && { renewed }),
-    ...(unpinnable !== undefined && place === undefined && { unpinnable: cut(unpinnable, LONGEST_REASON) }),
+    ...(unpinnable !== undefined && slot === undefined && { unpinnable: cut(unpinnable, LONGEST_REASON) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, LONGEST_REASON) }),
     // Once a pod is released, the annotation may be ours.
     ...((before?.saysEviction ?? (before === undefined && annotations[SAFE_TO_EVICT] !== undefined)) && { saysEviction: true }),
@@ -310,7 +310,7 @@ function healthOf(status: RawPod['status'], before?: Pod): Pick<Pod, 'readySince
 function nativeSidecarsOf(spec: RawPod['spec'], status: RawPod['status'], before?: readonly Container[]): Pick<Pod, 'nativeSidecars'> {
   const stay = (spec?.initContainers ?? [])
     .filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name))
-    .slice(0, MOST_SIDECARS);
+    .slice(0, MAX_SIDECARS);
   if (stay.length === 0) return {};
   const statuses = byName(status?.initContainerStatuses);
   const known = byName(before);
@@ -327,13 +327,13 @@ export function ownerOf({
   labels = {},
   ownerReferences = [],
   generateName = '',
-}: RawPod['metadata']): Pick<Pod, 'owner' | 'templateHash' | 'isReleased' | 'isOrphan' | 'controller'> {
-  const released = labels[TEMPLATE_HASH]?.startsWith(RELEASED) ? labels[TEMPLATE_HASH].slice(RELEASED.length) : null;
+}: RawPod['metadata']): Pick<Pod, 'owner' | 'templateHash' | 'isDetached' | 'isOrphan' | 'controller'> {
+  const detached = labels[TEMPLATE_HASH]?.startsWith(DETACHED) ? labels[TEMPLATE_HASH].slice(DETACHED.length) : null;
   const controller = controllerIn(ownerReferences);
-  // A released pod changes its controller. So its generateName tells which Deployment it belongs to.
-  if (released !== null && generateName.endsWith(`-${released}-`)) {
-    const owner = `Deployment ${generateName.slice(0, -released.length - 2)}`;
-    return { owner, templateHash: released, isReleased: true, ...(controller === undefined && { isOrphan: true }) };
+  // A detached pod changes its controller. So its generateName tells which Deployment it belongs to.
+  if (detached !== null && generateName.endsWith(`-${detached}-`)) {
+    const owner = `Deployment ${generateName.slice(0, -detached.length - 2)}`;
+    return { owner, templateHash: detached, isDetached: true, ...(controller === undefined && { isOrphan: true }) };
   }
   const { [TEMPLATE_HASH]: ofReplicaSet, 'controller-revision-hash': ofOthers } = labels;
   // A Deployment is known by the name of its ReplicaSet, which ends with the hash: what we may read are pods alone.

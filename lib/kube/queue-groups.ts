@@ -17,7 +17,7 @@ export type Lines = {
  * The next key is of the group with the fewest keys at work. Of several such groups, it is the one whose last turn is longest ago. So a group with a thousand
  * keys does not keep others waiting. `most`: keys of one group that are at work at once.
  */
-export function openLines(groupOf: (key: string) => string, most: number): Lines {
+export function createLines(groupOf: (key: string) => string, max: number): Lines {
   const lines = new Map<string, Map<string, number>>();
   const remove = (key: string): boolean => {
     const group = groupOf(key);
@@ -38,7 +38,7 @@ export function openLines(groupOf: (key: string) => string, most: number): Lines
     next: (running, rests = () => false) => {
       const atWork = new Map<string, number>();
       for (const key of running.keys()) atWork.set(groupOf(key), (atWork.get(groupOf(key)) ?? 0) + 1);
-      let [fewest, chosen] = [most, null as { readonly key: string; readonly since: number } | null];
+      let [fewest, chosen] = [max, null as { readonly key: string; readonly since: number } | null];
       for (const [group, line] of lines) {
         const count = atWork.get(group) ?? 0;
         if (count >= fewest || rests(group)) continue;
@@ -86,7 +86,7 @@ export type Allowances = {
 const LONGEST_REST_MS = 1_000;
 
 /** A group that works all the time has to rest. So others find free workers, and a free API server. */
-export function openAllowances({ share, burstMs }: Allowance): Allowances {
+export function createAllowances({ share, burstMs }: Allowance): Allowances {
   /** For each group, when its work would have ended if it had kept to its share. Past times are deleted. */
   const dueAt = new Map<string, number>();
   return {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'node:test';
 import { KubeError } from './errors.ts';
-import { openQueue, type Queue, type QueueOptions, type Time } from './queue.ts';
+import { createQueue, type Queue, type QueueOptions, type Time } from './queue.ts';
 
 test('a key that is added again while it waits is worked on once', async () => {
   const { queue, started, finish } = open({ workers: 1 });
@@ -27,7 +27,7 @@ test('a key that is added while it is worked on is worked on again after that, a
 test('work that adds its own key before it first waits is not entered twice', async () => {
   let running = 0;
   let runs = 0;
-  const queue: Queue = openQueue({
+  const queue: Queue = createQueue({
     workers: 4,
     onError: (_, error) => assert.fail(String(error)),
     work: async (key) => {
@@ -247,7 +247,7 @@ function open({ workers = 4, ...more }: Partial<Pick<QueueOptions, 'workers' | '
   const waited: number[] = [];
   const ends = new Map<string, PromiseWithResolvers<void>>();
   const { time, pass } = fakeTime();
-  const queue = openQueue({
+  const queue = createQueue({
     workers,
     ...more,
     onStart: (ms) => waited.push(ms),
@@ -309,7 +309,7 @@ function fakeTime() {
 test('work that waits for nothing lets timers and sockets have their turn between two keys', async () => {
   const order: string[] = [];
   const done = Promise.withResolvers<void>();
-  const queue = openQueue({
+  const queue = createQueue({
     workers: 1,
     work: async (key) => {
       order.push(key);
@@ -325,7 +325,7 @@ test('work that waits for nothing lets timers and sockets have their turn betwee
 
 test('work that has not begun when the queue stops does not begin', async () => {
   const begun: string[] = [];
-  const queue = openQueue({ workers: 1, work: async (key) => void begun.push(key), onError: () => {} });
+  const queue = createQueue({ workers: 1, work: async (key) => void begun.push(key), onError: () => {} });
   queue.add('a');
   await queue.stop();
   assert.deepEqual(begun, []);

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { type Allowance, openAllowances, openLines } from './queue-groups.ts';
+import { type Allowance, createAllowances, createLines } from './queue-groups.ts';
 import { backoffMs, KubeError } from './errors.ts';
 
 export type QueueOptions = {
@@ -59,11 +59,11 @@ const PACE_MS = 1_000;
 /** With more than 31 bits, setTimeout fires at once. */
 const LONGEST_MS = 2 ** 31 - 1;
 
-export function openQueue(options: QueueOptions): Queue {
+export function createQueue(options: QueueOptions): Queue {
   const { work, onError, restMs = () => 0, onStart = () => {}, workers, groups, time = REAL_TIME, random = Math.random } = options;
   const groupOf = groups?.of ?? (() => '');
-  const ready = openLines(groupOf, groups?.most ?? workers);
-  const allowances = groups?.allowance === undefined ? null : openAllowances(groups.allowance);
+  const ready = createLines(groupOf, groups?.most ?? workers);
+  const allowances = groups?.allowance === undefined ? null : createAllowances(groups.allowance);
   const running = new Map<string, Promise<void>>();
   const later = new Map<string, { readonly at: number; readonly cancel: () => void }>();
   /** Keys that must wait: after `times` failures in a row, or to rest. */

@@ -99,7 +99,7 @@ for (const [how, error] of [
 
 test('a page that is too heavy is asked for again with fewer objects', async (t) => {
   const { server, store } = start(t, { streaming: false });
-  server.mostItems = 10;
+  server.maxItems = 10;
   server.pages = [{ metadata: { resourceVersion: '5' }, items: [object('a', '1')] }];
   await store.synced;
   assert.deepEqual(
@@ -282,7 +282,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
     return watches.shift() ?? assert.fail('no watch is left');
   };
   const server = {
-    mostItems: 500,
+    maxItems: 500,
     pages: [] as List<unknown>[],
     listed,
     watched,
@@ -297,7 +297,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
       watch,
       list: async (_: string, { query }: CallOptions = {}) => {
         listed.push(query ?? {});
-        if (Number(query?.['limit']) > server.mostItems) throw new KubeError('too heavy', { status: null, reason: 'TooHeavy' });
+        if (Number(query?.['limit']) > server.maxItems) throw new KubeError('too heavy', { status: null, reason: 'TooHeavy' });
         return server.pages.shift() ?? assert.fail('no page is left');
       },
     } as Pick<Kube, 'list' | 'watch'>,

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs, isExpired, KubeError } from './errors.ts';
-import { type Change, openCache } from './cache.ts';
+import { type Change, createCache } from './cache.ts';
 import { listPages, type ReflectOptions, type Run, type State, type Tuning, watchOnce } from './list-watch.ts';
 import type { KubeObject } from './watch-events.ts';
 
@@ -52,7 +52,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
       log.error({ path, key: change.key, err: error }, 'the handler of a change failed; it is not told again');
     }
   };
-  const cache = openCache(options.strip, tell);
+  const cache = createCache(options.strip, tell);
   const run = { ...options, tuning: { ...TUNING, ...options.tuning }, cache, state, onWhole: synced.resolve };
 
   const begin = Promise.resolve(options.after).catch(() => {});

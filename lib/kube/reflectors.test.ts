@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import type { CallOptions } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
-import { openReflectors, type Place } from './reflectors.ts';
+import { createReflectors, type Place } from './reflectors.ts';
 
 test('of several namespaces each is watched by itself, and all are one copy', async (t) => {
   const { asked, watch, known } = open(t, { 'pods in shop': ['a'], 'pods in blog': ['b'] });
@@ -86,7 +86,7 @@ function open(t: TestContext, objects: Readonly<Record<string, readonly string[]
     },
   };
   const log = { debug: nothing, info: nothing, warn: nothing, error: (_: object, message: string) => said.push(message) };
-  const { watch, watchLast, ...reflectors } = openReflectors({ kube: kube as never, log: log as never, signal: ending.signal });
+  const { watch, watchLast, ...reflectors } = createReflectors({ kube: kube as never, log: log as never, signal: ending.signal });
   const of = (name: string, where: readonly Place[]) => ({
     name,
     in: where,

@@ -41,7 +41,7 @@ type Opened = {
   readonly left: Promise<unknown>;
 };
 
-export function openReflectors(base: Pick<ReflectOptions<never, never>, 'kube' | 'signal'> & { readonly log: Log }): Reflectors {
+export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube' | 'signal'> & { readonly log: Log }): Reflectors {
   const opened: Opened[] = [];
   const missing = new Map<Promise<unknown>, string>();
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from './pods.ts';
-import { isShort, openRefusals } from './refusals.ts';
+import { isShort, createRefusals } from './refusals.ts';
 import type { Workload } from './workloads.ts';
 
 const AT = Date.parse('2026-02-01T00:10:00Z');
@@ -35,16 +35,16 @@ test('a StatefulSet is stuck for the reason in its newest Event, unless it has m
         ],
       };
     },
-  } as unknown as Parameters<typeof openRefusals>[0];
+  } as unknown as Parameters<typeof createRefusals>[0];
   let now = AT;
-  const refusals = openRefusals(kube, () => now);
+  const refusals = createRefusals(kube, () => now);
   const stuck = async (pods: readonly Pod[]) => (await refusals.completed(db, pods)).stuck;
   assert.equal(await stuck([]), 'no such class');
   assert.equal(await stuck([pod(AT - 60_000)]), null);
   const fieldSelector = 'involvedObject.kind=StatefulSet,involvedObject.name=db,reason=FailedCreate';
   assert.deepEqual(
     asked,
-    [['/api/v1/namespaces/shop/events', { query: { fieldSelector, limit: 50 }, mostWeight: 1 << 20 }]],
+    [['/api/v1/namespaces/shop/events', { query: { fieldSelector, limit: 50 }, maxWeight: 1 << 20 }]],
     'asked once in 10 s, and for little',
   );
   now += 600_000;

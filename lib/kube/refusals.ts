@@ -23,9 +23,9 @@ type Newest = { readonly at: number; readonly why: ReturnType<typeof stuckFor> }
 export const LOOK_AGAIN_MS = 10_000;
 /** The controller tries again after a growing time, and Events that repeat themselves are written every 5 minutes. */
 const RECENT_MS = 600_000;
-const MOST = 1_000;
+const MAX = 1_000;
 /** A controller repeats one Event. A tenant can write thousands, of a megabyte each. */
-const LIST = { limit: 50, mostWeight: 1 << 20 };
+const LIST = { limit: 50, maxWeight: 1 << 20 };
 
 /** It could make a pod now, and has not. A StatefulSet makes the next one when the others are Ready. */
 export function isShort({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
@@ -33,7 +33,7 @@ export function isShort({ owner, wanted }: Workload, pods: readonly Pod[]): bool
   return isSilent && pods.length < wanted && pods.every(({ readySince }) => readySince !== undefined);
 }
 
-export function openRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now): Refusals {
+export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now): Refusals {
   const known = new Map<string, { readonly at: number; readonly newest: Newest | null }>();
   return {
     completed: async (workload, pods) => {
@@ -42,7 +42,7 @@ export function openRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.
       const isFresh = last !== undefined && now() < last.at + LOOK_AGAIN_MS;
       const newest = isFresh ? last.newest : await read(workload);
       if (!isFresh) {
-        if (known.size >= MOST) known.clear();
+        if (known.size >= MAX) known.clear();
         known.set(key, { at: now(), newest });
       }
       const madeAt = Math.max(0, ...pods.map(({ bornAt }) => bornAt));
@@ -56,12 +56,12 @@ export function openRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.
     try {
       const { items } = await kube.list<Refusal>(pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace }), {
         query: { fieldSelector, limit: LIST.limit },
-        mostWeight: LIST.mostWeight,
+        maxWeight: LIST.maxWeight,
       });
       const all = items.map((it) => ({ at: Date.parse(it.lastTimestamp ?? '') || 0, why: stuckFor(it.message, it.firstTimestamp) }));
       return all.toSorted((a, b) => b.at - a.at)[0] ?? null;
     } catch (error) {
-      // No pass may fail for want of an explanation: it may be one that rolls back.
+      // No reconcile may fail for want of an explanation: it may be one that rolls back.
       if (error instanceof KubeError) return null;
       throw error;
     }

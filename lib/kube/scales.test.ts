@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from './errors.ts';
-import { openScales, selects } from './scales.ts';
+import { createScales, selects } from './scales.ts';
 
 const labels = { app: 'web', tier: 'front' };
 
@@ -37,13 +37,13 @@ function anApi(selector = 'app=web') {
     if (!(path in answers)) throw new KubeError('NotFound', { status: 404 } as never);
     return answers[path] as T;
   };
-  return { asked, kube: { get } as Parameters<typeof openScales>[0] };
+  return { asked, kube: { get } as Parameters<typeof createScales>[0] };
 }
 
 test('a controller with a scale that selects the pod makes it again, and is asked for once in 30 s', async () => {
   const { asked, kube } = anApi();
   let time = 0;
-  const scales = openScales(kube, () => time);
+  const scales = createScales(kube, () => time);
   const rollout = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' };
   const workload = await scales.workloadFor({ namespace: 'shop', labels }, rollout);
   assert.deepEqual([workload?.owner, workload?.wanted, workload?.surge], ['Rollout web', 3, 0]);
@@ -57,18 +57,18 @@ test('a controller with a scale that selects the pod makes it again, and is aske
 test('a controller without a scale would not make the pod again', async () => {
   const { kube } = anApi();
   const server = { apiVersion: 'agones.dev/v1', kind: 'GameServer', name: 'match-1' };
-  assert.equal(await openScales(kube).workloadFor({ namespace: 'shop', labels }, server), null);
+  assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, server), null);
 });
 
 test('a selector with a hundred thousand values is compared with no pod', async () => {
   const { kube } = anApi(`app notin (${'a,'.repeat(100_000)}b)`);
   const rollout = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' };
-  assert.equal(await openScales(kube).workloadFor({ namespace: 'shop', labels }, rollout), null);
+  assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, rollout), null);
 });
 
 for (const apiVersion of ['v1%2Fconfigmaps', 'apps/v1?watch=true', '../api', 'apps/v1/deployments'])
   test(`the maker of a pod does not choose what the operator asks for: ${apiVersion}`, async () => {
     const { asked, kube } = anApi();
-    assert.equal(await openScales(kube).workloadFor({ namespace: 'shop', labels }, { apiVersion, kind: 'A', name: 'a' }), null);
+    assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, { apiVersion, kind: 'A', name: 'a' }), null);
     assert.deepEqual(asked, []);
   });

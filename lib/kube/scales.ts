@@ -20,13 +20,13 @@ type Known<T> = { readonly at: number; readonly value: Promise<T> };
 
 const SCALE_MS = 30_000;
 const RESOURCES_MS = 600_000;
-const MOST = 1_000;
-/** A selector is kept, and compared with each pod in each pass. Pods of a controller with a longer one are left alone. */
+const MAX = 1_000;
+/** A selector is kept, and compared with each pod in each reconcile. Pods of a controller with a longer one are left alone. */
 const LONGEST_SELECTOR = 1_024;
 /** The maker of a pod writes the apiVersion of its owner, and it becomes a part of a path. `v1%2Fconfigmaps` would list a whole cluster. */
 const API_VERSION = /^([a-z0-9][-.a-z0-9]*\/)?v[0-9][a-z0-9]*$/;
 
-export function openScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now): Scales {
+export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now): Scales {
   const scales = new Map<string, Known<Scale | null>>();
   const plurals = new Map<string, Known<ReadonlyMap<string, string>>>();
 
@@ -62,7 +62,7 @@ export function openScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now
     if (last !== undefined && now() < last.at + forMs) return last.value;
     known.delete(key);
     const [oldest] = known.keys();
-    if (known.size >= MOST && oldest !== undefined) known.delete(oldest);
+    if (known.size >= MAX && oldest !== undefined) known.delete(oldest);
     const value = read();
     known.set(key, { at: now(), value });
     // An outage is not remembered.

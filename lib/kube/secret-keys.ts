@@ -68,8 +68,8 @@ async function read(
   try {
     const secret = await kube.get<Secret>(pathOf({ apiVersion: 'v1', plural: 'secrets' }, { namespace, name }));
     if (secret === null) return `Secret ${name} is not there: make it, with the key ${key}`;
-    const because = refuses(secret);
-    if (because !== null) return because;
+    const message = refuses(secret);
+    if (message !== null) return message;
     const base64 = secret.data?.[key];
     if (base64 === undefined) return `Secret ${name} has no key ${key}`;
     const value = Buffer.from(base64, 'base64').toString('utf8').trim();

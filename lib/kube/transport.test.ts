@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import type { Credential } from './credentials.ts';
-import { openTransport } from './transport.ts';
+import { createTransport } from './transport.ts';
 
 test('a token that was refused is read again, and the new one rides on the old connections', async (t) => {
   const { ask, seen } = await start(t, [token('old'), token('new')]);
@@ -68,7 +68,7 @@ async function start(t: TestContext, credentials: (Credential | Error)[]) {
     return next;
   };
   const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  const transport = openTransport({ server: url, namespace: 'n', read }, 'fleet-reload/test');
+  const transport = createTransport({ server: url, namespace: 'n', read }, 'fleet-reload/test');
   t.after(async () => {
     await transport.close();
     server.close();

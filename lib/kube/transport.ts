@@ -23,9 +23,9 @@ export type Transport = {
 const REREAD_MS = 60_000;
 const CONNECTIONS = 8;
 /** For the TLS handshake, and for the first byte of a watch. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
-export function openTransport(credentials: Credentials, userAgent: string): Transport {
+export function createTransport(credentials: Credentials, userAgent: string): Transport {
   let session: Session | null = null;
   let renewing: Promise<Session> | null = null;
   let closed = false;
@@ -73,12 +73,12 @@ async function renew(last: Session | null, credentials: Credentials): Promise<Se
   // Requests under way end on the old ones, watches at their own end.
   if (last) void Promise.all([last.calls.close(), last.watches.close()]).catch(() => {});
   // HTTP/1.1: a stalled connection then stalls one watch, not all.
-  const connect = { ...credential.tls, allowH2: false, timeout: PATIENCE_MS, keepAlive: true, keepAliveInitialDelay: 30_000 };
+  const connect = { ...credential.tls, allowH2: false, timeout: TIMEOUT_MS, keepAlive: true, keepAliveInitialDelay: 30_000 };
   return {
     credential,
     readAt,
     calls: new Agent({ connect, allowH2: false, connections: CONNECTIONS, keepAliveTimeout: 30_000 }),
-    watches: new Agent({ connect, allowH2: false, headersTimeout: PATIENCE_MS, bodyTimeout: 0, keepAliveTimeout: 5_000 }),
+    watches: new Agent({ connect, allowH2: false, headersTimeout: TIMEOUT_MS, bodyTimeout: 0, keepAliveTimeout: 5_000 }),
   };
 }
 

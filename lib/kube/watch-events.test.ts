@@ -42,7 +42,7 @@ test('an ERROR line is what its Status says', async () => {
   });
 });
 
-for (const [line, because] of [
+for (const [line, message] of [
   ['{"type":"ADDED","object":{"data":{"password":"hunter2"', 'is no JSON object'],
   ['"hunter2"', 'is no JSON object'],
   ['null', 'is no JSON object'],
@@ -50,8 +50,8 @@ for (const [line, because] of [
   ['{"type":"ADDED","object":{"metadata":{"resourceVersion":"1"}}}', 'has no name or uid'],
   [`{"type":"RENAMED","object":{"metadata":${JSON.stringify(metadata)}}}`, 'is of no known type'],
 ] as const) {
-  test(`a line that ${because} ends the watch, and is not quoted: ${line.slice(0, 20)}`, async () => {
-    await assert.rejects(read(line), { reason: 'Garbled', message: `a watch line ${because}` });
+  test(`a line that ${message} ends the watch, and is not quoted: ${line.slice(0, 20)}`, async () => {
+    await assert.rejects(read(line), { reason: 'Garbled', message: `a watch line ${message}` });
   });
 }
 

@@ -100,7 +100,7 @@ export async function* linesOf(body: AsyncIterable<Uint8Array>, maxBytes = MAX_L
   }
 }
 
-/** The error for a watch line that cannot be read. `because` must not quote the line. */
-export function garbled(because: string): KubeError {
-  return new KubeError(`a watch line ${because}`, { status: null, reason: 'Garbled' });
+/** The error for a watch line that cannot be read. `message` must not quote the line. */
+export function garbled(message: string): KubeError {
+  return new KubeError(`a watch line ${message}`, { status: null, reason: 'Garbled' });
 }

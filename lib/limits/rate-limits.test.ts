@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openAllowance, ALLOWED, openBucket, openBuckets, openExpiring } from './rate-limits.ts';
+import { createAllowance, ALLOWED, createBucket, createBuckets, createExpiring } from './rate-limits.ts';
 import type { Pod } from '../../operator/link/authenticate.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 
 const pod = (n: number, namespace = 'shop'): Pod => ({ uid: `${namespace}-${n}`, namespace, name: `web-${n}` });
 
 test('a pod that talks and talks is over its own bounds, and nobody else is', () => {
-  const { hear } = openAllowance(turnedClock());
+  const { hear } = createAllowance(turnedClock());
   const answers = Array.from({ length: 1_000_000 }, () => hear(pod(1), 100));
   assert.equal(answers.filter((answer) => answer === null).length, 100);
   assert.equal(answers.at(-1), 'too_many_frames');
@@ -17,7 +17,7 @@ test('a pod that talks and talks is over its own bounds, and nobody else is', ()
 
 test('few large frames are too many bytes', () => {
   const clock = turnedClock();
-  const { hear } = openAllowance(clock);
+  const { hear } = createAllowance(clock);
   const large = Array.from({ length: 9 }, () => hear(pod(1), 64 * 1024));
   assert.deepEqual(large.slice(-2), [null, 'too_many_bytes']);
   clock.turn(2_000);
@@ -25,7 +25,7 @@ test('few large frames are too many bytes', () => {
 });
 
 test('a namespace whose pods all shout leaves the others what they need', () => {
-  const { hear, mayDial } = openAllowance(turnedClock());
+  const { hear, mayDial } = createAllowance(turnedClock());
   let heard = 0;
   for (let n = 0; n < 2_000; n++) for (let i = 0; i < 100; i++) if (hear(pod(n), 100) === null) heard += 1;
   assert.equal(heard, ALLOWED.namespace.frames.burst);
@@ -37,13 +37,13 @@ test('a namespace whose pods all shout leaves the others what they need', () => 
 });
 
 test('a fleet of 20,000 may say hello, ask for files and answer at once', () => {
-  const { hear } = openAllowance(turnedClock());
+  const { hear } = createAllowance(turnedClock());
   for (let n = 0; n < 20_000; n++) for (const bytes of [1_000, 600, 1_200]) assert.equal(hear(pod(n), bytes), null);
 });
 
 test('a bucket gives its burst at once, then its rate, and never more than the burst', () => {
   const clock = turnedClock();
-  const take = openBucket({ perSecond: 2, burst: 3 }, clock);
+  const take = createBucket({ perSecond: 2, burst: 3 }, clock);
   const taken = () => Array.from({ length: 10 }, () => take()).filter(Boolean).length;
   assert.equal(taken(), 3);
   clock.turn(1_000);
@@ -54,7 +54,7 @@ test('a bucket gives its burst at once, then its rate, and never more than the b
 
 test('each has its own bucket, which is full again when it was left alone for so long', () => {
   const clock = turnedClock();
-  const take = openBuckets({ perSecond: 1, burst: 3 }, clock);
+  const take = createBuckets({ perSecond: 1, burst: 3 }, clock);
   const taken = (whose: string) => Array.from({ length: 10 }, () => take(whose)).filter(Boolean).length;
   assert.deepEqual([taken('a'), taken('b'), taken('a')], [3, 3, 0]);
   clock.turn(1_000);
@@ -65,7 +65,7 @@ test('each has its own bucket, which is full again when it was left alone for so
 
 test('what is extended lives on, and keeps nobody behind it', () => {
   const clock = turnedClock();
-  const kept = openExpiring<string>(3, clock.now);
+  const kept = createExpiring<string>(3, clock.now);
   for (const key of ['a', 'b', 'c']) kept.set(key, key, clock.now() + 1_000);
   kept.extend('a', clock.now() + 5_000);
   kept.extend('nobody', clock.now() + 5_000);
@@ -83,7 +83,7 @@ test('what is extended lives on, and keeps nobody behind it', () => {
 
 test('a clock that is set back empties no bucket and fills none', () => {
   const clock = turnedClock();
-  const take = openBucket({ perSecond: 1, burst: 1 }, clock);
+  const take = createBucket({ perSecond: 1, burst: 1 }, clock);
   take();
   clock.turn(-5_000);
   assert.equal(take(), false);
@@ -93,7 +93,7 @@ test('a clock that is set back empties no bucket and fills none', () => {
 
 test('what expires is not found, and over the bound the oldest goes', () => {
   const clock = turnedClock();
-  const kept = openExpiring<number>(2, clock.now);
+  const kept = createExpiring<number>(2, clock.now);
   kept.set('a', 1, clock.now() + 1_000);
   kept.set('b', 2, clock.now() + 5_000);
   kept.set('c', 3, clock.now() + 5_000);

@@ -32,11 +32,11 @@ export type Allowance = {
 };
 
 /** A pod that is over its own limit uses up nothing of its namespace's. */
-export function openAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED): Allowance {
+export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED): Allowance {
   const of = ({ dials, frames, bytes }: Bounds) => ({
-    dials: openBuckets(dials, clock),
-    frames: openBuckets(frames, clock),
-    bytes: openBuckets(bytes, clock),
+    dials: createBuckets(dials, clock),
+    frames: createBuckets(frames, clock),
+    bytes: createBuckets(bytes, clock),
   });
   const [pods, namespaces] = [of(allowed.pod), of(allowed.namespace)];
   return {
@@ -52,7 +52,7 @@ export function openAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED
 export type Rate = { readonly perSecond: number; readonly burst: number };
 
 /** A token bucket. `take(3)` is false, and takes nothing, where three would be over the rate. */
-export function openBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now'>): (many?: number) => boolean {
+export function createBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now'>): (many?: number) => boolean {
   let level = burst;
   let at = clock.now();
   return (many = 1) => {
@@ -69,8 +69,8 @@ export function openBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now'>
 const MAX_BUCKETS = 100_000;
 
 /** A token bucket for each key. A bucket that has become full again is forgotten. */
-export function openBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (whose: string, many?: number) => boolean {
-  const known = openExpiring<(many?: number) => boolean>(MAX_BUCKETS, clock.now);
+export function createBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (whose: string, many?: number) => boolean {
+  const known = createExpiring<(many?: number) => boolean>(MAX_BUCKETS, clock.now);
   return (whose, many) => {
     const until = clock.now() + (rate.burst / rate.perSecond) * 1000;
     const bucket = known.get(whose);
@@ -78,7 +78,7 @@ export function openBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (whose: stri
       known.extend(whose, until);
       return bucket(many);
     }
-    const take = openBucket(rate, clock);
+    const take = createBucket(rate, clock);
     known.set(whose, take, until);
     return take(many);
   };
@@ -93,7 +93,7 @@ export type Expiring<T> = {
   readonly size: number;
 };
 
-export function openExpiring<T>(max: number, now: () => number): Expiring<T> {
+export function createExpiring<T>(max: number, now: () => number): Expiring<T> {
   const kept = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
 
   /** Deletes expired entries. Most live equally long, so expired ones are in front. An extended entry is moved to the end first. */

@@ -28,7 +28,7 @@ test('of two replicas that make a CA, both take the first', async () => {
   assert.deepEqual(await keepAuthority(late, 'fleet-reload-system', NOW), first);
 });
 
-test('while a CA is changed, members trust the old and the next', async () => {
+test('while a CA is changed, pods trust the old and the next', async () => {
   const [old, next] = [await makeAuthority(NOW), await makeAuthority(NOW)];
   const { kube } = someObjects({
     [SECRET]: { metadata, data: base64({ 'tls.crt': old.cert, 'tls.key': old.key, 'ca.crt': old.cert + next.cert }) },
@@ -43,7 +43,7 @@ test('a Secret that cannot sign is named, with what is wrong and what to do; its
   const { kube } = someObjects({ [SECRET]: { metadata, data: base64({ 'tls.crt': one.cert, 'tls.key': two.key }) } });
   await assert.rejects(keepAuthority(kube, 'fleet-reload-system', NOW), {
     message:
-      'Secret fleet-reload-system/fleet-reload-ca: tls.key does not belong to tls.crt. Put a CA there, or delete it: then a new one is made, and members dial again once they have it',
+      'Secret fleet-reload-system/fleet-reload-ca: tls.key does not belong to tls.crt. Put a CA there, or delete it: then a new one is made, and pods dial again once they have it',
   });
 });
 
@@ -54,7 +54,7 @@ test('the CA is changed in time: told first, used when the overlap is over, and 
   now.ms += 40 * MINUTE;
   await look(now.ms);
   const [, next] = await bundle();
-  assert.equal(await signer(), old, 'members do not know the next one yet');
+  assert.equal(await signer(), old, 'pods do not know the next one yet');
   assert.ok(next);
   now.ms += OVERLAP_MS - 1;
   await look(now.ms - OVERLAP_MS + 1);
@@ -80,12 +80,12 @@ test('who does not lead changes no CA, and somebody else’s is never changed', 
   assert.deepEqual(writes, [`create ${SECRET}`]);
 });
 
-test('a leader that dies before or after any write of the change leaves a CA that every member trusts', async () => {
+test('a leader that dies before or after any write of the change leaves a CA that every pod trusts', async () => {
   for (const dies of ['before', 'after'] as const)
     for (let write = 1; write <= 3; write++) {
       const { now, look, bundle, signer, kill } = aSuccession();
       await look(null);
-      /** By certificate: since when each leader in a row has told members of it. */
+      /** By certificate: since when each leader in a row has told pods of it. */
       let told = { bundle: await bundle(), since: now.ms };
       kill(write, dies);
       for (const end = now.ms + 65 * MINUTE; now.ms < end; now.ms += MINUTE) {
@@ -98,7 +98,7 @@ test('a leader that dies before or after any write of the change leaves a CA tha
         if (!alive || said.join('') !== told.bundle.join('')) {
           const known = told.bundle;
           told = { bundle: said, since: now.ms };
-          assert.ok(known.includes(await signer()), `killed ${dies} write ${write}: members did not know what signs`);
+          assert.ok(known.includes(await signer()), `killed ${dies} write ${write}: pods did not know what signs`);
         }
       }
       assert.equal((await bundle()).length, 1);
@@ -241,7 +241,7 @@ test('a serving certificate is renewed after twenty days, and not before', async
   await until(() => served.length === 1);
 });
 
-test('a changed CA is taken up: members are told first what to trust, then are served by it', async () => {
+test('a changed CA is taken up: pods are told first what to trust, then are served by it', async () => {
   const { clock, served, bundles, bundle, trusted, first } = await aRenewal();
   const next = await makeAuthority(clock.now());
   trusted.now = { authority: trusted.now.authority, bundle: trusted.now.bundle + next.cert };

@@ -10,13 +10,13 @@ export type Kube = {
   readonly replace: <T>(path: string, body: object) => Promise<T>;
 };
 
-/** The CA that signs, and the PEMs that members are told to trust: more than one while a CA is changed. */
+/** The CA that signs, and the PEMs that pods are told to trust: more than one while a CA is changed. */
 export type Trusted = { readonly authority: Authority; readonly bundle: string };
 
 export const CA_CONFIG_MAP = 'fleetreload-ca';
 
 export type Succeeding = {
-  /** Since when this leader has told members of the present bundle. Null: we do not lead, and change nothing. */
+  /** Since when this leader has told pods of the present bundle. Null: we do not lead, and change nothing. */
   readonly toldSince: number | null;
   /** The life of a new CA. Default: ten years. */
   readonly lifeMs?: number | undefined;
@@ -24,7 +24,7 @@ export type Succeeding = {
 
 /**
  * Reads the CA from the operator's own namespace, or makes it where there is none. If two replicas make one at once, both take the first.
- * The leader replaces the CA before it expires. Members are told of the next CA first. The next CA signs when the overlap is over. The old CA is trusted
+ * The leader replaces the CA before it expires. Pods are told of the next CA first. The next CA signs when the overlap is over. The old CA is trusted
  * until it expires.
  */
 export async function keepAuthority(
@@ -79,7 +79,7 @@ function trustedOf(kept: Kept, namespace: string, now: number): Trusted {
   const fault = faultOf(kept.authority, now);
   if (fault)
     throw new Error(
-      `Secret ${namespace}/${CA_SECRET}: ${fault}. Put a CA there, or delete it: then a new one is made, and members dial again once they have it`,
+      `Secret ${namespace}/${CA_SECRET}: ${fault}. Put a CA there, or delete it: then a new one is made, and pods dial again once they have it`,
     );
   return { authority: kept.authority, bundle: bundleOf(kept, now) };
 }
@@ -122,7 +122,7 @@ async function writeCa(kube: Kube, namespace: string, bundle: string): Promise<v
 type ConfigMap = Pick<CaSecret, 'metadata' | 'data'>;
 
 export type RenewOptions = {
-  /** Reads the CA again, since it may have changed. `saidSince`: when members were first told of the present bundle; null before that. */
+  /** Reads the CA again, since it may have changed. `saidSince`: when pods were first told of the present bundle; null before that. */
   readonly authority: (saidSince: number | null) => Promise<Trusted>;
   /** DNS names, or IP addresses. */
   readonly dnsNames: readonly string[];
@@ -163,7 +163,7 @@ export async function keepServing(options: RenewOptions): Promise<Renewal> {
     trusted = await authority(saidSince);
     if (trusted.bundle !== before.bundle) {
       saidSince = clock.now();
-      log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'members are told to trust other CAs');
+      log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'pods are told to trust other CAs');
       onBundle(trusted.bundle);
     }
     if (clock.now() < serving.renewAt && trusted.authority.cert === before.authority.cert) return;

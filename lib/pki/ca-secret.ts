@@ -7,7 +7,7 @@ export type Life = { readonly from: number; readonly until: number };
 /** The change from one CA to the next. All of it is in one Secret, so that each step is one write: a crash cannot leave half of a step. */
 export type Succession = {
   readonly signing: Life;
-  /** Members are told to trust the next CA already. `since`: when it was written to the Secret. */
+  /** Pods are told to trust the next CA already. `since`: when it was written to the Secret. */
   readonly next: (Life & { readonly since: number }) | null;
   /** CAs that are trusted and do not sign: older ones, and those of others. */
   readonly others: readonly Life[];
@@ -15,12 +15,12 @@ export type Succession = {
 
 export type Step = 'nothing' | 'make the next' | 'sign with the next' | 'forget the expired';
 
-/** Members know the next CA for so long before it signs. The kubelet needs up to two minutes to bring them the ConfigMap. */
+/** Pods know the next CA for so long before it signs. The kubelet needs up to two minutes to bring them the ConfigMap. */
 export const OVERLAP_MS = 10 * 60_000;
 
-/** The step that is due now. `toldSince`: since when this leader has told members of the present bundle; null where it has not yet. */
+/** The step that is due now. `toldSince`: since when this leader has told pods of the present bundle; null where it has not yet. */
 export function nextStep({ signing, next, others }: Succession, toldSince: number | null, now: number): Step {
-  // An expired CA is of no use to members, whatever they have been told.
+  // An expired CA is of no use to pods, whatever they have been told.
   if (next !== null && isOver(signing, now)) return 'sign with the next';
   if (next !== null && toldSince !== null && now - Math.max(next.since, toldSince) >= OVERLAP_MS) return 'sign with the next';
   if (next === null && now >= heirDueAt(signing)) return 'make the next';
@@ -69,7 +69,7 @@ export function read({ metadata, data = {} }: CaSecret): Kept {
   const since = Date.parse(metadata.annotations?.[SINCE] ?? '');
   return {
     authority: { cert, key: text('tls.key') },
-    // Without a readable date, the overlap counts from when members were told.
+    // Without a readable date, the overlap counts from when pods were told.
     next: next === undefined ? null : { cert: next, key: text('next.key'), since: Number.isNaN(since) ? 0 : since },
     others: certificatesIn(text('tls.crt') + text(CA_KEY)).filter((one) => one !== cert && one !== next),
     ours: metadata.labels?.['app.kubernetes.io/managed-by'] === LABELS['app.kubernetes.io/managed-by'],
@@ -97,7 +97,7 @@ export function write({ authority, next, others }: Omit<Kept, 'ours'>, namespace
   };
 }
 
-/** The CAs that members are told to trust: all that have not expired. */
+/** The CAs that pods are told to trust: all that have not expired. */
 export function bundleOf({ authority, next, others }: Kept, now: number): string {
   return [authority.cert, ...(next ? [next.cert] : []), ...alive(others, now)].join('');
 }

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { conditionsOf, type LeftOut } from './conditions.ts';
 import { beginning } from '../../operator/plan/progress.ts';
-import type { Member, Progress } from '../../operator/plan/situation.ts';
+import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
 
-const cases: [members: Record<string, 'managed' | 'plain'>, message: string, because: string][] = [
+const cases: [pods: Record<string, 'managed' | 'plain'>, message: string, reason: string][] = [
   [{ a: 'managed' }, 'all is well', 'everybody has the sidecar'],
   [
     { b: 'plain', a: 'plain', c: 'managed' },
@@ -19,15 +19,15 @@ const cases: [members: Record<string, 'managed' | 'plain'>, message: string, bec
   [{}, 'all is well. The selector matches no pod', 'nobody is there'],
 ];
 
-for (const [members, message, because] of cases)
-  test(`pods that take no part are named: ${because}`, () => assert.equal(messageOf('all is well', members), message));
+for (const [pods, message, reason] of cases)
+  test(`pods that take no part are named: ${reason}`, () => assert.equal(messageOf('all is well', pods), message));
 
 for (const [whys, says, why] of [
   [{ a: 'it mounts no source', b: 'it mounts no source' }, '2 pods take no part (a, b): it mounts no source', 'all have one reason'],
   [{ a: 'it mounts no source', b: 'it has hostPID' }, '2 pods take no part (a, b): kubectl reload doctor a says why', 'each has its own'],
 ] as const)
   test(`status says why pods take no part: ${why}`, () => {
-    const whyOf = ({ name }: Member) => whys[name as keyof typeof whys];
+    const whyOf = ({ name }: TargetPod) => whys[name as keyof typeof whys];
     assert.equal(messageOf('all is well', { a: 'plain', b: 'plain' }, { jobs: 0, whyOf }), `all is well. ${says}`);
   });
 
@@ -58,8 +58,8 @@ test('names that are too long for a message leave the reason room', () => {
 });
 
 test('while pods take no part the policy is not Ready, whatever the others run', () => {
-  const stands = (members: Record<string, 'managed' | 'plain'>) =>
-    conditionsOf({ progress: healthy, fleet: fleetOf(members), generation: 1, now: 0 }, []).map(({ status, reason }) => [status, reason]);
+  const stands = (pods: Record<string, 'managed' | 'plain'>) =>
+    conditionsOf({ progress: healthy, fleet: fleetOf(pods), generation: 1, now: 0 }, []).map(({ status, reason }) => [status, reason]);
   assert.deepEqual(stands({ a: 'managed', b: 'plain' }), [
     ['False', 'Unmanaged'],
     ['True', 'Unmanaged'],
@@ -69,7 +69,7 @@ test('while pods take no part the policy is not Ready, whatever the others run',
 });
 
 test('pods that may run older content are counted and named, and the policy is Ready', () => {
-  const pod = (name: string, mayBeOlder: boolean) => ({ name, managed: true, pin: { isPinned: false, mayBeOlder } }) as Member;
+  const pod = (name: string, mayBeOlder: boolean) => ({ name, managed: true, pin: { isPinned: false, mayBeOlder } }) as TargetPod;
   const fleet = [pod('c', true), pod('a', true), pod('b', false)];
   const [ready] = conditionsOf({ progress: healthy, fleet, generation: 1, now: 0 }, []);
   assert.deepEqual([ready?.status, ready?.reason], ['True', 'PodsMayBeOlder']);
@@ -85,15 +85,11 @@ test('Secrets that the operator may not see are named', () => {
 });
 
 const healthy: Progress = { ...beginning, phase: 'Healthy', reasons: [{ reason: 'UpToDate', revision: 'r1' }] };
-const fleetOf = (members: Record<string, 'managed' | 'plain'>) =>
-  Object.entries(members).map(([name, kind]) => ({ name, managed: kind === 'managed' }) as Member);
+const fleetOf = (pods: Record<string, 'managed' | 'plain'>) =>
+  Object.entries(pods).map(([name, kind]) => ({ name, managed: kind === 'managed' }) as TargetPod);
 
-function messageOf(
-  because: string,
-  members: Record<string, 'managed' | 'plain'>,
-  leftOut: LeftOut = { jobs: 0, whyOf: () => null },
-): string {
-  const progress: Progress = { ...healthy, reasons: [{ reason: 'Frozen', text: because }] };
-  const [ready] = conditionsOf({ progress, fleet: fleetOf(members), leftOut, generation: 1, now: 0 }, []);
+function messageOf(message: string, pods: Record<string, 'managed' | 'plain'>, leftOut: LeftOut = { jobs: 0, whyOf: () => null }): string {
+  const progress: Progress = { ...healthy, reasons: [{ reason: 'Frozen', text: message }] };
+  const [ready] = conditionsOf({ progress, fleet: fleetOf(pods), leftOut, generation: 1, now: 0 }, []);
   return ready?.message ?? '';
 }

@@ -1,13 +1,13 @@
-import { BECAUSE_MAX } from '../../crds/message.ts';
+import { MESSAGE_MAX } from '../../crds/message.ts';
 import { cut } from '../text/cut.ts';
 import type { Condition } from '../../crds/condition.ts';
 import { timeOf } from '../../crds/time.ts';
 import { codeOf, sayReasons } from '../../operator/plan/reasons.ts';
-import type { Member, Millis, Progress, Reason } from '../../operator/plan/situation.ts';
+import type { TargetPod, Millis, Progress, Reason } from '../../operator/plan/situation.ts';
 
 type Facts = {
   readonly progress: Progress;
-  readonly fleet: readonly Member[];
+  readonly fleet: readonly TargetPod[];
   readonly leftOut?: LeftOut;
   /** Sources that change more than 20 times an hour. */
   readonly restless?: readonly string[];
@@ -18,7 +18,7 @@ type Facts = {
 };
 
 /** Pods that take no part, and why. `jobs`: so many run to their end, which is as it should be. */
-export type LeftOut = { readonly jobs: number; readonly whyOf: (member: Member) => string | null };
+export type LeftOut = { readonly jobs: number; readonly whyOf: (pod: TargetPod) => string | null };
 
 const NOBODY: LeftOut = { jobs: 0, whyOf: () => null };
 
@@ -69,7 +69,7 @@ const OUTSIDE_MAX = 256;
 
 function messageOf(reasons: readonly Reason[], fleet: string): string {
   const more = cut(fleet, OUTSIDE_MAX);
-  return cut(sayReasons(reasons), BECAUSE_MAX - more.length) + more;
+  return cut(sayReasons(reasons), MESSAGE_MAX - more.length) + more;
 }
 
 function sayRestless([first, ...others]: readonly string[]): string {
@@ -85,10 +85,10 @@ function sayUnseen(secrets: readonly string[]): string {
 }
 
 /** Made before their policy, or while nobody answered the webhook. */
-function sayUnpinned(fleet: readonly Member[]): string {
+function sayUnpinned(fleet: readonly TargetPod[]): string {
   const unpinned = fleet.filter(({ managed, pin }) => managed && pin?.isPinned === false);
   const older = fleet.filter(mayBeOlder);
-  const others = unpinned.filter((member) => !mayBeOlder(member));
+  const others = unpinned.filter((pod) => !mayBeOlder(pod));
   return (
     (older.length === 0
       ? ''
@@ -97,23 +97,23 @@ function sayUnpinned(fleet: readonly Member[]): string {
   );
 }
 
-function mayBeOlder({ managed, pin }: Member): boolean {
+function mayBeOlder({ managed, pin }: TargetPod): boolean {
   return managed && pin?.mayBeOlder === true;
 }
 
-function firstThree(members: readonly Member[]): string {
-  const names = members.map(({ name }) => name).toSorted();
+function firstThree(pods: readonly TargetPod[]): string {
+  const names = pods.map(({ name }) => name).toSorted();
   return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
 }
 
-function sayOutside(outside: readonly Member[], { whyOf }: LeftOut): string {
+function sayOutside(outside: readonly TargetPod[], { whyOf }: LeftOut): string {
   const names = outside.map(({ name }) => name).toSorted();
   const [first] = names;
   if (first === undefined) return '';
   const who = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
   const [why = null, ...others] = new Set(outside.map(whyOf));
-  const because = why === null || others.length > 0 ? `kubectl reload doctor ${first} says why` : why;
-  return `. ${names.length === 1 ? '1 pod takes' : `${names.length} pods take`} no part (${who}): ${because}`;
+  const message = why === null || others.length > 0 ? `kubectl reload doctor ${first} says why` : why;
+  return `. ${names.length === 1 ? '1 pod takes' : `${names.length} pods take`} no part (${who}): ${message}`;
 }
 
 function sayJobs({ jobs }: LeftOut): string {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { hearVerb } from '../../operator/plan/steps/actions.ts';
+import { acknowledgeAction } from '../../operator/plan/steps/actions.ts';
 import { viewOf } from '../../operator/plan/view.ts';
 import { fullStatus, overfullStatus } from '../../crds/fixtures/full-status.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -51,7 +51,7 @@ test('lists for people lose their ends first, and nothing that the planner remem
 
 test('names of observed sources lose their ends before any text does', () => {
   const { revisions, observedSources } = overfullStatus('x');
-  const whole: ReloadPolicyStatus = { phase: 'Healthy', because: 'y'.repeat(512), failed: 'z'.repeat(512), revisions, observedSources };
+  const whole: ReloadPolicyStatus = { phase: 'Healthy', message: 'y'.repeat(512), failed: 'z'.repeat(512), revisions, observedSources };
   const fitting = fit(whole);
   assert.deepEqual({ ...fitting, observedSources }, whole);
   assert.equal(fitting.observedSources?.[3]?.name, `${'s'.repeat(45)}…`);
@@ -70,7 +70,7 @@ test('a fitted status that was read back fits as it is', () => {
   }
 });
 
-test('a verb of which status keeps the beginning is not heard again; another one is', () => {
+test('an action of which status keeps the beginning is not heard again; another one is', () => {
   const reason = 'too late at night, and nobody is there who knows the service';
   const [last] = fit(overfullStatus('x')).heard ?? [];
   assert.ok(last);
@@ -82,8 +82,8 @@ test('a verb of which status keeps the beginning is not heard again; another one
   assert.ok(progress);
   const fleet = aFleet(0);
   const after = (by: string, said: string) => {
-    fleet.verbs = { abort: null, pause: { by, reason: said }, promote: null, approve: null };
-    return hearVerb(viewOf(fleet.situation(), progress));
+    fleet.actions = { abort: null, pause: { by, reason: said }, promote: null, approve: null };
+    return acknowledgeAction(viewOf(fleet.situation(), progress));
   };
   assert.equal(after('x'.repeat(253), reason), progress);
   assert.notEqual(after('x'.repeat(253), 'too early'), progress);
@@ -106,7 +106,7 @@ function factsOf(status: ReloadPolicyStatus): object {
   return {
     ...without(
       status,
-      'because',
+      'message',
       'reasons',
       'startedBy',
       'failed',
@@ -128,7 +128,7 @@ function factsOf(status: ReloadPolicyStatus): object {
 }
 
 function namesIn(quarantined: ReloadPolicyStatus['quarantined']) {
-  return quarantined?.map((it) => without(it, 'because'));
+  return quarantined?.map((it) => without(it, 'message'));
 }
 
 function without<T extends object>(value: T, ...fields: readonly (keyof T & string)[]): object {

@@ -2,22 +2,22 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { cut } from '../text/cut.ts';
 
 /** 16 KiB, with room for the numbers that grow. */
-const MOST_BYTES = 16_000;
+const MAX_BYTES = 16_000;
 /** In the revisions. Each source more may take so much beyond these bytes. */
 const FEW_SOURCES = 32;
 const SOURCE_BYTES = 400;
 /** Of a source's name in observedSources, where not all of it has room. */
 const NAME_BYTES = 48;
 /** Fields of status that hold words of people, apps and ours, wherever they stand. */
-const TEXTS = new Set(['because', 'failed', 'message', 'approvedBy', 'by', 'reason', 'refused', 'text']);
+const TEXTS = new Set(['message', 'failed', 'message', 'approvedBy', 'by', 'reason', 'refused', 'text']);
 /** Of every text, tried one after another. The shortest holds every code whole: some fields with texts have codes elsewhere. */
 const TEXT_BYTES = [1024, 768, 512, 384, 256, 192, 128, 96, 64, 48, 32];
 
 /**
  * A status that is not too large for etcd and for a list of a thousand policies, whatever fails and whatever is said. In this order, and only as far as
- * it has to be: `gates` and `offenders` lose their ends (`because` names three of who failed); names in `observedSources` theirs (they stand in the
+ * it has to be: `gates` and `offenders` lose their ends (`message` names three of who failed); names in `observedSources` theirs (they stand in the
  * order of spec.sources); the longest texts theirs, all to one length; then go `observedSources`, `users`, `otherWorkloads`, the oldest of `edits`, the oldest in quarantine, the oldest of `templates`, and the last of `releases`. All else
- * stays as it is: phase, conditions, revisions and what they are made of, waves and verbs.
+ * stays as it is: phase, conditions, revisions and what they are made of, waves and actions.
  */
 export function fit(status: ReloadPolicyStatus): ReloadPolicyStatus {
   return [
@@ -41,7 +41,7 @@ export function bytesOf(value: unknown): number {
 
 function isTooLarge(status: ReloadPolicyStatus): boolean {
   const sources = (status.revisions ?? []).reduce((sum, revision) => sum + revision.sources.length, 0);
-  return bytesOf(status) > MOST_BYTES + Math.max(0, sources - FEW_SOURCES) * SOURCE_BYTES;
+  return bytesOf(status) > MAX_BYTES + Math.max(0, sources - FEW_SOURCES) * SOURCE_BYTES;
 }
 
 /** The longer one loses its last. */

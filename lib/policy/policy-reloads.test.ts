@@ -12,7 +12,7 @@ const of = (rollout: number | null, ...names: readonly string[]) =>
 
 const cases: readonly (readonly [why: string, last: number, rollout: number | null, ...names: readonly string[]])[] = [
   ['there is none', 0, null],
-  ['a wish has no number', 0, null, 'web-undo-x'],
+  ['a request has no number', 0, null, 'web-undo-x'],
   ['the highest one, not the last', 10, null, 'web-9', 'web-10', 'web-2'],
   ['a policy that is made again goes on from its last life', 54_321, null, 'web-54320', 'web-54321'],
   ['so does one that adopted', 54_321, 0, 'web-54321'],
@@ -25,10 +25,10 @@ for (const [why, last, rollout, ...names] of cases) {
     assert.equal(of(rollout, ...names), last));
 }
 
-test('a wish for another policy that has the name of a record takes up its number', () => {
-  const wish = aReload('web-8', { policy: 'we' });
-  assert.equal(lastReloadOf(aPolicy(), [aReload('web-7'), wish], 7), 8);
-  assert.equal(lastReloadOf(aPolicy(), [{ ...wish, metadata: { ...wish.metadata, namespace: 'other' } }], 7), 0);
+test('a request for another policy that has the name of a record takes up its number', () => {
+  const request = aReload('web-8', { policy: 'we' });
+  assert.equal(lastReloadOf(aPolicy(), [aReload('web-7'), request], 7), 8);
+  assert.equal(lastReloadOf(aPolicy(), [{ ...request, metadata: { ...request.metadata, namespace: 'other' } }], 7), 0);
 });
 
 test('a number has nine digits at most, as in the API', () => {

@@ -11,7 +11,7 @@ const AHEAD = 1_000;
 const AHEAD_OF_NONE = 1_000_000;
 
 /**
- * The highest number of a Reload of that name; 0 where there is none. `rollout` is the policy's own last one. Also of a wish for another policy: one for
+ * The highest number of a Reload of that name; 0 where there is none. `rollout` is the policy's own last one. Also of a request for another policy: one for
  * `web` may be named `web-1-2`, and then rollout 2 of `web-1` would have no record.
  */
 export function lastReloadOf(policy: ReloadPolicy, reloads: readonly Reload[], rollout: number | null): number {
@@ -22,23 +22,23 @@ export function lastReloadOf(policy: ReloadPolicy, reloads: readonly Reload[], r
   return numbers.reduce((last, number) => (number > last && number <= highest ? number : last), 0);
 }
 
-/** A pass looks at so many records and so many wishes of a policy: anybody may make Reloads, and there is no end to them. */
-export const MOST_RELOADS = 500;
+/** A reconcile looks at so many records and so many requests of a policy: anybody may make Reloads, and there is no end to them. */
+export const MAX_RELOADS = 500;
 
 /**
- * Of the policy: the records that we made, and the wishes of people. Where there are more than a pass looks at, the records of the last rollouts and the oldest
- * wishes. The others come when these are answered and collected.
+ * Of the policy: the records that we made, and the requests of people. Where there are more than a reconcile looks at, the records of the last rollouts and the oldest
+ * requests. The others come when these are answered and collected.
  */
 export function reloadsOf({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): readonly Reload[] {
   const own = reloads.filter((reload) => reload.metadata.namespace === metadata.namespace && reload.spec.policy === metadata.name);
-  if (own.length <= MOST_RELOADS) return own;
+  if (own.length <= MAX_RELOADS) return own;
   const last = status?.rollout ?? Number.POSITIVE_INFINITY;
   const numbered = own.map((reload) => ({ reload, rollout: rolloutOf(reload) }));
   const records = numbered.filter(({ rollout }) => rollout !== null && rollout <= last);
   const wishes = numbered.filter(({ rollout }) => rollout === null);
   return [
-    ...records.toSorted((a, b) => (b.rollout ?? 0) - (a.rollout ?? 0)).slice(0, MOST_RELOADS),
-    ...wishes.toSorted((a, b) => byAge(a.reload, b.reload)).slice(0, MOST_RELOADS),
+    ...records.toSorted((a, b) => (b.rollout ?? 0) - (a.rollout ?? 0)).slice(0, MAX_RELOADS),
+    ...wishes.toSorted((a, b) => byAge(a.reload, b.reload)).slice(0, MAX_RELOADS),
   ].map(({ reload }) => reload);
 }
 

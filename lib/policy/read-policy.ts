@@ -11,7 +11,7 @@ import { pathIn, POLICIES } from '../kube/paths.ts';
 export type PolicyEntry =
   /** `refused`: why its spec is not served, in words for the user. What stands in its place selects nobody. `weight`: of the spec that is kept, by `weighJson`. */
   | { readonly kind: 'policy'; readonly policy: ReloadPolicy; readonly refused?: string; readonly weight?: number }
-  | { readonly kind: 'unreadable'; readonly because: string };
+  | { readonly kind: 'unreadable'; readonly message: string };
 
 export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {
   const entry = entries.find((it) => it.kind === 'policy' && it.policy.metadata.uid === uid);
@@ -19,13 +19,13 @@ export function policyWithUid(entries: readonly PolicyEntry[], uid: string): Rel
 }
 
 /** Of a spec, as JSON: the operator keeps every policy. The API server lets in 1.5 MB, most of it in the template of a Job; usual are 2 KB. */
-export const MOST_SPEC_BYTES = 64 * 1024;
+export const MAX_SPEC_BYTES = 64 * 1024;
 /** Of a selector: labels, conditions and their values. Each pod is compared with every policy of its namespace. */
-export const MOST_CONDITIONS = 100;
+export const MAX_CONDITIONS = 100;
 /** Of all specs of a namespace, in each replica. Some 5,000 usual policies fit. */
 const NAMESPACE_MIB = 16;
 /** Of a list that a review waits for. Anybody can have the webhook list ten times a second. */
-const LIST = { query: { limit: 50 }, mostWeight: 2 << 20 };
+const LIST = { query: { limit: 50 }, maxWeight: 2 << 20 };
 
 /**
  * A policy as the operator keeps it, or why this version does not understand it. One that is too large is kept without its spec, and says so in its status.
@@ -47,8 +47,8 @@ export function readPolicy(
       );
   const parsed = ReloadPolicy.safeParse(isKnown || refused !== undefined ? { ...raw, spec: OF_NOBODY } : raw);
   if (!parsed.success) {
-    const because = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
-    return { kind: 'unreadable', because };
+    const message = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
+    return { kind: 'unreadable', message };
   }
   const policy = stripPolicy(isKnown ? { ...parsed.data, spec: before.policy.spec } : parsed.data);
   return { kind: 'policy', policy, weight, ...(refused !== undefined && { refused }) };
@@ -75,11 +75,11 @@ const OF_NOBODY = ReloadPolicySpec.parse({
 /** Why the operator does not serve that spec, which the API server lets in; undefined where it does. */
 export function tooLarge(spec: unknown): string | undefined {
   const bytes = JSON.stringify(spec ?? null).length;
-  if (bytes > MOST_SPEC_BYTES)
-    return `spec has ${bytes} characters, and at most ${MOST_SPEC_BYTES} are served: shorten it, and the template of gates.job first`;
+  if (bytes > MAX_SPEC_BYTES)
+    return `spec has ${bytes} characters, and at most ${MAX_SPEC_BYTES} are served: shorten it, and the template of gates.job first`;
   const conditions = conditionsIn((spec as Partial<ReloadPolicySpec> | undefined)?.targets?.selector ?? {});
-  if (conditions > MOST_CONDITIONS)
-    return `spec.targets.selector has ${conditions} labels and values, and at most ${MOST_CONDITIONS} are served: give these pods one label in common`;
+  if (conditions > MAX_CONDITIONS)
+    return `spec.targets.selector has ${conditions} labels and values, and at most ${MAX_CONDITIONS} are served: give these pods one label in common`;
   return undefined;
 }
 

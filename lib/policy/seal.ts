@@ -19,11 +19,11 @@ const SEALED_SPEC = [
 ] as const satisfies readonly (keyof ReloadSpec)[];
 const SEALED_STATUS = [
   'outcome',
-  'because',
+  'message',
   'startedAt',
   'finishedAt',
   'waves',
-  'members',
+  'podCounts',
   'pods',
   'heard',
   'historyLimit',

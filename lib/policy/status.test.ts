@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { Member, Progress } from '../../operator/plan/situation.ts';
+import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
 import { beginning } from '../../operator/plan/progress.ts';
 import { progressOf, statusOf } from './status.ts';
-import { BECAUSE_MAX, LISTED_BECAUSE_MAX } from '../../crds/message.ts';
+import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { fullStatus } from '../../crds/fixtures/full-status.ts';
 import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { APPROVED_BY_MAX, Outcome } from '../../crds/rollout.ts';
@@ -21,11 +21,11 @@ test('the fullest status of two sources is under 16 KiB', () => {
     if (!MADE_OF_OTHER_FACTS.includes(field)) assert.deepEqual(value, status[field as keyof ReloadPolicyStatus], field);
 });
 
-test('10,000 members that all refuse and 17 gates that all fail are told of as far as 16 KiB reach, and nothing that the planner remembers is cut for it', () => {
+test('10,000 pods that all refuse and 17 gates that all fail are told of as far as 16 KiB reach, and nothing that the planner remembers is cut for it', () => {
   const progress = progressOf(fullStatus());
   assert.ok(progress?.candidate);
   const fleet = Array.from({ length: 10_000 }, (_, i) => refusing(`${i}`.padStart(63, 'p'), progress.candidate ?? ''));
-  const gates = Array.from({ length: 17 }, (_, i) => ({ gate: `gate-${i}`, kind: 'fail' as const, because: 'x'.repeat(500) }));
+  const gates = Array.from({ length: 17 }, (_, i) => ({ gate: `gate-${i}`, kind: 'fail' as const, message: 'x'.repeat(500) }));
   const facts = { ...nobody, revisions: fullStatus().revisions ?? [], observed: fullStatus().observedSources ?? [], fleet, gates };
 
   const fullest = statusOf({ ...facts, progress }, undefined);
@@ -43,12 +43,12 @@ test('of what failed long ago, the beginning of the reason is kept; of what fail
     revision: `${i}`.padStart(16, '0'),
     at: 0,
     reason: 'MemberRefused' as const,
-    because: 'x'.repeat(LISTED_BECAUSE_MAX),
+    message: 'x'.repeat(LISTED_MESSAGE_MAX),
     rollout: i + 1,
   }));
   const status = statusOf({ ...nobody, progress: { ...beginning, quarantined } }, undefined);
-  const lengths = status.quarantined?.map(({ because }) => because.length);
-  assert.deepEqual(lengths, [...Array(16).fill(60), ...Array(4).fill(LISTED_BECAUSE_MAX)]);
+  const lengths = status.quarantined?.map(({ message }) => message.length);
+  assert.deepEqual(lengths, [...Array(16).fill(60), ...Array(4).fill(LISTED_MESSAGE_MAX)]);
   assert.deepEqual(progressOf(statusOf({ ...nobody, progress: progressOf(status) ?? beginning }, undefined)), progressOf(status));
 });
 
@@ -62,7 +62,7 @@ test('all that the planner remembers can be written to a status and read back wi
 });
 
 /** Not of the planner's memory. */
-const MADE_OF_OTHER_FACTS = ['observedGeneration', 'revisions', 'members', 'observedSources', 'offenders', 'epoch', 'conditions'];
+const MADE_OF_OTHER_FACTS = ['observedGeneration', 'revisions', 'pods', 'observedSources', 'offenders', 'epoch', 'conditions'];
 
 const nobody = {
   generation: 1,
@@ -95,14 +95,14 @@ function progresses(): fc.Arbitrary<Progress> {
     startedAt: fc.option(at),
     bakeStartedAt: fc.option(at),
     trialStartedAt: fc.option(at),
-    waves: fc.array(plain({ upTo, members: count, openedAt: at, passedAt: fc.option(at), approvedBy: fc.option(words(APPROVED_BY_MAX)) }), {
+    waves: fc.array(plain({ upTo, pods: count, openedAt: at, passedAt: fc.option(at), approvedBy: fc.option(words(APPROVED_BY_MAX)) }), {
       maxLength: WAVES_MAX,
     }),
     // Of older ones, only the beginning of the reason is kept.
     quarantined: fc
       .tuple(
-        fc.array(plain({ revision, at, reason: failure, because: words(60), rollout: count }), { maxLength: QUARANTINED_MAX - 4 }),
-        fc.array(plain({ revision, at, reason: failure, because: words(LISTED_BECAUSE_MAX), rollout: count }), {
+        fc.array(plain({ revision, at, reason: failure, message: words(60), rollout: count }), { maxLength: QUARANTINED_MAX - 4 }),
+        fc.array(plain({ revision, at, reason: failure, message: words(LISTED_MESSAGE_MAX), rollout: count }), {
           minLength: 4,
           maxLength: 4,
         }),
@@ -111,7 +111,7 @@ function progresses(): fc.Arbitrary<Progress> {
     startedBy: fc.option(
       fc.oneof(
         plain({ kind: fc.constantFrom('Edit' as const, 'Renewal' as const, 'SecondTry' as const) }),
-        plain({ kind: fc.constantFrom('Retry', 'Undo', 'Rollback'), by: words(BY_MAX), reason: fc.option(words(LISTED_BECAUSE_MAX)) }),
+        plain({ kind: fc.constantFrom('Retry', 'Undo', 'Rollback'), by: words(BY_MAX), reason: fc.option(words(LISTED_MESSAGE_MAX)) }),
       ),
     ),
     templates: fc.array(plain({ owner: words(60), template: words(60), spec: revision, revision }), { maxLength: 5 }),
@@ -124,7 +124,7 @@ function progresses(): fc.Arbitrary<Progress> {
         revision: fc.option(revision),
         since: at,
         readyAt: fc.option(at),
-        because: fc.option(words(LISTED_BECAUSE_MAX)),
+        message: fc.option(words(LISTED_MESSAGE_MAX)),
       }),
       { maxLength: 3 },
     ),
@@ -136,21 +136,21 @@ function progresses(): fc.Arbitrary<Progress> {
         pods: count,
         ready: count,
         wave: fc.option(fc.integer({ min: 1, max: WAVES_MAX })),
-        because: fc.option(words(LISTED_BECAUSE_MAX)),
+        message: fc.option(words(LISTED_MESSAGE_MAX)),
       }),
       { maxLength: 3 },
     ),
     progressedAt: fc.option(at),
-    failed: fc.option(plain({ reason: failure, because: words(BECAUSE_MAX) })),
+    failed: fc.option(plain({ reason: failure, message: words(MESSAGE_MAX) })),
     forgiven: count,
     heard: fc.array(
       plain({
         verb: fc.constantFrom('abort', 'pause', 'promote', 'approve'),
         wave: fc.option(fc.integer({ min: 1, max: WAVES_MAX })),
         by: words(BY_MAX),
-        reason: fc.option(words(LISTED_BECAUSE_MAX)),
+        reason: fc.option(words(LISTED_MESSAGE_MAX)),
         at,
-        refused: fc.option(words(LISTED_BECAUSE_MAX)),
+        refused: fc.option(words(LISTED_MESSAGE_MAX)),
       }),
       { maxLength: 4 },
     ),
@@ -164,7 +164,7 @@ function progresses(): fc.Arbitrary<Progress> {
         plain({ reason: fc.constant('PolicyPaused' as const) }),
         plain({ reason: fc.constant('AwaitingApproval' as const), wave: count, waves: count }),
         plain({ reason: fc.constant('MembersBehind' as const), revision, names: fc.array(words(253), { maxLength: 4 }) }),
-        plain({ reason: failure, revision, text: words(LISTED_BECAUSE_MAX) }),
+        plain({ reason: failure, revision, text: words(LISTED_MESSAGE_MAX) }),
       ),
       { minLength: 1, maxLength: 5 },
     ),
@@ -176,8 +176,8 @@ function plain<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T
   return fc.record<T>(model, { noNullPrototype: true });
 }
 
-function refusing(name: string, revision: string): Member {
-  const refused = { revision, attempt: '1', at: 0, because: 'x'.repeat(500) };
+function refusing(name: string, revision: string): TargetPod {
+  const refused = { revision, attempt: '1', at: 0, message: 'x'.repeat(500) };
   return {
     uid: name,
     name,

@@ -1,4 +1,4 @@
-import { BECAUSE_MAX, LISTED_BECAUSE_MAX } from '../../crds/message.ts';
+import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { cut } from '../text/cut.ts';
 import { EXEMPTIONS_MAX, OFFENDERS_MAX, OTHER_WORKLOADS_MAX, type ReloadPolicyStatus, USERS_MAX } from '../../crds/reload-policy-status.ts';
 import { APPROVED_BY_MAX } from '../../crds/rollout.ts';
@@ -12,16 +12,16 @@ import type { ContainerBounds } from '../kube/limit-ranges.ts';
 import type { Exemption } from '../../operator/plan/exemptions.ts';
 import { readFailure, readReason, sayReasons } from '../../operator/plan/reasons.ts';
 import type { ObservedEdit } from '../../operator/plan/progress.ts';
-import type { Assignment, GateVerdict, Member, Millis, Progress, Reason, Share, Start } from '../../operator/plan/situation.ts';
+import type { Assignment, GateVerdict, TargetPod, Millis, Progress, Reason, Share, Start } from '../../operator/plan/situation.ts';
 import { FEW_FILES } from '../sources/content.ts';
 import type { Observed } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 
 /** Revisions in quarantine whose reasons are kept in full; of the others, the beginning. */
 const RECENT_MAX = 4;
-const OLD_BECAUSE_MAX = 60;
+const OLD_MESSAGE_MAX = 60;
 
-/** More than a pass has to say. */
+/** More than a reconcile has to say. */
 const REASONS_MAX = 8;
 
 const VERDICTS = { pass: 'Pass', wait: 'Wait', fail: 'Fail', unknown: 'Unknown', pause: 'Pause' } as const;
@@ -37,25 +37,25 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     wave: (status.wave ?? 1) - 1,
     startedAt: millisOf(status.startedAt),
     bakeStartedAt: millisOf(status.bakeStartedAt),
-    waves: (status.waves ?? []).map(({ upTo, members, openedAt, passedAt, approvedBy }) => ({
+    waves: (status.waves ?? []).map(({ upTo, pods, openedAt, passedAt, approvedBy }) => ({
       upTo: shareOf(upTo),
-      members,
+      pods,
       openedAt: Date.parse(openedAt),
       passedAt: millisOf(passedAt),
       approvedBy: approvedBy ?? null,
     })),
-    quarantined: (status.quarantined ?? []).map(({ revision, at, reason, because, rollout, isFinal }) => ({
+    quarantined: (status.quarantined ?? []).map(({ revision, at, reason, message, rollout, isFinal }) => ({
       revision,
       at: Date.parse(at),
       reason: readFailure(reason),
-      because,
+      message,
       rollout: rollout ?? 0,
       ...(isFinal && { isFinal }),
     })),
     startedBy: startOf(status),
     progressedAt: millisOf(status.progressedAt),
     trialStartedAt: millisOf(status.trialStartedAt),
-    failed: status.failed === undefined ? null : { reason: readFailure(status.failedReason), because: status.failed },
+    failed: status.failed === undefined ? null : { reason: readFailure(status.failedReason), message: status.failed },
     forgiven: status.forgiven ?? 0,
     heard: (status.heard ?? []).map(({ verb, wave, by, reason, at, refused }) => ({
       verb,
@@ -69,19 +69,19 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     templates: status.templates ?? [],
     releases: (status.releases ?? []).map(readRelease),
     renewed: (status.renewed ?? []).map(({ source, digest, at }) => ({ source, digest, at: millisOf(at) })),
-    edits: (status.edits ?? []).map(({ revision, at, first = false, pods, ready, wave = null, because = null }) => ({
+    edits: (status.edits ?? []).map(({ revision, at, first = false, pods, ready, wave = null, message = null }) => ({
       revision,
       at: Date.parse(at),
       isFirst: first,
       pods,
       ready,
       wave,
-      because,
+      message,
     })),
     request: status.request ?? null,
     outcome: status.outcome ?? null,
     phase: status.phase ?? 'Progressing',
-    reasons: (status.reasons ?? []).map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.because ?? '' }),
+    reasons: (status.reasons ?? []).map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
   };
 }
 
@@ -94,7 +94,7 @@ export function startOf({ startedBy }: ReloadPolicyStatus): Start | null {
 
 /**
  * Another operator's digest key named the revisions of this status: nothing that is kept can be checked against them. So the policy is as new as one that was
- * never planned, and what the sources say goes through its waves. The epoch stays, since members have seen it.
+ * never planned, and what the sources say goes through its waves. The epoch stays, since pods have seen it.
  */
 export function isNamedByOther({ digestKey }: ReloadPolicyStatus, own: string): boolean {
   return digestKey !== undefined && digestKey !== own;
@@ -111,7 +111,7 @@ export type Facts = {
   readonly observed: readonly Observed[];
   /** Of the largest revision in use. */
   readonly files?: number;
-  readonly fleet: readonly Member[];
+  readonly fleet: readonly TargetPod[];
   readonly leftOut?: LeftOut;
   readonly restless?: readonly string[];
   readonly unseen?: readonly string[];
@@ -127,7 +127,7 @@ export type Facts = {
   readonly now: Millis;
 };
 
-/** What is recorded of a pass. The planner's memory stands in it whole; lists for people are as long as 16 KiB let them be. */
+/** What is recorded of a reconcile. The planner's memory stands in it whole; lists for people are as long as 16 KiB let them be. */
 export function statusOf(facts: Facts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
   const { progress, wakeAt, gates = [], files = 0, users = [], containerBounds = {}, exemptions = [] } = facts;
   return fit({
@@ -138,11 +138,11 @@ export function statusOf(facts: Facts, before: ReloadPolicyStatus | undefined): 
       name,
       sources: sources.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest != null && { digest }) })),
     })),
-    members: countsOf(facts),
+    pods: countsOf(facts),
     observedSources: [...facts.observed],
     ...(files > FEW_FILES && { files }),
     ...(gates.length > 0 && {
-      gates: gates.map(({ gate, kind, because }) => ({ name: gate, verdict: VERDICTS[kind], because: cut(because, LISTED_BECAUSE_MAX) })),
+      gates: gates.map(({ gate, kind, message }) => ({ name: gate, verdict: VERDICTS[kind], message: cut(message, LISTED_MESSAGE_MAX) })),
     }),
     ...(facts.otherWorkloads?.length && { otherWorkloads: facts.otherWorkloads.toSorted().slice(0, OTHER_WORKLOADS_MAX) }),
     ...(facts.restless?.length && { restless: facts.restless.toSorted() }),
@@ -150,7 +150,7 @@ export function statusOf(facts: Facts, before: ReloadPolicyStatus | undefined): 
     ...(exemptions.length > 0 && {
       exemptions: exemptions
         .slice(0, EXEMPTIONS_MAX)
-        .map((it) => ({ ...it, at: timeOf(it.at), because: cut(it.because, LISTED_BECAUSE_MAX) })),
+        .map((it) => ({ ...it, at: timeOf(it.at), message: cut(it.message, LISTED_MESSAGE_MAX) })),
     }),
     ...(Object.keys(containerBounds).length > 0 && { containerBounds }),
     offenders: offendersOf(facts),
@@ -182,7 +182,7 @@ function memoryOf(progress: Progress): ReloadPolicyStatus {
   } = progress;
   return {
     phase,
-    because: cut(sayReasons(reasons), BECAUSE_MAX),
+    message: cut(sayReasons(reasons), MESSAGE_MAX),
     reasons: reasons.slice(0, REASONS_MAX).map(storeReason),
     ...(stable !== null && { stableRevision: stable }),
     ...(stableSince !== null && { stableSince: timeOf(stableSince) }),
@@ -197,9 +197,9 @@ function memoryOf(progress: Progress): ReloadPolicyStatus {
     ...(trialStartedAt !== null && { trialStartedAt: timeOf(trialStartedAt) }),
     ...(bakeStartedAt !== null && { bakeStartedAt: timeOf(bakeStartedAt) }),
     waves: wavesOf(progress),
-    ...(failed !== null && { failed: cut(failed.because, BECAUSE_MAX), failedReason: failed.reason }),
+    ...(failed !== null && { failed: cut(failed.message, MESSAGE_MAX), failedReason: failed.reason }),
     ...(forgiven > 0 && { forgiven }),
-    ...(heard.length > 0 && { heard: heardOf(progress) }),
+    ...(heard.length > 0 && { heard: acknowledgedOf(progress) }),
     ...(undone !== null && { undone }),
     ...(templates.length > 0 && { templates: [...templates] }),
     ...(releases.length > 0 && { releases: releases.map(storeRelease) }),
@@ -213,14 +213,14 @@ function memoryOf(progress: Progress): ReloadPolicyStatus {
       revision: it.revision,
       at: timeOf(it.at),
       reason: it.reason,
-      because: cut(it.because, i < quarantined.length - RECENT_MAX ? OLD_BECAUSE_MAX : LISTED_BECAUSE_MAX),
+      message: cut(it.message, i < quarantined.length - RECENT_MAX ? OLD_MESSAGE_MAX : LISTED_MESSAGE_MAX),
       ...(it.rollout > 0 && { rollout: it.rollout }),
       ...(it.isFinal && { isFinal: true }),
     })),
   };
 }
 
-function storeEdit({ revision, at, isFirst, pods, ready, wave, because }: ObservedEdit): NonNullable<ReloadPolicyStatus['edits']>[number] {
+function storeEdit({ revision, at, isFirst, pods, ready, wave, message }: ObservedEdit): NonNullable<ReloadPolicyStatus['edits']>[number] {
   return {
     revision,
     at: timeOf(at),
@@ -228,7 +228,7 @@ function storeEdit({ revision, at, isFirst, pods, ready, wave, because }: Observ
     pods,
     ready,
     ...(wave !== null && { wave }),
-    ...(because !== null && { because: cut(because, LISTED_BECAUSE_MAX) }),
+    ...(message !== null && { message: cut(message, LISTED_MESSAGE_MAX) }),
   };
 }
 
@@ -236,35 +236,35 @@ function storeReason(it: Reason): NonNullable<ReloadPolicyStatus['reasons']>[num
   return {
     ...it,
     ...('names' in it && { names: [...it.names] }),
-    ...('text' in it && { text: cut(it.text, BECAUSE_MAX) }),
+    ...('text' in it && { text: cut(it.text, MESSAGE_MAX) }),
   } as NonNullable<ReloadPolicyStatus['reasons']>[number];
 }
 
 function storeStart(start: Start): NonNullable<ReloadPolicyStatus['startedBy']> {
   if (!('by' in start)) return start;
   const { kind, by, reason } = start;
-  return { kind, by, ...(reason !== null && { reason: cut(reason, LISTED_BECAUSE_MAX) }) };
+  return { kind, by, ...(reason !== null && { reason: cut(reason, LISTED_MESSAGE_MAX) }) };
 }
 
 export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['waves']> {
   // A policy that is edited again and again could open more of them than the API server lets in.
-  return waves.slice(-WAVES_MAX).map(({ upTo, members, openedAt, passedAt, approvedBy }) => ({
+  return waves.slice(-WAVES_MAX).map(({ upTo, pods, openedAt, passedAt, approvedBy }) => ({
     upTo: String(upTo),
-    members,
+    pods,
     openedAt: timeOf(openedAt),
     ...(passedAt !== null && { passedAt: timeOf(passedAt) }),
     ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
   }));
 }
 
-export function heardOf({ heard }: Progress): NonNullable<ReloadPolicyStatus['heard']> {
+export function acknowledgedOf({ heard }: Progress): NonNullable<ReloadPolicyStatus['heard']> {
   return heard.map(({ verb, wave, by, reason, at, refused }) => ({
     verb,
     ...(wave !== null && { wave }),
     by,
     ...(reason !== null && { reason }),
     at: timeOf(at),
-    ...(refused !== null && { refused: cut(refused, LISTED_BECAUSE_MAX) }),
+    ...(refused !== null && { refused: cut(refused, LISTED_MESSAGE_MAX) }),
   }));
 }
 
@@ -279,8 +279,8 @@ function millisOf(time: string | undefined): Millis | null {
 
 type Counted = Pick<Facts, 'fleet' | 'assignments' | 'progress'>;
 
-/** Delivered is not Confirmed, and what is in flight is neither. One look at each member: there are thousands, in every pass. */
-export function countsOf({ fleet, assignments, progress }: Counted): NonNullable<ReloadPolicyStatus['members']> {
+/** Delivered is not Confirmed, and what is in flight is neither. One look at each pod: there are thousands, in every reconcile. */
+export function countsOf({ fleet, assignments, progress }: Counted): NonNullable<ReloadPolicyStatus['pods']> {
   const wanted = progress.candidate ?? progress.stable;
   const assigned = new Set(assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid));
   const none = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0, ready: 0 };
@@ -310,13 +310,13 @@ export function countsOf({ fleet, assignments, progress }: Counted): NonNullable
   return counts;
 }
 
-/** Members that refused what is alive, or what failed last. */
+/** Pods that refused what is alive, or what failed last. */
 function offendersOf({ fleet, progress }: Omit<Counted, 'assignments'>): NonNullable<ReloadPolicyStatus['offenders']> {
   const alive = [progress.candidate, progress.stable, progress.quarantined.at(-1)?.revision];
   return fleet
     .flatMap(({ name, refused }) =>
       refused && alive.includes(refused.revision)
-        ? [{ member: name, because: cut(`refused ${refused.revision}: ${refused.because}`, LISTED_BECAUSE_MAX) }]
+        ? [{ member: name, message: cut(`refused ${refused.revision}: ${refused.message}`, LISTED_MESSAGE_MAX) }]
         : [],
     )
     .toSorted((a, b) => (a.member < b.member ? -1 : 1))

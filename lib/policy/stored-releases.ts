@@ -1,4 +1,4 @@
-import { LISTED_BECAUSE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { cut } from '../text/cut.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { timeOf } from '../../crds/time.ts';
@@ -6,7 +6,7 @@ import type { ProvenRelease } from '../../operator/plan/situation.ts';
 
 type Stored = NonNullable<ReloadPolicyStatus['releases']>[number];
 
-export function storeRelease({ owner, template, spec, state, revision, since, readyAt, because }: ProvenRelease): Stored {
+export function storeRelease({ owner, template, spec, state, revision, since, readyAt, message }: ProvenRelease): Stored {
   return {
     owner,
     template,
@@ -15,16 +15,16 @@ export function storeRelease({ owner, template, spec, state, revision, since, re
     ...(revision !== null && { revision }),
     since: timeOf(since),
     ...(readyAt !== null && { readyAt: timeOf(readyAt) }),
-    ...(because !== null && { because: cut(because, LISTED_BECAUSE_MAX) }),
+    ...(message !== null && { message: cut(message, LISTED_MESSAGE_MAX) }),
   };
 }
 
-export function readRelease({ revision, since, readyAt, because, ...rest }: Stored): ProvenRelease {
+export function readRelease({ revision, since, readyAt, message, ...rest }: Stored): ProvenRelease {
   return {
     ...rest,
     revision: revision ?? null,
     since: Date.parse(since),
     readyAt: readyAt === undefined ? null : Date.parse(readyAt),
-    because: because ?? null,
+    message: message ?? null,
   };
 }

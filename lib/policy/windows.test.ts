@@ -9,7 +9,7 @@ const utc = (cron: string, duration: string) => ({ cron, duration, timeZone: 'UT
 /** `open until TIME`, `closed until TIME`, or `… for ever`; to the minute, UTC. */
 function at(now: string, ...windows: Parameters<typeof windowOf>[0] & {}): string {
   const answer = windowOf(windows, Date.parse(now));
-  if (answer.kind === 'mistake') return answer.because;
+  if (answer.kind === 'mistake') return answer.message;
   const { open, changesAt } = answer.window;
   const until = changesAt === null ? 'for ever' : `until ${new Date(changesAt).toISOString().replace(':00.000Z', '')}`;
   return `${open ? 'open' : 'closed'} ${until}`;

@@ -3,7 +3,7 @@ import { Cron } from 'croner';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Millis, Situation, Window } from '../../operator/plan/situation.ts';
-import { LISTED_BECAUSE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { cut } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
 
@@ -13,13 +13,13 @@ type Spec = NonNullable<ReloadPolicySpec['windows']>[number];
 type Opening = { readonly cron: Cron; readonly lastsMs: Millis };
 
 /** Openings that are joined into one stretch before it is taken as it stands: `* * * * *` for 1m never closes. */
-const MOST_JOINED = 20;
+const MAX_JOINED = 20;
 
 /** A search ends there: the rarest day that people mean is 29 February. */
 const YEARS_AHEAD = 4;
 
 /** `mistake`: a cron or a zone that means nothing, in words for the user; the API server cannot tell. */
-type Windows = { readonly kind: 'window'; readonly window: Window } | { readonly kind: 'mistake'; readonly because: string };
+type Windows = { readonly kind: 'window'; readonly window: Window } | { readonly kind: 'mistake'; readonly message: string };
 
 /** An answer, and what it answers: it holds until the window turns. */
 export type KnownWindows = { readonly specs: readonly Spec[]; readonly since: Millis; readonly windows: Windows };
@@ -29,10 +29,10 @@ export function windowNow(known: Map<string, KnownWindows>, { metadata, spec }: 
   const answer = knownWindows(known.get(metadata.uid), spec.windows ?? [], now);
   known.set(metadata.uid, answer);
   const { windows } = answer;
-  return windows.kind === 'window' ? windows.window : { open: false, changesAt: null, mistake: windows.because };
+  return windows.kind === 'window' ? windows.window : { open: false, changesAt: null, mistake: windows.message };
 }
 
-/** The same answer as long as it holds: a search costs milliseconds, and a pass asks each time. */
+/** The same answer as long as it holds: a search costs milliseconds, and a reconcile asks each time. */
 export function knownWindows(known: KnownWindows | undefined, specs: readonly Spec[], now: Millis): KnownWindows {
   if (known !== undefined && now >= known.since && !hasTurned(known.windows, now) && isDeepStrictEqual(known.specs, specs)) return known;
   return { specs, since: now, windows: windowOf(specs, now) };
@@ -49,7 +49,7 @@ export function windowOf(specs: readonly Spec[] = [], now: Millis): Windows {
   for (const [index, spec] of specs.entries()) {
     const opening = openingOf(spec, index, now);
     // The rest is not looked at: each search that finds nothing is a long one.
-    if (typeof opening === 'string') return { kind: 'mistake', because: opening };
+    if (typeof opening === 'string') return { kind: 'mistake', message: opening };
     openings.push(opening);
   }
   return { kind: 'window', window: among(openings, now) };
@@ -59,7 +59,7 @@ export function windowOf(specs: readonly Spec[] = [], now: Millis): Windows {
 function among(openings: readonly Opening[], now: Millis): Window {
   const coming = openings.map((opening) => ({ opening, opensAt: now }));
   let until = now;
-  for (let looks = openings.length + MOST_JOINED; looks > 0; looks--) {
+  for (let looks = openings.length + MAX_JOINED; looks > 0; looks--) {
     const next = coming.reduce((first, it) => (it.opensAt < first.opensAt ? it : first));
     if (next.opensAt > until) break;
     const by = until;
@@ -113,7 +113,7 @@ export function freezeIn(annotations: Readonly<Record<string, string>> | undefin
   const said = annotations?.[FREEZE_ANNOTATION];
   if (said === undefined) return null;
   const line = oneLine(said);
-  return line === '' ? 'no reason given' : cut(line, LISTED_BECAUSE_MAX);
+  return line === '' ? 'no reason given' : cut(line, LISTED_MESSAGE_MAX);
 }
 
 /** Why nobody of that namespace may be signalled; `reasonIn` is what the watch knows of a Namespace. */

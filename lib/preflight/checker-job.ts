@@ -25,7 +25,7 @@ export type Checked = {
   readonly sources: readonly SourceContent[];
   /** `Deployment web`: it makes the pods that will read them. Null where nothing of that kind does. */
   readonly owner: string | null;
-  /** The policy's selector would take the check's pod for a member. */
+  /** The policy's selector would select the check's pod. */
   readonly isOfFleet: boolean;
   /** What of it changes with every content. */
   readonly revision: string;
@@ -39,7 +39,7 @@ export type Verdict =
   | { readonly kind: 'passed' }
   | { readonly kind: 'running' }
   /** In words for the user. */
-  | { readonly kind: 'failed'; readonly because: string };
+  | { readonly kind: 'failed'; readonly message: string };
 
 export type Check = {
   /** One look; the first one begins the check. What it finds is the cluster's memory, so that the next leader goes on with it. */
@@ -58,7 +58,7 @@ const TRY = 'fleetreload.dev/try';
 type Looked = { readonly status?: Troubled & { readonly phase?: string } };
 
 /** Runs the app's own checker, or the app itself, on content that no pod has yet. */
-export function openCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>, its: Checked, now: () => number = Date.now): Check {
+export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>, its: Checked, now: () => number = Date.now): Check {
   const { namespace, name, checker, sources, marks = {} } = its;
   const path = pathOf(JOBS, { namespace, name });
   /** Of the Job whose objects are all there. */
@@ -105,7 +105,7 @@ export function openCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>
     }
     const [pod] = await podsOf(job);
     trouble =
-      pod === undefined ? 'no pod was made for it, which kubectl describe job explains' : (troubleOf(pod.status ?? {})?.because ?? null);
+      pod === undefined ? 'no pod was made for it, which kubectl describe job explains' : (troubleOf(pod.status ?? {})?.message ?? null);
     if (checker.staysUp === undefined || pod?.status?.phase !== 'Running') return RUNNING;
     runsSince ??= now();
     return now() - runsSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
@@ -200,6 +200,6 @@ export function openCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>
   function failed(words: string): Verdict {
     const what =
       checker.staysUp === undefined ? `${checker.command?.join(' ')} failed` : `a trial start did not stay up for ${checker.staysUp}`;
-    return { kind: 'failed', because: `${what}: ${words}` };
+    return { kind: 'failed', message: `${what}: ${words}` };
   }
 }

@@ -75,6 +75,6 @@ test('a trial start runs what the app runs', () => {
 });
 
 test('a container that is not there is said, with those that are', () => {
-  const because = 'preflight.command.container: the pod has no container nginx, but migrate, logs, web';
-  assert.equal(checkerPod(template, { ...COMMAND, container: 'nginx' }), because);
+  const message = 'preflight.command.container: the pod has no container nginx, but migrate, logs, web';
+  assert.equal(checkerPod(template, { ...COMMAND, container: 'nginx' }), message);
 });

@@ -9,7 +9,7 @@ const sources = (files: Files, name = 'web-config') => [
 ];
 const KIB = 'x'.repeat(1024);
 
-for (const [before, after, limits, says, because] of [
+for (const [before, after, limits, says, message] of [
   [{ a: 'v1' }, { a: 'v2', b: '' }, {}, null, 'an ordinary edit, and a new key that is empty'],
   [
     { a: 'v1', b: '1' },
@@ -44,7 +44,7 @@ for (const [before, after, limits, says, because] of [
   [{ a: KIB.repeat(2), b: 'x' }, { b: 'x' }, { allow: ['RemovedKey'] }, null, 'what remains has not shrunk'],
   [{ a: KIB.repeat(2) }, { a: KIB.slice(1), b: KIB }, {}, null, 'a part of a file has moved to another key'],
 ] as const)
-  test(`${because}: ${says === null ? 'nothing is said' : 'it is held'}`, () => {
+  test(`${message}: ${says === null ? 'nothing is said' : 'it is held'}`, () => {
     const said = compareWithStable(sources(before), sources(after), Preflight.parse(limits));
     if (says === null) assert.equal(said, null);
     else assert.match(said ?? '', says);

@@ -26,7 +26,7 @@ export function compareWithStable(stable: readonly Source[], next: readonly Sour
 
 function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits): readonly string[] {
   const files = new Map(after.files.map((file) => [file.key, file]));
-  const most = 1 + Number.parseInt(maxGrowth, 10) / 100;
+  const max = 1 + Number.parseInt(maxGrowth, 10) / 100;
   return before.files.flatMap((old) => {
     const what = `${before.kind} ${before.name}, key ${old.key}`;
     const now = files.get(old.key);
@@ -34,7 +34,7 @@ function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits):
       return allow.includes('RemovedKey') ? [] : [`${what}: the edit removes it (preflight.allow: RemovedKey lets it)`];
     if (isBlank(now) && !isBlank(old))
       return allow.includes('Empty') ? [] : [`${what}: the edit leaves it empty (preflight.allow: Empty lets it)`];
-    if (now.bytes.length <= SMALL_BYTES || now.bytes.length <= old.bytes.length * most) return [];
+    if (now.bytes.length <= SMALL_BYTES || now.bytes.length <= old.bytes.length * max) return [];
     const size = `from ${old.bytes.length} to ${now.bytes.length} bytes`;
     return [`${what}: the edit makes it grow ${size}, by more than preflight.maxGrowth, which is ${maxGrowth}`];
   });

@@ -5,7 +5,7 @@ import { KubeError } from '../kube/errors.ts';
 import type { Pod } from '../kube/pods.ts';
 import { passingTime } from '../kube/testing/passing-time.ts';
 import { contentOf } from '../sources/testing/a-store.ts';
-import { openChecks } from './preflight.ts';
+import { createChecks } from './preflight.ts';
 
 const COMMAND = { command: { command: ['nginx', '-t'] } };
 const SCHEMA = { jsonSchema: [{ source: 'web', key: 'app.conf', schema: { type: 'number' } }] };
@@ -125,8 +125,8 @@ function open() {
   const judged = { times: 0 };
   const judgeSchemas = async () => {
     judged.times++;
-    return { kind: 'bad', because: 'it is no number' } as const;
+    return { kind: 'bad', message: 'it is no number' } as const;
   };
-  const checks = openChecks({ kube: kube as never, onNews() {}, log: { warn() {} }, judgeSchemas, time });
+  const checks = createChecks({ kube: kube as never, onNews() {}, log: { warn() {} }, judgeSchemas, time });
   return { checks, jobs, judged, pass };
 }

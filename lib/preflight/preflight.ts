@@ -5,11 +5,11 @@ import type { Kube } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../process/process.ts';
 import type { Pod } from '../kube/pods.ts';
-import { openQueue, type Time } from '../kube/queue.ts';
+import { createQueue, type Time } from '../kube/queue.ts';
 import { matches } from '../kube/selector.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import { KEPT_LABEL } from '../sources/revisions.ts';
-import { type Check, type Checked, openCheck, type Verdict } from './checker-job.ts';
+import { type Check, type Checked, createCheck, type Verdict } from './checker-job.ts';
 import { LABELS } from './checker-pod.ts';
 import { judgeApart } from './schema-faults.ts';
 
@@ -62,14 +62,14 @@ const TOO_SLOW_POLL_MS = 60_000;
 const PASSED: Verdict = { kind: 'passed' };
 const RUNNING: Verdict = { kind: 'running' };
 
-export function openChecks({ kube, onNews, log, judgeSchemas = judgeApart, time }: ChecksOptions): Checks {
+export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, time }: ChecksOptions): Checks {
   const byUid = new Map<string, Entry>();
   const namespaceOf = (key: string) => key.slice(0, key.indexOf('/'));
   const onError = (key: string, error: unknown) => {
     const { namespace, name } = entryAt(key)?.policy.metadata ?? {};
     log.warn({ namespace, policy: name, err: error }, 'preflight cannot look at its check: looking again');
   };
-  const schemas = openQueue({
+  const schemas = createQueue({
     workers: 1,
     groups: { of: namespaceOf, most: 1, allowance: SCHEMA_ALLOWANCE },
     ...(time !== undefined && { time }),
@@ -81,13 +81,13 @@ export function openChecks({ kube, onNews, log, judgeSchemas = judgeApart, time 
       if (entryAt(key) !== entry) return;
       entry.hasGoodShape = judged.kind === 'good';
       if (entry.hasGoodShape && entry.check !== null) return commands.add(key);
-      tell(entry, judged.kind === 'good' ? PASSED : { kind: 'failed', because: judged.because });
+      tell(entry, judged.kind === 'good' ? PASSED : { kind: 'failed', message: judged.message });
       // A bad one stays bad: only another edit, or another schema, changes that.
       if (judged.kind === 'too slow') schemas.addAfter(key, TOO_SLOW_POLL_MS);
     },
     onError,
   });
-  const commands = openQueue({
+  const commands = createQueue({
     workers: WORKERS,
     groups: { of: namespaceOf, most: WORKERS_A_NAMESPACE },
     ...(time !== undefined && { time }),
@@ -134,7 +134,7 @@ export function openChecks({ kube, onNews, log, judgeSchemas = judgeApart, time 
     const before = byUid.get(uid);
     if (before?.print === print) return before.verdict;
     forget(uid);
-    const check = command === undefined ? null : openCheck(kube, checkedFor(policy, content, owner ?? null));
+    const check = command === undefined ? null : createCheck(kube, checkedFor(policy, content, owner ?? null));
     byUid.set(uid, { policy, content, print, check, hasGoodShape: jsonSchema.length === 0, verdict: RUNNING, isTidy: false });
     (jsonSchema.length > 0 ? schemas : commands).add(`${policy.metadata.namespace}/${uid}`);
     return RUNNING;
@@ -177,7 +177,7 @@ export function checkedFor(
 
 /** What the API server refuses, a person has to mend. */
 function refusedOr(error: unknown): Verdict {
-  const because = error instanceof KubeError ? refusalIn(error) : null;
-  if (because === null) throw error;
-  return { kind: 'failed', because };
+  const message = error instanceof KubeError ? refusalIn(error) : null;
+  if (message === null) throw error;
+  return { kind: 'failed', message };
 }

@@ -44,28 +44,28 @@ for (const [title, key, text, expected] of rows) {
 
 test('a JSON Schema repeats nothing of a Secret', () => {
   const sources = [{ kind: 'Secret' as const, name: 'login', files: [{ key: 'users.json', bytes: Buffer.from('{"alice":1}') }] }];
-  const because = faultsBySchema(questionOf(sources, [{ source: 'login', key: 'users.json', schema }]));
-  assert.equal(because, 'Secret login, key users.json: it is not what its JSON Schema asks for');
+  const message = faultsBySchema(questionOf(sources, [{ source: 'login', key: 'users.json', schema }]));
+  assert.equal(message, 'Secret login, key users.json: it is not what its JSON Schema asks for');
 });
 
 test('a JSON Schema that refers to what it does not have is said to be wrong', () => {
   const sources = [{ kind: 'ConfigMap' as const, name: 'c', files: [{ key: 'a.json', bytes: Buffer.from('1') }] }];
-  const because = faultsBySchema(questionOf(sources, [{ source: 'c', key: 'a.json', schema: { $ref: 'https://example.com/other' } }]));
-  assert.match(because ?? '', /^ConfigMap c, key a\.json: its JSON Schema cannot be used: Unresolved \$ref/);
+  const message = faultsBySchema(questionOf(sources, [{ source: 'c', key: 'a.json', schema: { $ref: 'https://example.com/other' } }]));
+  assert.match(message ?? '', /^ConfigMap c, key a\.json: its JSON Schema cannot be used: Unresolved \$ref/);
 });
 
-const judge = (text: string, schema: Readonly<Record<string, unknown>>, mostMs?: number) =>
+const judge = (text: string, schema: Readonly<Record<string, unknown>>, maxMs?: number) =>
   judgeApart(
     [{ kind: 'ConfigMap', name: 'web', digest: null, files: [{ key: 'a.json', bytes: Buffer.from(text) }] }],
     [{ source: 'web', key: 'a.json', schema }],
-    mostMs,
+    maxMs,
   );
 
 test('a process of its own says what a JSON Schema says', async () => {
   assert.deepEqual(await judge('1', { type: 'number' }, 60_000), { kind: 'good' });
   assert.deepEqual(await judge('"one"', { type: 'number' }, 60_000), {
     kind: 'bad',
-    because: 'ConfigMap web, key a.json: /: Instance type "string" is invalid. Expected "number"',
+    message: 'ConfigMap web, key a.json: /: Instance type "string" is invalid. Expected "number"',
   });
 });
 
@@ -78,7 +78,7 @@ for (const [what, text, schema] of [
 ] as const)
   test(`${what} is given up`, async () => {
     const judged = await judge(text, schema, 1_000);
-    assert.match(judged.kind === 'good' ? '' : judged.because, /needs more than 5 s or 128 MiB|cannot be used/);
+    assert.match(judged.kind === 'good' ? '' : judged.message, /needs more than 5 s or 128 MiB|cannot be used/);
   });
 
 test('a process is killed that takes too much memory outside of its heap', async () => {

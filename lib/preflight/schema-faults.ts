@@ -86,10 +86,10 @@ function placed({ instanceLocation, keyword, error }: OutputUnit): string {
 }
 
 /** From the start of the process to its answer. Node alone needs 50 ms of it, and a second on a busy machine. */
-const MOST_MS = 5_000;
-const MOST_MIB = 128;
+const MAX_MS = 5_000;
+const MAX_MIB = 128;
 /** Of the whole process, with Node itself. Regular expressions take memory outside of the heap, and the process shares the leader's limit. */
-const MOST_RESIDENT_MIB = 256;
+const MAX_RESIDENT_MIB = 256;
 const LOOK_EVERY_MS = 50;
 
 /** Beside the operator's own file, in a checkout and in its image. */
@@ -97,23 +97,23 @@ const PROGRAM = fileURLToPath(new URL(`schema-program${extname(import.meta.url)}
 
 export type Judged =
   | { readonly kind: 'good' }
-  | { readonly kind: 'bad'; readonly because: string }
-  | { readonly kind: 'too slow'; readonly because: string };
+  | { readonly kind: 'bad'; readonly message: string }
+  | { readonly kind: 'too slow'; readonly message: string };
 
 /**
  * What JSON Schemas say of sources, found out by a process that lives for this question alone. Schemas and documents are what tenants wrote: they may take
  * years, or all memory. A process can be killed. A thread cannot, while V8 compiles a regular expression.
  */
-export function judgeApart(sources: readonly SourceContent[], schemas: readonly Entry[], mostMs = MOST_MS): Promise<Judged> {
+export function judgeApart(sources: readonly SourceContent[], schemas: readonly Entry[], maxMs = MAX_MS): Promise<Judged> {
   const question = JSON.stringify(questionOf(sources, schemas));
-  const options = { timeout: mostMs, killSignal: 'SIGKILL', env: {} } as const;
+  const options = { timeout: maxMs, killSignal: 'SIGKILL', env: {} } as const;
   return new Promise((resolve, reject) => {
-    const args = ['--disable-sigusr1', `--max-old-space-size=${MOST_MIB}`, PROGRAM];
+    const args = ['--disable-sigusr1', `--max-old-space-size=${MAX_MIB}`, PROGRAM];
     const child = execFile(process.execPath, args, options, (error, answer, complaint) => {
       if (error === null) {
-        const because = JSON.parse(answer) as string | null;
-        resolve(because === null ? { kind: 'good' } : { kind: 'bad', because });
-      } else if (error.signal != null) resolve({ kind: 'too slow', because: TOO_SLOW });
+        const message = JSON.parse(answer) as string | null;
+        resolve(message === null ? { kind: 'good' } : { kind: 'bad', message });
+      } else if (error.signal != null) resolve({ kind: 'too slow', message: TOO_SLOW });
       else reject(new Error(`the JSON Schemas could not be asked: ${complaint.slice(-500) || error.message}`));
     });
     killWhenLarge(child);
@@ -126,10 +126,10 @@ export function judgeApart(sources: readonly SourceContent[], schemas: readonly 
 function killWhenLarge(child: ChildProcess): void {
   const look = async () => {
     const status = await readFile(`/proc/${child.pid}/status`, 'utf8').catch(() => '');
-    if (Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) > MOST_RESIDENT_MIB * 1024) child.kill('SIGKILL');
+    if (Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) > MAX_RESIDENT_MIB * 1024) child.kill('SIGKILL');
   };
   const timer = setInterval(() => void look(), LOOK_EVERY_MS);
   child.once('close', () => clearInterval(timer));
 }
 
-const TOO_SLOW = `preflight.jsonSchema needs more than ${MOST_MS / 1_000} s or ${MOST_MIB} MiB for this edit: make its patterns simpler`;
+const TOO_SLOW = `preflight.jsonSchema needs more than ${MAX_MS / 1_000} s or ${MAX_MIB} MiB for this edit: make its patterns simpler`;

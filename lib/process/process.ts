@@ -4,8 +4,8 @@ import { destination, pino } from 'pino';
 /** A pino logger is one; so are four functions in a test. */
 export type Log = Readonly<Record<'debug' | 'info' | 'warn' | 'error', (fields: object, message: string) => void>>;
 
-/** JSON lines on stdout: `level` as a word, `ts` in ISO 8601, `msg`, and the ids `namespace`, `policy`, `member`, `revision`, `attempt`. */
-export function openLog(level: string, identity: string): Log {
+/** JSON lines on stdout: `level` as a word, `ts` in ISO 8601, `msg`, and the ids `namespace`, `policy`, `pod`, `revision`, `attempt`. */
+export function createLog(level: string, identity: string): Log {
   return pino(
     {
       level,
@@ -23,7 +23,7 @@ const MAX_WRITE = 4096;
 
 /**
  * Has V8 collect and compact earlier, for less memory. Called once the process runs: as a flag on its command line this would also keep young objects
- * in 1 MB, whatever --max-semi-space-size says, and an assignment to 10,000 members would look through them 250 times.
+ * in 1 MB, whatever --max-semi-space-size says, and an assignment to 10,000 pods would look through them 250 times.
  */
 export function keepHeapSmall(): void {
   setFlagsFromString('--optimize-for-size');

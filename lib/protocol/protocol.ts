@@ -35,7 +35,7 @@ export const PING_MS = 30_000;
 /** (Transitions of the Lease, sequence within that leader): compared left to right; a lower one is refused at the last hop. */
 export type Epoch = readonly [transitions: number, sequence: number];
 
-/** Names one try: `<rollout>.<try>`, such as `7.1`. One (member, revision, attempt) has at most one effect on the app. */
+/** Names one try: `<rollout>.<try>`, such as `7.1`. One (pod, revision, attempt) has at most one effect on the app. */
 export type Attempt = string;
 
 export type FileEntry = {
@@ -65,7 +65,7 @@ export type Assign = {
    * a file.
    */
   readonly list?: { readonly sha256: string; readonly bytes: number } | undefined;
-  /** Bytes of files by their sha256, in base64, where they are few: a member that has them here does not ask. Never logged, and never on the disk but as files. */
+  /** Bytes of files by their sha256, in base64, where they are few: a pod that has them here does not ask. Never logged, and never on the disk but as files. */
   readonly enclosed?: Readonly<Record<string, string>> | undefined;
   readonly handle: Handle;
   /** For the whole try: fire and verify. */
@@ -108,7 +108,7 @@ export type Want = {
 /** Delivered: files swapped, handle fired without an error. Confirmed: `verify` proved it. Booted: in place before the app started; nothing was fired. Adopted: the files were these already. */
 export type Proof = 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
 
-/** How the member stands to one (revision, attempt). `agoMs` is measured by the sidecar's monotonic clock, so that no two wall clocks are compared. */
+/** How the pod stands to one (revision, attempt). `agoMs` is measured by the sidecar's monotonic clock, so that no two wall clocks are compared. */
 export type Outcome =
   | { readonly kind: 'applied'; readonly proof: Proof /** When the app took it, or the files were in place. */; readonly agoMs: number }
   | {
@@ -160,7 +160,7 @@ export type Hello = {
     readonly because: string;
     readonly agoMs: number;
   } | null;
-  /** The try that is under way, and of which an ack will come: a new leader must not take the member for one that was never asked. */
+  /** The try that is under way, and of which an ack will come: a new leader must not take the pod for one that was never asked. */
   readonly trying: { readonly content: string; readonly revision: string; readonly attempt: Attempt } | null;
   /** The app's container may run: the startup probe has passed once. */
   readonly booted: boolean;

@@ -67,7 +67,7 @@ export function sizeOf({ files }: RevisionContent): number {
 }
 
 /** Of the largest one. */
-export function mostFilesIn(contents: readonly RevisionContent[]): number {
+export function maxFilesIn(contents: readonly RevisionContent[]): number {
   return Math.max(0, ...contents.map(({ files }) => files.length));
 }
 
@@ -79,7 +79,7 @@ function sha256(bytes: Buffer | string): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-/** Up to this size a revision goes out in its assignment: to be asked for it would cost ten thousand members more than to tell them at once. */
+/** Up to this size a revision goes out in its assignment: to be asked for it would cost ten thousand pods more than to tell them at once. */
 export const ENCLOSED_BYTES = 16 * 1024;
 
 /** The bytes of all its files, for `Assign.enclosed`; null where they are too many, and travel in frames of their own. */

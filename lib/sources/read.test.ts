@@ -6,9 +6,9 @@ import { extra, start, web } from './testing/a-reader.ts';
 import { aStore, at } from './testing/a-store.ts';
 
 const nameOf = (reading: Awaited<ReturnType<ReturnType<typeof start>['read']>>) =>
-  reading.kind === 'present' ? reading.revision.name : reading.because;
+  reading.kind === 'present' ? reading.revision.name : reading.message;
 
-const revisionIn = (reading: Reading) => (reading.kind === 'present' ? reading.revision : assert.fail(reading.because));
+const revisionIn = (reading: Reading) => (reading.kind === 'present' ? reading.revision : assert.fail(reading.message));
 
 test('what did not change is neither read nor digested again', async () => {
   const { edit, read, reads } = start();
@@ -54,7 +54,7 @@ test('what cannot be read is unknown, and read again the next time', async () =>
   edit('web', { a: '1' });
   const { get } = kube;
   kube.get = () => Promise.reject(new KubeError('no answer', { status: null, reason: 'NoAnswer' }));
-  assert.deepEqual(await read(web), { kind: 'unknown', because: 'no answer' });
+  assert.deepEqual(await read(web), { kind: 'unknown', message: 'no answer' });
   kube.get = get;
   assert.equal((await read(web)).kind, 'present');
 });

@@ -5,8 +5,8 @@ import type { Kube } from '../kube/client.ts';
 import type { SourceFault } from '../../operator/plan/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
 import { digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
-import { openShared } from './shared.ts';
-import { kinds, MOST_KEYS, type SourceData } from './source-kinds.ts';
+import { createShared } from './shared.ts';
+import { kinds, MAX_KEYS, type SourceData } from './source-kinds.ts';
 import { editorOf, isRenewed } from './writers.ts';
 import { pathOf } from '../kube/paths.ts';
 
@@ -20,8 +20,8 @@ export type Reading = { readonly renewed?: readonly Renewed[] } & (
       /** By `ConfigMap/web`: when the object was edited last. */
       readonly editedAt: ReadonlyMap<string, number>;
     }
-  | { readonly kind: 'unknown'; readonly because: string }
-  | { readonly kind: 'held'; readonly reason: SourceFault; readonly because: string; readonly observed: readonly Observed[] }
+  | { readonly kind: 'unknown'; readonly message: string }
+  | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string; readonly observed: readonly Observed[] }
 );
 
 /** `source`: as pods refer to it, such as `Secret/app-tls`. */
@@ -52,9 +52,9 @@ export function sourceReader(
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   digestKey: Buffer,
 ): SourceReader {
-  const objects = openObjects(kube, versionOf);
+  const objects = createObjects(kube, versionOf);
   /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
-  const revisions = openShared<RevisionContent>();
+  const revisions = createShared<RevisionContent>();
 
   return {
     forget: objects.forget,
@@ -64,7 +64,7 @@ export function sourceReader(
         return await (isRenewedApart ? withoutRenewed : known)(namespaceOf(policy), sources, found);
       } catch (error) {
         // A read error is never a change.
-        if (error instanceof KubeError) return { kind: 'unknown', because: error.message };
+        if (error instanceof KubeError) return { kind: 'unknown', message: error.message };
         throw error;
       }
     },
@@ -83,7 +83,7 @@ export function sourceReader(
     return { ...written, observed, editedAt: new Map([...written.editedAt, ...renewed.editedAt]), renewed: contents };
   }
 
-  /** The same objects are digested once, however many passes and policies look at them. */
+  /** The same objects are digested once, however many reconciles and policies look at them. */
   function known(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
     return readingOf(sources, found, () => {
       const versions = found.map((object) => object?.resourceVersion);
@@ -108,26 +108,26 @@ async function readingOf(
     return {
       kind: 'held',
       reason: 'SourceMissing',
-      because: `${missing.toSorted().join(', ')} is not there: the fleet stays on what it has`,
+      message: `${missing.toSorted().join(', ')} is not there: the fleet stays on what it has`,
       observed,
     };
 
   const leftOut = found.find(({ object }) => object?.isLeftOut)?.source;
   if (leftOut !== undefined) {
-    const because = `there is no room for ${leftOut.kind} ${leftOut.name}: the sources of a namespace have at most ${MOST_NAMESPACE_BYTES} bytes together`;
-    return { kind: 'held', reason: 'SourceTooLarge', because, observed };
+    const message = `there is no room for ${leftOut.kind} ${leftOut.name}: the sources of a namespace have at most ${MAX_NAMESPACE_BYTES} bytes together`;
+    return { kind: 'held', reason: 'SourceTooLarge', message, observed };
   }
-  const crowded = found.find(({ object }) => object !== null && object.files.length > MOST_KEYS)?.source;
+  const crowded = found.find(({ object }) => object !== null && object.files.length > MAX_KEYS)?.source;
   if (crowded !== undefined)
     return {
       kind: 'held',
       reason: 'SourceTooLarge',
-      because: `${crowded.kind} ${crowded.name} has more than ${MOST_KEYS} keys, the limit for all sources of a policy together: remove keys`,
+      message: `${crowded.kind} ${crowded.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`,
       observed,
     };
 
   const revision = await makeRevision();
-  if (typeof revision === 'string') return { kind: 'held', reason: 'SourceTooLarge', because: revision, observed };
+  if (typeof revision === 'string') return { kind: 'held', reason: 'SourceTooLarge', message: revision, observed };
   return { kind: 'present', revision, observed, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
 }
 
@@ -190,7 +190,7 @@ type Objects = {
 };
 
 /** Of all sources of a namespace, in memory: a revision has at most 4 MB, and what is stable or rolls out besides takes as much again. */
-export const MOST_NAMESPACE_BYTES = 64 * 1024 * 1024;
+export const MAX_NAMESPACE_BYTES = 64 * 1024 * 1024;
 
 /** Of a namespace. */
 type Home = {
@@ -203,7 +203,7 @@ type Home = {
 };
 
 /** ConfigMaps and Secrets that policies name: kept once however many name them, and no longer than one of them does. */
-export function openObjects(
+export function createObjects(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
 ): Objects {
@@ -261,7 +261,7 @@ export function openObjects(
     const place = placeOf({ kind, name });
     objects.delete(place);
     const files = filesOf(raw);
-    const isLeftOut = [...objects.values()].reduce((sum, object) => sum + bytesOf(object.files), bytesOf(files)) > MOST_NAMESPACE_BYTES;
+    const isLeftOut = [...objects.values()].reduce((sum, object) => sum + bytesOf(object.files), bytesOf(files)) > MAX_NAMESPACE_BYTES;
     const object = {
       resourceVersion,
       files: isLeftOut ? [] : files,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openRevisions } from './revisions.ts';
+import { createRevisions } from './revisions.ts';
 import type { SourceData } from './source-kinds.ts';
 import { aStore, at, contentOf, key } from './testing/a-store.ts';
 
 test('a revision is kept as an immutable object, and comes back with its bytes', async () => {
   const store = aStore();
-  const revisions = openRevisions(store, key, () => false);
+  const revisions = createRevisions(store, key, () => false);
   const revision = contentOf('good');
   assert.equal(await revisions.store('shop', revision), null);
   const back = await revisions.load('shop', revision.sources);
@@ -17,7 +17,7 @@ test('a revision is kept as an immutable object, and comes back with its bytes',
 
 test('an object with other bytes than its name says is refused, and said', async () => {
   const store = aStore();
-  const revisions = openRevisions(store, key, () => false);
+  const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), { metadata: { name, labels: MARK }, data: { 'app.conf': 'evil' } });
@@ -28,18 +28,18 @@ test('an object with other bytes than its name says is refused, and said', async
 
 test('an object of somebody else is no revision, whatever is in it: they could change it under the pods that run on it', async () => {
   const store = aStore();
-  const revisions = openRevisions(store, key, () => false);
+  const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
   store.objects.set(at(name), { metadata: { name }, data: { 'app.conf': 'good' } });
-  const because = `ConfigMap ${name} is not ours, and has the name of a revision`;
-  assert.equal(await revisions.store('shop', contentOf('good')), `${because}: delete it, and it is made anew`);
-  assert.equal(await revisions.load('shop', sources), because);
+  const message = `ConfigMap ${name} is not ours, and has the name of a revision`;
+  assert.equal(await revisions.store('shop', contentOf('good')), `${message}: delete it, and it is made anew`);
+  assert.equal(await revisions.load('shop', sources), message);
 });
 
 test('who replaces what is kept by other content, and says that another key named it, is not believed', async () => {
   const store = aStore();
-  const revisions = openRevisions(store, key, () => false);
+  const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
   await revisions.store('shop', contentOf('good'));
   const [[path, kept] = ['', {}]] = store.objects;
@@ -51,7 +51,7 @@ test('who replaces what is kept by other content, and says that another key name
     /was named with another digest key, and so its content cannot be checked"$/,
   );
   assert.match(
-    String(await openRevisions(store, key, () => false).store('shop', contentOf('good'))),
+    String(await createRevisions(store, key, () => false).store('shop', contentOf('good'))),
     /cannot be checked: delete it, and it is made anew$/,
   );
 });
@@ -60,7 +60,7 @@ test('what twenty policies have is read once, and is one in memory', async () =>
   const store = aStore();
   let reads = 0;
   const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
-  const revisions = openRevisions(counted, key, () => false);
+  const revisions = createRevisions(counted, key, () => false);
   const revision = contentOf('good');
   await revisions.store('shop', revision);
   const loaded = await Promise.all(Array.from({ length: 20 }, () => revisions.load('shop', revision.sources)));
@@ -70,7 +70,7 @@ test('what twenty policies have is read once, and is one in memory', async () =>
 
 test('ours is only what is immutable, and named by our own key after its bytes: whoever may edit an object can put our label on it', async () => {
   const store = aStore();
-  const { isKept, store: keep } = openRevisions(store, key, () => false);
+  const { isKept, store: keep } = createRevisions(store, key, () => false);
   await keep('shop', contentOf('good'));
   const [kept] = store.objects.values() as Iterable<SourceData>;
   assert.ok(kept);

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
-import { openMade } from '../kube/cache.ts';
+import { createMade } from '../kube/cache.ts';
 import { pathOf } from '../kube/paths.ts';
 import { digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
-import { openShared } from './shared.ts';
+import { createShared } from './shared.ts';
 import { kinds, type SourceData } from './source-kinds.ts';
 
 /** On everything that we keep; nothing without it is ever rewritten or collected. */
@@ -37,8 +37,8 @@ export function keptName(source: string, digest: string): string {
 }
 
 /** The start of a name, without dashes and dots at its end. Not a regular expression: `[-.]+$` takes quadratic time. */
-function shortName(name: string, most: number): string {
-  let end = Math.min(most, name.length);
+function shortName(name: string, max: number): string {
+  let end = Math.min(max, name.length);
   while (name[end - 1] === '-' || name[end - 1] === '.') end -= 1;
   return name.slice(0, end);
 }
@@ -68,22 +68,22 @@ export function ownStablePrefix(source: string): string {
 const FOR = '-for-';
 
 /** `isMarked` is what the watch knows, which may be a moment late: the object is there, and has our mark. */
-export function openRevisions(
+export function createRevisions(
   kube: Pick<Kube, 'get' | 'create'>,
   digestKey: Buffer,
   isMarked: (kind: SourceKind, namespace: string, name: string) => boolean,
   now: () => number = Date.now,
 ): Revisions {
-  const made = openMade();
+  const made = createMade();
   const print = keyPrint(digestKey);
   /** Twenty policies on the same ConfigMaps have one stable revision. */
-  const shared = openShared<RevisionContent>();
+  const shared = createShared<RevisionContent>();
 
   return {
     store: async (namespace, { sources }) => {
       for (const source of sources) {
-        const because = await storeSource(namespace, source);
-        if (because !== null) return because;
+        const message = await storeSource(namespace, source);
+        if (message !== null) return message;
       }
       return null;
     },

@@ -2,7 +2,7 @@
 export type Shared<T extends object> = (key: string, make: () => Promise<T | string>) => Promise<T | string>;
 
 /** A sentence in place of the thing is not kept: the next one asks anew. */
-export function openShared<T extends object>(): Shared<T> {
+export function createShared<T extends object>(): Shared<T> {
   const known = new Map<string, WeakRef<T>>();
   const making = new Map<string, Promise<T | string>>();
   const gone = new FinalizationRegistry<string>((key) => {

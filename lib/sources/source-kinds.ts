@@ -27,13 +27,13 @@ export type SourceData = {
 };
 
 /** The API server lets in an object with 150,000 keys, which would take 100 MB here. */
-export const MOST_KEYS = MAX_REVISION_FILES;
+export const MAX_KEYS = MAX_REVISION_FILES;
 
 /** Of an object that has more keys, one more than that: so it is told apart, and no two of its contents are taken for one that is kept. */
 function filesIn(data: Readonly<Record<string, string>>, encoding: 'utf8' | 'base64', before = 0): readonly SourceFile[] {
   const files: SourceFile[] = [];
   for (const key in data) {
-    if (before + files.length > MOST_KEYS) break;
+    if (before + files.length > MAX_KEYS) break;
     files.push({ key, bytes: ownBytes(data[key] ?? '', encoding) });
   }
   return files;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { heldBytes } from '../../test/support/held-bytes.ts';
-import { openStables } from './stable.ts';
+import { createStables } from './stable.ts';
 import { aStore, contentOf, key } from './testing/a-store.ts';
 import { owner, versionsOf, web } from './testing/stable-objects.ts';
 
@@ -10,7 +10,7 @@ test("a tenant's large objects that are named like ours are not kept, and only t
   let reads = 0;
   const get = async () =>
     (reads++, { metadata: { name: 'a', resourceVersion: '1' }, data: { a: randomBytes(500_000).toString('hex') } }) as never;
-  const { loadStable } = openStables({ ...aStore(), get }, key, () => '1');
+  const { loadStable } = createStables({ ...aStore(), get }, key, () => '1');
   const before = heldBytes();
   for (let policy = 0; policy < 20; policy++) {
     const sources = Array.from({ length: 4 }, (_, i) => ({ ...web, name: `web-${policy}-${i}` }));
@@ -23,7 +23,7 @@ test("a tenant's large objects that are named like ours are not kept, and only t
 
 test('what forty policies have read of the objects that pods start on is not kept for each of them', async () => {
   const store = aStore();
-  const { loadStable, writeStable } = openStables(store, key, versionsOf(store));
+  const { loadStable, writeStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('x'.repeat(1_000_000)));
   const before = heldBytes();
   for (let i = 0; i < 40; i++) assert.equal(await loadStable(owner(`other-${i}`), [web]), null);

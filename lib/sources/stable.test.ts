@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../kube/errors.ts';
 import { digestOf, type RevisionContent, revisionOf, type SourceKind } from './content.ts';
-import { openStables } from './stable.ts';
+import { createStables } from './stable.ts';
 import { aStore, at, contentOf, key } from './testing/a-store.ts';
 import { owner, versionsOf, web } from './testing/stable-objects.ts';
 
@@ -18,7 +18,7 @@ function bothOf(text: string, secret = text): RevisionContent {
 
 test('of two policies with one source each has what its pods start on; when the older one is gone, the other one writes both', async () => {
   const store = aStore();
-  const { isStableWritten, loadStable, writeStable } = openStables(store, key, versionsOf(store));
+  const { isStableWritten, loadStable, writeStable } = createStables(store, key, versionsOf(store));
   const dataOf = (name: string) => (store.objects.get(at(name)) as { data: unknown }).data;
   const second = owner('b', 'web');
   assert.equal(await writeStable(owner('a'), contentOf('good')), null);
@@ -34,7 +34,7 @@ test('of two policies with one source each has what its pods start on; when the 
 
 test('a source that another policy has too does not keep the others from being written', async () => {
   const store = aStore();
-  const { writeStable } = openStables(store, key, versionsOf(store));
+  const { writeStable } = createStables(store, key, versionsOf(store));
   assert.equal(await writeStable(owner('a'), contentOf('good')), null);
   assert.equal(await writeStable(owner('b', 'web'), bothOf('mine')), null);
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
@@ -43,7 +43,7 @@ test('a source that another policy has too does not keep the others from being w
 test("a user's own object of that name is never rewritten", async () => {
   const store = aStore();
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
-  assert.match(String(await openStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'))), /is not ours/);
+  assert.match(String(await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'))), /is not ours/);
 });
 
 for (const [verb, status, reason] of [
@@ -53,8 +53,8 @@ for (const [verb, status, reason] of [
 ] as const) {
   test(`what the API server refuses to ${verb} is said, with its words`, async () => {
     const store = aStore();
-    if (verb === 'replace') await openStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'));
-    const { writeStable } = openStables({ ...store, [verb]: throws(status, reason) }, key, versionsOf(store));
+    if (verb === 'replace') await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'));
+    const { writeStable } = createStables({ ...store, [verb]: throws(status, reason) }, key, versionsOf(store));
     assert.equal(await writeStable(owner('a'), contentOf('next')), `ConfigMap web-stable could not be written: ${status} ${reason}`);
   });
 }
@@ -66,7 +66,7 @@ for (const [status, reason, why] of [
 ] as const) {
   test(`what pods start on is tried again where ${why}`, async () => {
     const store = aStore();
-    const { writeStable } = openStables({ ...store, create: throws(status, reason) }, key, versionsOf(store));
+    const { writeStable } = createStables({ ...store, create: throws(status, reason) }, key, versionsOf(store));
     await assert.rejects(writeStable(owner('a'), contentOf('good')), { reason });
   });
 }
@@ -75,7 +75,7 @@ test('what pods start on is read for a policy that knows no stable, once for eac
   const store = aStore();
   let reads = 0;
   const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
-  const { writeStable, loadStable } = openStables(counted, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(counted, key, versionsOf(store));
   assert.equal(await loadStable(owner('a'), [web]), null);
   assert.equal(reads, 0, 'there is nothing to read');
   await writeStable(owner('a'), contentOf('good'));
@@ -90,7 +90,7 @@ test('what pods start on is read for a policy that knows no stable, once for eac
 
 test('a policy that has another name now takes up what pods started on, if no policy has the old name', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = openStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
   assert.equal(await loadStable(owner('b'), [web]), null);
   assert.equal((await loadStable({ ...owner('b'), isGone: (policy) => policy === 'a' }, [web]))?.name, contentOf('good').name);
@@ -98,7 +98,7 @@ test('a policy that has another name now takes up what pods started on, if no po
 
 test('a required source that has none makes it none, an optional one is empty', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = openStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
   assert.equal(await loadStable(owner('a'), [web, tls]), null);
   const loaded = await loadStable(owner('a'), [web, { ...tls, optional: true }]);
@@ -108,7 +108,7 @@ test('a required source that has none makes it none, an optional one is empty', 
 
 test('of a policy that is gone, neither what it read nor what it wrote is remembered', async () => {
   const store = aStore();
-  const { writeStable, loadStable, isStableWritten, forgetStable } = openStables(store, key, versionsOf(store));
+  const { writeStable, loadStable, isStableWritten, forgetStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
   const loaded = await loadStable(owner('a'), [web]);
   assert.equal(await loadStable(owner('a'), [web]), loaded);
@@ -119,7 +119,7 @@ test('of a policy that is gone, neither what it read nor what it wrote is rememb
 
 test("another policy's, or a user's, is not this one's stable", async () => {
   const store = aStore();
-  const { writeStable, loadStable } = openStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('b'), contentOf('good'));
   assert.equal(await loadStable(owner('a'), [web]), null);
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: { 'app.conf': 'mine' } });
@@ -128,7 +128,7 @@ test("another policy's, or a user's, is not this one's stable", async () => {
 
 test('objects of two revisions, half written or edited by hand, are no stable', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = openStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), bothOf('one'));
   assert.equal((await loadStable(owner('a'), [web, tls]))?.name, bothOf('one').name);
   const before = store.objects.get(at('web-stable')) ?? {};
@@ -142,7 +142,7 @@ test('objects of two revisions, half written or edited by hand, are no stable', 
 
 test('where one source alone became another, both say that they are together', async () => {
   const store = aStore();
-  const { writeStable, loadStable } = openStables(store, key, versionsOf(store));
+  const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), bothOf('one'));
   await writeStable(owner('a'), bothOf('one', 'two'));
   assert.equal((await loadStable(owner('a'), [web, tls]))?.name, bothOf('one', 'two').name);
@@ -150,8 +150,8 @@ test('where one source alone became another, both say that they are together', a
 
 test('what another key marked is no stable, nor is what was written for another policy', async () => {
   const store = aStore();
-  const { loadStable, writeStable } = openStables(store, key, versionsOf(store));
-  await openStables(store, Buffer.alloc(32, 8), versionsOf(store)).writeStable(owner('a'), bothOf('evil'));
+  const { loadStable, writeStable } = createStables(store, key, versionsOf(store));
+  await createStables(store, Buffer.alloc(32, 8), versionsOf(store)).writeStable(owner('a'), bothOf('evil'));
   assert.equal(await loadStable(owner('a'), [web, tls]), null);
   await writeStable(owner('b'), contentOf('evil'));
   const { metadata, ...evil } = store.objects.get(at('web-stable')) as { metadata: { labels: object } };
@@ -161,7 +161,7 @@ test('what another key marked is no stable, nor is what was written for another 
 
 test('what pods start on is written again where somebody else wrote or deleted it, and looked at no more than that', async () => {
   const store = aStore();
-  const { isStableWritten, writeStable } = openStables(store, key, versionsOf(store));
+  const { isStableWritten, writeStable } = createStables(store, key, versionsOf(store));
   const good = contentOf('good');
   assert.equal(isStableWritten(owner('a'), good), false);
   await writeStable(owner('a'), good);
@@ -175,14 +175,14 @@ test('what pods start on is written again where somebody else wrote or deleted i
 test('what cannot be written for one source keeps no other from being written', async () => {
   const store = aStore();
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
-  const because = await openStables(store, key, versionsOf(store)).writeStable(owner('a'), bothOf('good'));
-  assert.equal(because, 'ConfigMap web-stable is not ours, and pods may start on it: delete it');
+  const message = await createStables(store, key, versionsOf(store)).writeStable(owner('a'), bothOf('good'));
+  assert.equal(message, 'ConfigMap web-stable is not ours, and pods may start on it: delete it');
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
 });
 
 test('in place of a source that is not there an empty object is kept, so that nobody else says what pods start on', async () => {
   const store = aStore();
-  const { isStableWritten, loadStable, writeStable } = openStables(store, key, versionsOf(store));
+  const { isStableWritten, loadStable, writeStable } = createStables(store, key, versionsOf(store));
   const absent = { kind: 'Secret' as const, name: 'tls', digest: null, files: [] };
   const revision = revisionOf([...contentOf('good').sources, absent]);
   assert.equal(await writeStable(owner('a'), revision), null);

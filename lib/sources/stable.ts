@@ -38,7 +38,7 @@ export type Owner = {
 };
 
 /** `versionOf` is what the watch knows, which may be a moment late. */
-export function openStables(
+export function createStables(
   kube: Pick<Kube, 'get' | 'create' | 'replace'>,
   digestKey: Buffer,
   versionOf: (kind: SourceKind, namespace: string, name: string) => string | null,

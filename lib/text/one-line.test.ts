@@ -9,11 +9,11 @@ const web = { configMap: { name: 'web' } };
 for (const [why, of, expected] of [
   ['its sources are ConfigMaps', policy([web]), true],
   ['a Secret is among its sources', policy([web, { secret: { name: 'db' } }]), false],
-  ['a Secret was, and members still have it', policy([web], [{ name: 'r1', sources: [{ kind: 'Secret', name: 'db' }] }]), false],
+  ['a Secret was, and pods still have it', policy([web], [{ name: 'r1', sources: [{ kind: 'Secret', name: 'db' }] }]), false],
 ] as const)
   test(`an app ${expected ? 'may' : 'may not'} be quoted where ${why}`, () => assert.equal(mayQuote(of), expected));
 
-for (const [because, expected] of [
+for (const [message, expected] of [
   [
     'POST 127.0.0.1:80/reload answered 500: {"user":"x","password":"hunter2"}; going back to r1 failed: POST 127.0.0.1:80/reload answered 500: hunter1',
     'POST 127.0.0.1:80/reload answered 500',
@@ -24,7 +24,7 @@ for (const [because, expected] of [
   ['no process named nginx runs', 'no process named nginx runs'],
   ['POST 127.0.0.1:80/reload did not answer within 5s', 'POST 127.0.0.1:80/reload did not answer within 5s'],
 ] as const)
-  test(`of "${because}" remains "${expected}"`, () => assert.equal(withoutQuotes(because), expected));
+  test(`of "${message}" remains "${expected}"`, () => assert.equal(withoutQuotes(message), expected));
 
 test('U+FFFE and U+FFFF are kept out: SQS refuses a message that has them', () => {
   assert.equal(oneLine('a\ufffe\uffffb'), 'a b');

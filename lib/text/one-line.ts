@@ -55,6 +55,6 @@ export function mayQuote({ spec, status }: Quoted): boolean {
  * A sidecar's reason without what the app said: `POST 127.0.0.1:80/reload answered 500: bad password x` ends at the 500. A sidecar quotes
  * an app unless a Secret is among its sources. It does not know of a Secret that the pod has otherwise.
  */
-export function withoutQuotes(because: string): string {
-  return because.replace(/( answered \d{3}): .*$/s, '$1').replace(/( answered (?:in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs, '$1…');
+export function withoutQuotes(message: string): string {
+  return message.replace(/( answered \d{3}): .*$/s, '$1').replace(/( answered (?:in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs, '$1…');
 }

@@ -20,7 +20,7 @@ test('times are said in tenths of a second', () => assert.deepEqual([3000, 240, 
 
 test('a log line is one line of JSON that cannot speak to a terminal', () => {
   const lines: string[] = [];
-  jsonLog((line) => void lines.push(line))('warn', 'a\nb\u001b[2J\u009b\u2028', { because: 'c\rd' });
+  jsonLog((line) => void lines.push(line))('warn', 'a\nb\u001b[2J\u009b\u2028', { message: 'c\rd' });
   assert.match(lines[0] ?? '', /^[\x20-\x7e]+\n$/);
   assert.equal(JSON.parse(lines[0] ?? '').msg, 'a\nb\u001b[2J\u009b\u2028');
 });

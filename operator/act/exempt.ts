@@ -12,7 +12,7 @@ import { decideExemptions, type Exempting, type Starter, type Starting } from '.
 import type { Plan } from '../plan/situation.ts';
 import { earliest } from '../plan/words.ts';
 import { tryTo } from './restart.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 
 const NOTHING: Exempting = { exemptions: [], remove: [], wakeAt: null };
 
@@ -25,12 +25,12 @@ const NOT_THE_PIN = /exceeded quota|failed quota|violates PodSecurity/;
 export function exemptionsOf(
   { policy, templates, selected, situation, workloadOf }: Observed,
   { progress }: Plan,
-  world: World,
+  context: Context,
 ): Exempting {
   const { now, source } = situation;
   if (situation.isLeaving === true || situation.isObserving === true) return NOTHING;
   const isPinning = isReplacing(policy);
-  const isLabelled = world.isLabelled(policy.metadata.namespace);
+  const isLabelled = context.isLabelled(policy.metadata.namespace);
   const present = selected.filter(
     ({ phase, terminating, isJob, isHeld }) => phase !== 'ended' && !terminating && isJob !== true && isHeld !== true,
   );
@@ -41,7 +41,7 @@ export function exemptionsOf(
     if (owner === '' || !(label === 'true' || (isLabelled && label !== 'false'))) return [];
     const own = podsOf.get(owner) ?? [];
     // The sidecar depends on the template. A pin is the same for all.
-    const pods = isPinning ? own : own.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isReleased);
+    const pods = isPinning ? own : own.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached);
     const workload = workloadOf(owner);
     if (workload !== undefined && isShort(workload, own)) looks.push(now + LOOK_AGAIN_MS);
     return [{ template, pods: pods.map((pod) => starterOf(pod, policy)), refused: refusalOf(workload, isPinning) }];
@@ -61,7 +61,7 @@ export function exemptionsOf(
 function refusalOf(workload: Workload | undefined, isPinning: boolean): Starting['refused'] {
   const { stuck = null, stuckSince = 0 } = workload ?? {};
   if (stuck === null || NOT_OURS.test(stuck) || (isPinning && NOT_THE_PIN.test(stuck))) return null;
-  return { since: stuckSince, because: stuck };
+  return { since: stuckSince, message: stuck };
 }
 
 function starterOf(pod: Pod, policy: ReloadPolicy): Starter {
@@ -75,17 +75,17 @@ function starterOf(pod: Pod, policy: ReloadPolicy): Starter {
     unreadySince,
     begunAt,
     starts: containers.map(({ starts }) => starts).toSorted((a, b) => b.length - a.length)[0] ?? [],
-    trouble: trouble === undefined || trouble.cause === 'outside' ? null : trouble.because,
-    noImage: trouble?.isSidecar === true ? trouble.because : null,
+    trouble: trouble === undefined || trouble.cause === 'outside' ? null : trouble.message,
+    noImage: trouble?.isSidecar === true ? trouble.message : null,
   };
 }
 
 /** Deletes pods that do not start, so that their workload makes others. Status says by then whether these have the sidecar. */
-export async function removeFailed({ selected }: Observed, { remove }: Exempting, world: World): Promise<void> {
+export async function removeFailed({ selected }: Observed, { remove }: Exempting, context: Context): Promise<void> {
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);
-    if (pod === undefined || !world.lead.holds()) continue;
+    if (pod === undefined || !context.lead.holds()) continue;
     const at = pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: pod.namespace, name: pod.name });
-    await tryTo('delete', pod, async () => void (await world.kube.remove(at, { preconditions: { uid } })), world);
+    await tryTo('delete', pod, async () => void (await context.kube.remove(at, { preconditions: { uid } })), context);
   }
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
-import { openHeld } from './hold-pods.ts';
+import { createHeld } from './hold-pods.ts';
 
 const waiting: ReloadPolicy = {
   ...aPolicy({ releases: 'Canary' }),
@@ -33,7 +33,7 @@ for (const [policies, starts, why] of CASES)
       templateHash: 'b',
       isHeld: true,
     };
-    const world = {
+    const context = {
       pods: { list: () => [pod], get: () => pod },
       policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
       templatesOf: () => [{ name: 'web-b', spec: 'v2' }],
@@ -41,7 +41,7 @@ for (const [policies, starts, why] of CASES)
       lead: { holds: () => true },
       log: { info: () => {}, warn: () => {} },
     };
-    openHeld(world as unknown as Parameters<typeof openHeld>[0], clock.time);
+    createHeld(context as unknown as Parameters<typeof createHeld>[0], clock.time);
     await clock.pass(10_000);
     const freed = {
       metadata: { uid: 'a', labels: { 'fleetreload.dev/held': null } },

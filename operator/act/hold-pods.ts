@@ -3,46 +3,46 @@ import { provingPolicy } from '../../lib/inject/claim.ts';
 import { HELD_LABEL, WAVE_GATE } from '../../lib/kube/pod-marks.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { openQueue, type Time } from '../../lib/kube/queue.ts';
+import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { templatesIn } from '../observe/newest-templates.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import type { Holding, Millis } from '../plan/situation.ts';
-import { type Released, type ReleasedWorld, tryTo } from './restart.ts';
+import { type Detached, type ReleasedContext, tryTo } from './restart.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 const TRY_AGAIN_MS: Millis = 5_000;
 
-type Acting = Pick<World, 'kube' | 'places' | 'lead' | 'log' | 'now'>;
+type Acting = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now'>;
 
 /** Tells which new pods wait, lets pods start, and deletes the first pod of a release that failed. Answers when to try again. */
 export async function holdPods(
   { policy, selected, templates }: Observed,
   holding: Holding | undefined,
-  world: Acting,
+  context: Acting,
 ): Promise<Millis | null> {
   if (holding === undefined) return null;
-  world.places.hold(policy.metadata.uid, {
+  context.slots.hold(policy.metadata.uid, {
     known: new Set(templates.map(({ name }) => name)),
     held: new Set(holding.templates),
   });
   const steps = [
-    ...holding.start.map((uid) => ({ uid, what: 'start', run: (pod: Pod) => letStart(pod, world) })),
-    ...holding.remove.map((uid) => ({ uid, what: 'delete', run: (pod: Pod) => removed(pod, world) })),
+    ...holding.start.map((uid) => ({ uid, what: 'start', run: (pod: Pod) => letStart(pod, context) })),
+    ...holding.remove.map((uid) => ({ uid, what: 'delete', run: (pod: Pod) => removed(pod, context) })),
   ];
   let isDone = true;
   for (const { uid, what, run } of steps) {
     const pod = selected.find((it) => it.uid === uid);
-    if (!world.lead.holds()) return null;
+    if (!context.lead.holds()) return null;
     if (pod === undefined) continue;
-    const { kind } = await tryTo(what, pod, () => run(pod), world);
+    const { kind } = await tryTo(what, pod, () => run(pod), context);
     if (kind !== 'done') isDone = false;
   }
-  return isDone ? null : world.now() + TRY_AGAIN_MS;
+  return isDone ? null : context.now() + TRY_AGAIN_MS;
 }
 
 /** Takes our gate away, and no other. */
-export async function letStart({ namespace, name, uid }: Pod, { kube }: Pick<World, 'kube'>): Promise<void> {
+export async function letStart({ namespace, name, uid }: Pod, { kube }: Pick<Context, 'kube'>): Promise<void> {
   const schedulingGates = [{ name: WAVE_GATE, $patch: 'delete' }];
   await kube.patch(
     pathOf(PODS, { namespace, name }),
@@ -51,7 +51,7 @@ export async function letStart({ namespace, name, uid }: Pod, { kube }: Pick<Wor
   );
 }
 
-async function removed({ namespace, name, uid }: Pod, { kube }: Pick<World, 'kube'>): Promise<void> {
+async function removed({ namespace, name, uid }: Pod, { kube }: Pick<Context, 'kube'>): Promise<void> {
   await kube.remove(pathOf(PODS, { namespace, name }), { preconditions: { uid } });
 }
 
@@ -61,24 +61,24 @@ const EVERY_MS: Millis = 10_000;
  * Looks at each pod that waits, until it does no more. Usually its policy's pass lets it start. This is for pods whose policy was deleted, or holds no releases any
  * more.
  */
-export function openHeld(
-  world: Pick<ReleasedWorld, 'kube' | 'pods' | 'policies' | 'lead' | 'log'> & Pick<World, 'templatesOf'>,
+export function createHeld(
+  context: Pick<ReleasedContext, 'kube' | 'pods' | 'policies' | 'lead' | 'log'> & Pick<Context, 'templatesOf'>,
   time?: Time,
-): Released {
-  const { pods, policies, lead, log } = world;
-  const queue = openQueue({
+): Detached {
+  const { pods, policies, lead, log } = context;
+  const queue = createQueue({
     workers: 1,
     ...(time !== undefined && { time }),
     work: async (key) => {
       const pod = pods.get(key);
       if (pod?.isHeld !== true || pod.terminating || !lead.holds()) return;
       const its = policies.list(pod.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-      const spec = templatesIn(world.templatesOf(pod.namespace))(pod)?.spec;
-      if (waitsInVain(pod, spec, its)) await tryTo('start', pod, () => letStart(pod, world), world);
+      const spec = templatesIn(context.templatesOf(pod.namespace))(pod)?.spec;
+      if (waitsInVain(pod, spec, its)) await tryTo('start', pod, () => letStart(pod, context), context);
       queue.addAfter(key, EVERY_MS);
     },
     onError: (pod, error, awayMs) =>
-      log.warn({ pod, because: String(error), retryInMs: Math.round(awayMs) }, 'a pod that waits for nothing could not be started yet'),
+      log.warn({ pod, message: String(error), retryInMs: Math.round(awayMs) }, 'a pod that waits for nothing could not be started yet'),
   });
   const touch = (key: string) => queue.addAfter(key, EVERY_MS);
   for (const pod of pods.list()) if (pod.isHeld) touch(`${pod.namespace}/${pod.name}`);

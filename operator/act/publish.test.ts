@@ -7,7 +7,7 @@ import { appOf, publish } from './publish.ts';
 import type { Progress } from '../plan/situation.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 
 const pod = (id: string | null) => ({ containers: [{ name: 'nginx', id, ready: id !== null, starts: [] }] }) as unknown as Pod;
 const policy = (container: string) =>
@@ -28,19 +28,19 @@ test('the candidate’s bytes go out with it; who goes back has them, and who is
   const [stable, candidate] = [contentOf('one'), contentOf('two')];
   const seen = ['forward', 'back', 'gone', 'another', 'unclaimed'].map((uid) => named(uid));
   const now = [named('forward'), named('back'), { ...named('new'), name: 'web-another' }, named('unclaimed', 'api')];
-  const { said, world } = aWorld(now, () => true);
+  const { said, context } = aContext(now, () => true);
   await publish(
     seenAs(seen, [stable, candidate]),
     {
       assignments: seen.map(({ uid, name }) => ({
         uid,
-        member: name,
+        pod: name,
         revision: uid === 'back' ? stable.name : candidate.name,
         attempt: '2.1',
       })),
       progress: { candidate: candidate.name } as Progress,
     },
-    world,
+    context,
   );
   assert.deepEqual(said, ['forward: 1 enclosed', 'back: 0 enclosed']);
 });
@@ -48,14 +48,14 @@ test('the candidate’s bytes go out with it; who goes back has them, and who is
 test('a leader that loses its Lease between two portions tells nobody the second one', async () => {
   const large = contentOf('x'.repeat(16 * 1024));
   const all = Array.from({ length: 2_000 }, (_, i) => named(`${i}`));
-  const { said, world } = aWorld(all, () => false);
+  const { said, context } = aContext(all, () => false);
   await publish(
     seenAs(all, [large]),
     {
-      assignments: all.map(({ uid, name }) => ({ uid, member: name, revision: large.name, attempt: '2.1' })),
+      assignments: all.map(({ uid, name }) => ({ uid, pod: name, revision: large.name, attempt: '2.1' })),
       progress: { candidate: large.name } as Progress,
     },
-    world,
+    context,
   );
   assert.ok(said.length > 0 && said.length < 1_000, `${said.length} were told`);
 });
@@ -64,7 +64,7 @@ function named(uid: string, app = 'web'): Pod {
   return { ...pod('abc'), uid, namespace: 'shop', name: `web-${uid}`, labels: { app } };
 }
 
-/** As the pass saw them, all connected. */
+/** As the reconcile saw them, all connected. */
 function seenAs(pods: readonly Pod[], contents: readonly RevisionContent[]): Observed {
   const spec = { sources: [{ configMap: { name: 'web' } }], handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx' } } };
   const fleet = pods.map(({ uid }) => ({ uid, managed: true, link: { kind: 'connected' } }));
@@ -78,10 +78,10 @@ function seenAs(pods: readonly Pod[], contents: readonly RevisionContent[]): Obs
 }
 
 /** As it is by now. */
-function aWorld(pods: readonly Pod[], holds: () => boolean) {
+function aContext(pods: readonly Pod[], holds: () => boolean) {
   const said: string[] = [];
   const byKey = new Map(pods.map((it) => [`shop/${it.name}`, it]));
   const assign = (uid: string, { enclosed = {} }: { enclosed?: object }) => said.push(`${uid}: ${Object.keys(enclosed).length} enclosed`);
-  const world = { link: { assign, withdraw: () => {} }, lead: { holds }, pods: { get: (key: string) => byKey.get(key) } };
-  return { said, world: world as unknown as World };
+  const context = { link: { assign, withdraw: () => {} }, lead: { holds }, pods: { get: (key: string) => byKey.get(key) } };
+  return { said, context: context as unknown as Context };
 }

@@ -12,41 +12,37 @@ import type { Observed } from '../observe/observe.ts';
 import type { Plan } from '../plan/situation.ts';
 import { enclosedOf, pathOfSource, type RevisionContent, sizeOf } from '../../lib/sources/content.ts';
 import { traceparentOf } from '../report/traces/pod-spans.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 
-/** What is written in one go, in bytes: all of it is kept, some three times over, until the last member has its part. */
+/** What is written in one go, in bytes: all of it is kept, some three times over, until the last pod has its part. */
 const AT_ONCE_BYTES = 8 * 1024 * 1024;
 /** Of an assignment, beside the files in it. */
 const ASSIGNMENT_BYTES = 1024;
 
-/** States what every connected member should run. Saying it again costs nothing. */
+/** States what every connected pod should run. Saying it again costs nothing. */
 export async function publish(
   { policy, pods, addresses, contents, situation }: Observed,
   { assignments, progress }: Pick<Plan, 'assignments' | 'progress'>,
-  { link, lead, pods: present, traces }: Pick<World, 'link' | 'lead' | 'pods' | 'traces'>,
+  { link, lead, pods: present, traces }: Pick<Context, 'link' | 'lead' | 'pods' | 'traces'>,
 ): Promise<void> {
   const { spec } = policy;
-  const connected = new Set(situation.fleet.filter((member) => member.link.kind === 'connected').map(({ uid }) => uid));
+  const connected = new Set(situation.fleet.filter((pod) => pod.link.kind === 'connected').map(({ uid }) => uid));
   const said = assignments.filter(({ uid }) => connected.has(uid));
   const assigned = new Set(said.map(({ uid }) => uid));
-  // Who is away hears what the pass after its return decides, and not what an earlier one did.
+  // Who is away hears what the reconcile after its return decides, and not what an earlier one did.
   for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
   const told = handleOf(spec);
   const handleFor = (pod: Pod, attempt: Attempt) =>
     traces === null || spec.handle.http === undefined
       ? told
-      : withHeader(
-          told,
-          'traceparent',
-          traceparentOf({ uid: policy.metadata.uid, members: pods.size, waves: progress.waves, pod }, attempt),
-        );
+      : withHeader(told, 'traceparent', traceparentOf({ uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod }, attempt));
   const timeoutMs = millis(spec.handle.timeout);
   const named = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was taken out of the policy is part of the stable revision still.
   const sourcesIn = (content: RevisionContent) => [...new Set([...named, ...content.sources.map(pathOfSource)])];
   // Who goes back to stable has its files on the disk.
   const enclosedIn = (content: RevisionContent) => (content.name === progress.candidate ? (enclosedOf(content) ?? undefined) : undefined);
-  // Once for all its members: there are thousands, in every pass.
+  // Once for all its pods: there are thousands, in every reconcile.
   const known = new Map(contents.map((content) => [content.name, { content, sources: sourcesIn(content), enclosed: enclosedIn(content) }]));
   let written = 0;
   for (const { uid, revision, attempt } of said) {
@@ -72,7 +68,7 @@ export async function publish(
   }
 }
 
-/** Since the pass looked, it may have gone, or have been taken out of the policy: then it must not be told anything any more. */
+/** Since the reconcile looked, it may have gone, or have been taken out of the policy: then it must not be told anything any more. */
 function isStill({ uid, labels }: Pod, now: Pod | undefined): boolean {
   return now?.uid === uid && (now.labels === labels || isDeepStrictEqual(now.labels, labels));
 }

@@ -6,12 +6,12 @@ import { usersOf } from '../../lib/inject/identity.ts';
 import { joinBounds } from '../../lib/kube/limit-ranges.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import type { Observed } from '../observe/observe.ts';
-import { mostFilesIn } from '../../lib/sources/content.ts';
+import { maxFilesIn } from '../../lib/sources/content.ts';
 import { jobsIn, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan } from '../plan/situation.ts';
 import { type Facts, statusOf } from '../../lib/policy/status.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 
 /** The policy as it stands after the record, and when counts that are not worth a write now should be. */
 export type Recorded = { readonly policy: ReloadPolicy; readonly lookAgainAt: Millis | null };
@@ -29,41 +29,41 @@ export async function record(
   observed: Observed,
   { progress, assignments, wakeAt, gates }: Plan,
   exemptions: readonly Exemption[],
-  world: World,
+  context: Context,
 ): Promise<Recorded> {
   const { policy, situation, contents } = observed;
   const before = policy.status;
   // A newer leader wrote it, or the Lease is younger than the status. Only who holds the Lease can raise it, so this tells them apart.
-  if (before?.epoch !== undefined && before.epoch > world.lead.transitions()) await world.lead.raiseAbove(before.epoch);
+  if (before?.epoch !== undefined && before.epoch > context.lead.transitions()) await context.lead.raiseAbove(before.epoch);
 
   const alive = [progress.stable, progress.candidate];
   const facts: Facts = {
     progress,
     generation: policy.metadata.generation ?? 0,
-    epoch: world.lead.transitions(),
-    digestKey: world.revisions.digestKey,
+    epoch: context.lead.transitions(),
+    digestKey: context.revisions.digestKey,
     // At once is no time to be told.
     wakeAt: wakeAt !== null && wakeAt > situation.now ? wakeAt : null,
     revisions: alive.flatMap((name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? []),
     observed: observed.observedSources,
-    files: mostFilesIn(contents),
+    files: maxFilesIn(contents),
     fleet: situation.fleet,
-    leftOut: { jobs: jobsIn(observed.selected), whyOf: (member) => whyLeftOut(member, observed) },
+    leftOut: { jobs: jobsIn(observed.selected), whyOf: (pod) => whyLeftOut(pod, observed) },
     restless: observed.restless,
-    unseen: unseenSecrets(observed, world.sees),
+    unseen: unseenSecrets(observed, context.sees),
     otherWorkloads: observed.otherWorkloads,
     users: usersOf(policy, observed.selected),
     exemptions,
-    containerBounds: isReplacing(policy) ? {} : joinBounds(world.limitRanges.list(policy.metadata.namespace)),
+    containerBounds: isReplacing(policy) ? {} : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
     assignments,
     gates,
     now: situation.now,
   };
   const status = statusOf(facts, before);
   if (isNews(before, status)) return await write(status);
-  const countsOf = (its: ReloadPolicyStatus | undefined) => JSON.stringify([its?.members, its?.edits]);
+  const countsOf = (its: ReloadPolicyStatus | undefined) => JSON.stringify([its?.pods, its?.edits]);
   if (progress.candidate !== null || countsOf(before) === countsOf(status)) return { policy, lookAgainAt: null };
-  const due = (world.recall.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_MS;
+  const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_MS;
   return situation.now >= due ? await write(status) : { policy, lookAgainAt: due };
 
   async function write(next: ReloadPolicyStatus): Promise<Recorded> {
@@ -73,10 +73,10 @@ export async function record(
       ([path, value]) => ({ op: 'test', path, value }),
     );
     const operations = [...tests, { op: 'add', path: '/status', value: next }];
-    const answer = await world.kube.patch<Answer>(policiesAt(namespace, name, 'status'), operations, 'json');
+    const answer = await context.kube.patch<Answer>(policiesAt(namespace, name, 'status'), operations, 'json');
     const { resourceVersion } = answer.metadata;
     const written = { ...policy, metadata: { ...metadata, resourceVersion }, status: ReloadPolicyStatus.parse(answer.status) };
-    world.recall.wrote(written, world.now());
+    context.cache.wrote(written, context.now());
     return { policy: written, lookAgainAt: null };
   }
 }
@@ -87,13 +87,13 @@ export async function record(
  */
 function marksOf(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
-  const { epoch, observedGeneration, phase, because, stableRevision, candidateRevision, rollout, wave } = status;
-  const marks = { epoch, observedGeneration, phase, because, stableRevision, candidateRevision, rollout, wave };
+  const { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave } = status;
+  const marks = { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave };
   return Object.fromEntries(Object.entries(marks).map(([field, value]) => [`/status/${field}`, value ?? null]));
 }
 
 /** A policy that names no sources leaves out Secrets that the operator may not see. */
-function unseenSecrets({ lookedAt, policy }: Observed, { secrets }: World['sees']): readonly string[] {
+function unseenSecrets({ lookedAt, policy }: Observed, { secrets }: Context['sees']): readonly string[] {
   if (lookedAt === null || secrets(policy.metadata.namespace)) return [];
   return [...lookedAt].flatMap((ref) => (ref.startsWith('Secret/') ? [ref.slice('Secret/'.length)] : [])).toSorted();
 }

@@ -4,9 +4,9 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Progress } from '../plan/situation.ts';
-import { openRecall } from '../runtime/leader-cache.ts';
-import type { World } from '../runtime/context.ts';
-import { openReleased, type ReleasedWorld, restart } from './restart.ts';
+import { createLeaderCache } from '../runtime/leader-cache.ts';
+import type { Context } from '../runtime/context.ts';
+import { createDetached, type ReleasedContext, restart } from './restart.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
@@ -21,10 +21,10 @@ for (const [error, refused, why] of [
   [{ status: 409, reason: 'Conflict' }, undefined, 'another pod took its name'],
 ] as const)
   test(`a pod that cannot be evicted keeps no other from it, and is tried again soon: ${why}`, async () => {
-    const { evict, evicted, recall } = aCluster({ 'web-1': new KubeError(DENIED, error) });
+    const { evict, evicted, cache } = aCluster({ 'web-1': new KubeError(DENIED, error) });
     assert.equal(await evict('web-1', 'web-2'), 1_000 + 5_000);
     assert.deepEqual(evicted, ['web-2']);
-    assert.equal(recall.unreplaced.get('p')?.get('web-1'), refused);
+    assert.equal(cache.unreplaced.get('p')?.get('web-1'), refused);
   });
 
 test('where all are evicted, nothing is to be tried again', async () => {
@@ -41,20 +41,20 @@ test('where nobody answers, the pass ends', async () => {
 
 function aCluster(errors: Readonly<Record<string, KubeError>>) {
   const evicted: string[] = [];
-  const recall = openRecall();
-  const world = {
+  const cache = createLeaderCache();
+  const context = {
     kube: {
       create: async (_: string, { metadata: { name } }: { readonly metadata: { readonly name: string } }) => {
         if (errors[name]) throw errors[name];
         evicted.push(name);
       },
     },
-    places: { offer() {} },
+    slots: { offer() {} },
     lead: { holds: () => true },
     log: { info() {} },
     now: () => 1_000,
-    recall,
-  } as unknown as World;
+    cache,
+  } as unknown as Context;
   const evict = (...names: readonly string[]) => {
     const selected = names.map((name) => ({ uid: name, name, namespace: 'shop' }) as Pod);
     const observed = {
@@ -65,11 +65,11 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
       situation: { newest: [] },
       templates: [],
     };
-    const replace = names.map((uid) => ({ uid, member: uid, way: 'evict' as const }));
+    const replace = names.map((uid) => ({ uid, pod: uid, way: 'evict' as const }));
     const progress = { stable: null, candidate: null } as Progress;
-    return restart(observed as unknown as Observed, { progress }, { places: 0, replace, leave: [] }, world);
+    return restart(observed as unknown as Observed, { progress }, { slots: 0, replace, leave: [] }, context);
   };
-  return { evict, evicted, recall };
+  return { evict, evicted, cache };
 }
 
 const POD = '/api/v1/namespaces/shop/pods/old';
@@ -90,59 +90,59 @@ for (const [policies, ready, calls, why] of [
   [[], true, [EVICTED], 'its policy was deleted, and its successor is Ready'],
 ] as const)
   test(`a released pod is ${calls[0] === GIVEN_BACK ? 'given back to its ReplicaSet' : calls[0] ? 'evicted' : 'left alone'}: ${why}`, async () => {
-    const { world, called, pass } = open();
-    world.entries = policies;
-    if (ready) world.successor = { ...world.successor, readySince: 1 };
+    const { context, called, pass } = open();
+    context.entries = policies;
+    if (ready) context.successor = { ...context.successor, readySince: 1 };
     await pass(10_000);
     assert.deepEqual(called, calls);
   });
 
 test('where its policy is deleted later, no event is needed', async () => {
-  const { world, called, pass } = open();
-  world.entries = [restarts];
+  const { context, called, pass } = open();
+  context.entries = [restarts];
   await pass(60_000);
   assert.deepEqual(called, []);
-  world.entries = [];
+  context.entries = [];
   await pass(10_000);
   assert.deepEqual(called, [GIVEN_BACK]);
 });
 
 test('where the Deployment has a newer template by now, it stays until a pod of that is Ready: its own ReplicaSet may want none', async () => {
-  const { world, called, pass } = open();
-  world.successor = { ...world.successor, templateHash: '77aa' };
+  const { context, called, pass } = open();
+  context.successor = { ...context.successor, templateHash: '77aa' };
   await pass(10_000);
   assert.deepEqual(called, []);
-  world.successor = { ...world.successor, readySince: 1 };
+  context.successor = { ...context.successor, readySince: 1 };
   await pass(10_000);
   assert.deepEqual(called, [EVICTED]);
 });
 
 test('where a PodDisruptionBudget refuses the eviction, it is tried again', async () => {
-  const { world, called, pass } = open();
-  world.successor = { ...world.successor, readySince: 1 };
-  world.fails = new KubeError('its budget says no', { status: 429, reason: 'TooManyRequests' });
+  const { context, called, pass } = open();
+  context.successor = { ...context.successor, readySince: 1 };
+  context.fails = new KubeError('its budget says no', { status: 429, reason: 'TooManyRequests' });
   await pass(10_000);
-  world.fails = null;
+  context.fails = null;
   await pass(10_000);
   assert.deepEqual(called, [EVICTED, EVICTED]);
 });
 
 test('without its Deployment it is evicted; where the operator may not see Deployments, it stays', async () => {
-  const { world, called, pass } = open();
-  world.workload = undefined;
+  const { context, called, pass } = open();
+  context.workload = undefined;
   await pass(10_000);
   assert.deepEqual(called, []);
-  world.deployments = [];
+  context.deployments = [];
   await pass(10_000);
   assert.deepEqual(called, [EVICTED]);
 });
 
 test('once its ReplicaSet has let go of it, and no sooner, its Deployment becomes its controller', async () => {
-  const { world, called, pass, touch } = open();
-  world.entries = [restarts];
+  const { context, called, pass, touch } = open();
+  context.entries = [restarts];
   await pass(10_000);
   assert.deepEqual(called, []);
-  world.old = { ...world.old, isOrphan: true };
+  context.old = { ...context.old, isOrphan: true };
   touch('shop/old');
   await pass(1);
   const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'd', controller: true };
@@ -171,11 +171,11 @@ function open() {
     templateHash: '5d9c7b',
     managed: false,
     containers: [],
-    isReleased: true,
+    isDetached: true,
     endsItself: true,
     readySince: 1,
   };
-  const { isReleased: _, readySince: __, ...successor } = { ...old, uid: 'new', name: 'new' };
+  const { isDetached: _, readySince: __, ...successor } = { ...old, uid: 'new', name: 'new' };
   const state = {
     entries: [] as readonly ReloadPolicy[],
     old,
@@ -190,7 +190,7 @@ function open() {
     if (state.fails !== null) throw state.fails;
   };
   const clock = passingTime();
-  const world = {
+  const context = {
     kube: {
       list: async () => {
         if (state.deployments === null) throw new KubeError('no right', { status: 403, reason: 'Forbidden' });
@@ -206,6 +206,6 @@ function open() {
     log: { info: () => {}, warn: () => {} },
     now: clock.time.now,
   };
-  const { touch } = openReleased(world as unknown as ReleasedWorld, clock.time);
-  return { world: state, called, pass: clock.pass, touch };
+  const { touch } = createDetached(context as unknown as ReleasedContext, clock.time);
+  return { context: state, called, pass: clock.pass, touch };
 }

@@ -5,12 +5,12 @@ import { wordsIn } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, Replacement, Restarts } from '../plan/situation.ts';
 import { templateRule } from '../plan/pods/order.ts';
-import type { World } from '../runtime/context.ts';
-import { RELEASED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import type { Context } from '../runtime/context.ts';
+import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
 import { matches } from '../../lib/kube/selector.ts';
-import { openQueue, type Time } from '../../lib/kube/queue.ts';
-import { isMember } from '../observe/selected-pods.ts';
+import { createQueue, type Time } from '../../lib/kube/queue.ts';
+import { isTargetPod } from '../observe/selected-pods.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 /** A pod whose successor serves ends after this time, also if the operator is gone and cannot evict it. */
@@ -18,7 +18,7 @@ const GRACE_S = 600;
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
 const TRY_AGAIN_MS: Millis = 5_000;
 
-type Acting = Pick<World, 'kube' | 'places' | 'lead' | 'log' | 'now' | 'recall'>;
+type Acting = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache'>;
 
 /** A new leader knows after some ms what the one before did. If it does not, new pods do not wait for that. */
 const CATCH_UP_MS: Millis = 1_000;
@@ -32,7 +32,7 @@ export function offer(
   { policy, contents, selected, lookedAt, situation, templates }: Observed,
   { progress }: Pick<Plan, 'progress'>,
   room: number,
-  world: Pick<Acting, 'places'>,
+  context: Pick<Acting, 'slots'>,
 ): void {
   const contentOf = (name: string | null) => {
     const content = contents.find((it) => it.name === name);
@@ -40,13 +40,13 @@ export function offer(
   };
   const { uid } = policy.metadata;
   const ruleFor = templateRule({ ...situation, progress });
-  world.places.offer(uid, {
+  context.slots.offer(uid, {
     stable: contentOf(progress.stable),
     candidate: contentOf(progress.candidate),
     ...(situation.renewed !== undefined && { renewed: situation.renewed }),
     room,
     ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
-    seen: new Set(selected.flatMap(({ place }) => place ?? [])),
+    seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
     known: lookedAt,
     templates: new Map(templates.map((template) => [template.name, ruleFor(template)])),
   });
@@ -59,28 +59,28 @@ export function offer(
 export async function restart(
   observed: Observed,
   planned: Pick<Plan, 'progress'>,
-  { places, replace, leave }: Restarts,
-  world: Acting,
+  { slots, replace, leave }: Restarts,
+  context: Acting,
 ): Promise<Millis | null> {
-  offer(observed, planned, places, world);
+  offer(observed, planned, slots, context);
   const { policy, selected } = observed;
   const podOf = (uid: string) => selected.find((pod) => pod.uid === uid);
   const steps = [
-    ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => replaced(pod, it, world) })),
-    ...leave.map((uid) => ({ uid, what: 'leave', run: (pod: Pod) => left(pod, world) })),
+    ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => replaced(pod, it, context) })),
+    ...leave.map((uid) => ({ uid, what: 'leave', run: (pod: Pod) => left(pod, context) })),
   ];
   const refused = new Map<string, string>();
   let isDone = true;
   for (const step of steps) {
     const pod = podOf(step.uid);
-    if (!world.lead.holds()) return null;
+    if (!context.lead.holds()) return null;
     if (pod === undefined) continue;
-    const tried = await tryTo(step.what, pod, () => step.run(pod), world);
+    const tried = await tryTo(step.what, pod, () => step.run(pod), context);
     if (tried.kind !== 'done') isDone = false;
-    if (tried.kind === 'refused') refused.set(step.uid, tried.because);
+    if (tried.kind === 'refused') refused.set(step.uid, tried.message);
   }
-  world.recall.unreplaced.set(policy.metadata.uid, refused);
-  return isDone ? null : world.now() + TRY_AGAIN_MS;
+  context.cache.unreplaced.set(policy.metadata.uid, refused);
+  return isDone ? null : context.now() + TRY_AGAIN_MS;
 }
 
 async function replaced(pod: Pod, { way }: Replacement, { kube }: Acting): Promise<void> {
@@ -101,7 +101,7 @@ async function replaced(pod: Pod, { way }: Replacement, { kube }: Acting): Promi
  * If the pod had another owner by then, the ReplicaSet would make and delete no pod for at least five minutes.
  */
 export async function release({ namespace, name, uid, templateHash, saysEviction }: Pod, kube: Acting['kube']): Promise<void> {
-  const labels = { [TEMPLATE_HASH]: `${RELEASED}${templateHash}` };
+  const labels = { [TEMPLATE_HASH]: `${DETACHED}${templateHash}` };
   const metadata = { uid, labels, ...(!saysEviction && { annotations: { [SAFE_TO_EVICT]: 'true' } }) };
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
 }
@@ -118,7 +118,7 @@ async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUi
   const patch = [
     { op: 'test', path: '/metadata/uid', value: uid },
     // It may have been given back meanwhile.
-    { op: 'test', path: `/metadata/labels/${TEMPLATE_HASH}`, value: `${RELEASED}${templateHash}` },
+    { op: 'test', path: `/metadata/labels/${TEMPLATE_HASH}`, value: `${DETACHED}${templateHash}` },
     { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
   ];
   await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
@@ -138,7 +138,7 @@ async function evicted({ namespace, name, uid }: Pod, kube: Acting['kube']): Pro
 }
 
 /** `not yet`: the pod is gone, another one has its name, or a PodDisruptionBudget forbids it now. `refused`: a person has to fix something. */
-type Tried = { readonly kind: 'done' | 'not yet' } | { readonly kind: 'refused'; readonly because: string };
+type Tried = { readonly kind: 'done' | 'not yet' } | { readonly kind: 'refused'; readonly message: string };
 
 /** Throws where the API server does not answer. A refusal for one pod does not keep others from being replaced. */
 export async function tryTo(
@@ -147,24 +147,24 @@ export async function tryTo(
   run: () => Promise<void>,
   { log }: Pick<Acting, 'log'>,
 ): Promise<Tried> {
-  const fields = { namespace, member: name, what };
+  const fields = { namespace, pod: name, what };
   try {
     await run();
     if (what !== 'adopt') log.info(fields, what === 'start' ? 'pod waits no longer' : 'pod is being replaced');
     return { kind: 'done' };
   } catch (error) {
     if (!(error instanceof KubeError) || error.status === null) throw error;
-    const because = wordsIn(error);
-    log.info({ ...fields, because }, 'pod could not be replaced yet');
+    const message = wordsIn(error);
+    log.info({ ...fields, message }, 'pod could not be replaced yet');
     const isUsual = isKube(error, 'NotFound') || isKube(error, 'Conflict') || isKube(error, 'TooManyRequests');
-    return isUsual ? { kind: 'not yet' } : { kind: 'refused', because };
+    return isUsual ? { kind: 'not yet' } : { kind: 'refused', message };
   }
 }
 
-export type ReleasedWorld = Pick<World, 'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'>;
+export type ReleasedContext = Pick<Context, 'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'>;
 
-export type Released = {
-  /** `namespace/name` of a released pod. */
+export type Detached = {
+  /** `namespace/name` of a detached pod. */
   readonly touch: (key: string) => void;
   readonly stop: () => Promise<void>;
 };
@@ -172,12 +172,12 @@ export type Released = {
 const EVERY_MS = 10_000;
 
 /**
- * Looks at each released pod until it is gone, and gives it a controller. Usually the pod's policy ends it.
+ * Looks at each detached pod until it is gone, and gives it a controller. Usually the pod's policy ends it.
  * This queue ends it if the policy was deleted, has another handle or selector, or is in conflict with an older policy.
  */
-export function openReleased(world: ReleasedWorld, time?: Time): Released {
-  const { pods, log, lead } = world;
-  const queue = openQueue({
+export function createDetached(context: ReleasedContext, time?: Time): Detached {
+  const { pods, log, lead } = context;
+  const queue = createQueue({
     workers: 1,
     // Anybody can make pods that look released: namespaces take turns.
     groups: { of: (key) => key.slice(0, key.indexOf('/')), most: 1 },
@@ -185,32 +185,32 @@ export function openReleased(world: ReleasedWorld, time?: Time): Released {
     work: async (key) => {
       const pod = pods.get(key);
       if (pod === undefined || !isWaiting(pod) || !lead.holds()) return;
-      const ownerUid = adopterOf(pod, world);
-      const adopted = ownerUid === undefined ? null : await tryTo('adopt', pod, () => adopt(pod, ownerUid, world.kube), world);
-      if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, world)) {
-        const next = await nextOf(pod, world);
-        if (next !== 'wait') await tryTo(next, pod, () => (next === 'leave' ? left(pod, world) : givenBack(pod, world)), world);
+      const ownerUid = adopterOf(pod, context);
+      const adopted = ownerUid === undefined ? null : await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
+      if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, context)) {
+        const next = await nextOf(pod, context);
+        if (next !== 'wait') await tryTo(next, pod, () => (next === 'leave' ? left(pod, context) : givenBack(pod, context)), context);
       }
       queue.addAfter(key, EVERY_MS);
     },
     onError: (pod, error, awayMs) =>
-      log.warn({ pod, because: String(error), retryInMs: Math.round(awayMs) }, 'a pod without its ReplicaSet could not be ended yet'),
+      log.warn({ pod, message: String(error), retryInMs: Math.round(awayMs) }, 'a pod without its ReplicaSet could not be ended yet'),
   });
-  const touch = (key: string) => queue.addAfter(key, adopterOf(pods.get(key), world) === undefined ? EVERY_MS : 0);
+  const touch = (key: string) => queue.addAfter(key, adopterOf(pods.get(key), context) === undefined ? EVERY_MS : 0);
   for (const pod of pods.list()) if (isWaiting(pod)) touch(`${pod.namespace}/${pod.name}`);
   return { touch, stop: queue.stop };
 }
 
 /** The uid of the Deployment that is yet to become the pod's controller. */
-function adopterOf(pod: Pod | undefined, { workloadOf }: ReleasedWorld): string | undefined {
+function adopterOf(pod: Pod | undefined, { workloadOf }: ReleasedContext): string | undefined {
   return pod?.isOrphan ? workloadOf(pod.namespace, pod.owner ?? '')?.uid : undefined;
 }
 
-function isWaiting({ isReleased, terminating, phase }: Pod): boolean {
-  return isReleased === true && !terminating && phase !== 'ended';
+function isWaiting({ isDetached, terminating, phase }: Pod): boolean {
+  return isDetached === true && !terminating && phase !== 'ended';
 }
 
-function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: ReleasedWorld): boolean {
+function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: ReleasedContext): boolean {
   const all = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
   if (all.some((policy) => isLeaving(policy) && matches(policy.spec.targets.selector, labels))) return true;
   const policy = replacingPolicy(labels, all);
@@ -221,7 +221,7 @@ function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: ReleasedWo
 /** The pod leaves when its Deployment has enough Ready pods without it, or is gone. */
 async function nextOf(
   { namespace, owner, templateHash }: Pod,
-  { kube, pods, workloadOf, now }: ReleasedWorld,
+  { kube, pods, workloadOf, now }: ReleasedContext,
 ): Promise<'leave' | 'give back' | 'wait'> {
   const workload = workloadOf(namespace, owner ?? '');
   if (workload === undefined) {
@@ -232,7 +232,7 @@ async function nextOf(
     });
     return items.length === 0 ? 'leave' : 'wait';
   }
-  const others = pods.list(namespace).filter((pod) => pod.owner === owner && isMember(pod));
+  const others = pods.list(namespace).filter((pod) => pod.owner === owner && isTargetPod(pod));
   const ready = others.filter(({ readySince }) => readySince !== undefined && readySince + workload.minReadyMs <= now());
   if (ready.length >= workload.wanted) return 'leave';
   // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
@@ -241,7 +241,7 @@ async function nextOf(
 }
 
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
-async function givenBack({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: ReleasedWorld): Promise<void> {
+async function givenBack({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: ReleasedContext): Promise<void> {
   await kube.patch(
     pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }),
     {

@@ -83,7 +83,7 @@ test('what throws is unknown, and is tried again in ten seconds', async () => {
   keep();
   clock.turn(0);
   await fail(new TypeError('no such\nthing'));
-  assert.deepEqual(measurements(), [{ kind: 'unknown', because: 'could not be measured: no such', mistake: false, at: SINCE }]);
+  assert.deepEqual(measurements(), [{ kind: 'unknown', message: 'could not be measured: no such', mistake: false, at: SINCE }]);
   clock.turn(9_999);
   assert.equal(begun.length, 1);
   clock.turn(1);
@@ -150,7 +150,7 @@ test('a leader that is none any more measures nothing, and leaves what it made t
   assert.deepEqual(left, []);
 });
 
-test('the next measurement is of the members who are there then', async () => {
+test('the next measurement is of the pods who are there then', async () => {
   const { clock, keep, begun, answer } = gatesUnderTest();
   keep();
   clock.turn(0);

@@ -1,14 +1,14 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
-import { isElsewhere, openAsk } from '../../lib/http/ask.ts';
+import { isElsewhere, createAsk } from '../../lib/http/ask.ts';
 import { type Bake, type Edge, type Gate, type Outcome, unknown } from '../../lib/gates/gate.ts';
-import { openReads, openShares, REQUESTS } from './shares.ts';
+import { createReads, createShares, REQUESTS } from './shares.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Measure, Measured, Measurement } from '../plan/situation.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 
-type GatesOptions = Pick<Edge, 'kube' | 'podOf' | 'askMember'> & {
+type GatesOptions = Pick<Edge, 'kube' | 'podOf' | 'askPod'> & {
   /** Something was measured for the policy of that key, `NAMESPACE/NAME`: look again. */
   readonly onNews: (key: string) => void;
   readonly clock: Clock;
@@ -16,9 +16,9 @@ type GatesOptions = Pick<Edge, 'kube' | 'podOf' | 'askMember'> & {
 };
 
 /** Measured at the edge, judged in plan/: nothing here says pass or fail. Of one lead: the next leader measures anew. */
-export function openGates(options: GatesOptions): Gates {
-  const shareOf = openShares(openAsk(options.clock, isElsewhere, REQUESTS.ofAll), options.clock);
-  const kubeOf = openReads(options.kube);
+export function createGates(options: GatesOptions): Gates {
+  const shareOf = createShares(createAsk(options.clock, isElsewhere, REQUESTS.ofAll), options.clock);
+  const kubeOf = createReads(options.kube);
   return keepMeasuring({
     ...options,
     gatesOf: (spec, namespace) =>
@@ -27,9 +27,9 @@ export function openGates(options: GatesOptions): Gates {
 }
 
 export type Gates = {
-  /** What the last pass says is to be measured, whole: the same bake goes on, another one or null ends it. To say it again costs nothing. */
+  /** What the last reconcile says is to be measured, whole: the same bake goes on, another one or null ends it. To say it again costs nothing. */
   readonly keep: (policy: ReloadPolicy, measure: Measure | null) => void;
-  /** For the next pass; null where nothing is measured for the policy, or other gates than it has now: what was measured for these says nothing. */
+  /** For the next reconcile; null where nothing is measured for the policy, or other gates than it has now: what was measured for these says nothing. */
   readonly measured: (policy: ReloadPolicy) => Measured | null;
   /** The policy is gone. */
   readonly forget: (uid: string) => void;
@@ -60,7 +60,7 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       if (measure === null || isStopped) return;
       const measuring: Measuring = byUid.get(uid) ?? { bake: { policy, measure }, spec: '', gates: new Map() };
       byUid.set(uid, measuring);
-      // Members come and go in the bake: the next measurement is of those who are there.
+      // Pods come and go in the bake: the next measurement is of those who are there.
       measuring.bake = { policy, measure };
       const spec = JSON.stringify(policy.spec.gates);
       if (spec === measuring.spec) return;
@@ -80,7 +80,7 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
     },
     forget,
     stop: () => {
-      // A pass that is under way may still say what is to be measured.
+      // A reconcile that is under way may still say what is to be measured.
       isStopped = true;
       for (const { gates } of byUid.values()) for (const { rounds } of gates.values()) rounds.end();
       byUid.clear();

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import { test } from 'node:test';
 import { turnedClock } from '../link/testing/turned-clock.ts';
-import { openAsk, type Question } from '../../lib/http/ask.ts';
-import { openReads, openShares, REQUESTS } from './shares.ts';
+import { createAsk, type Question } from '../../lib/http/ask.ts';
+import { createReads, createShares, REQUESTS } from './shares.ts';
 
 const never = new Promise<never>(() => {});
 
 test('pods that never answer hold the requests of their own namespace, and of no other', async () => {
   const asked: string[] = [];
-  const shareOf = openShares(({ path }) => (asked.push(path), never), turnedClock());
+  const shareOf = createShares(({ path }) => (asked.push(path), never), turnedClock());
   const ask = (namespace: string) => void shareOf(namespace).ask({ path: namespace } as Question, new AbortController().signal);
   for (let i = 0; i < 1_000; i++) ask('silent');
   ask('shop');
@@ -20,20 +20,20 @@ test('pods that never answer hold the requests of their own namespace, and of no
 test('the gates of a namespace read one object at a time, of bounded size, and other namespaces do not wait for them', async () => {
   const asked: unknown[] = [];
   const read = (path: string, options?: object) => (asked.push([path, options]), never);
-  const kubeOf = openReads({ get: read, list: read, create: read, remove: read });
+  const kubeOf = createReads({ get: read, list: read, create: read, remove: read });
   for (let i = 0; i < 100; i++) void kubeOf('large').get('large');
   void kubeOf('large').list('large');
   void kubeOf('shop').list('shop');
   await new Promise(setImmediate);
   assert.deepEqual(asked, [
-    ['large', { mostWeight: 2 << 20 }],
+    ['large', { maxWeight: 2 << 20 }],
     ['shop', undefined],
   ]);
 });
 
 test('after a slow expression its namespace rests, and other namespaces go on', async () => {
   const clock = turnedClock();
-  const shareOf = openShares(() => never, clock);
+  const shareOf = createShares(() => never, clock);
   const looked: string[] = [];
   const look = (namespace: string, ms = 0) => shareOf(namespace).inTurn(async () => (looked.push(namespace), clock.turn(ms)));
   const slow = Promise.all([look('slow', 100), look('slow')]);
@@ -49,7 +49,7 @@ test('names that are never resolved hold two threads, also after their requests 
   const lookup = t.mock.method(dns, 'lookup', () => {});
   const names = () => lookup.mock.calls.map(({ arguments: [name] }) => name);
   const clock = turnedClock();
-  const shareOf = openShares(openAsk(clock), clock);
+  const shareOf = createShares(createAsk(clock), clock);
   const ask = (namespace: string) => {
     const question = { origin: `http://${namespace}.invalid`, path: '/', method: 'GET', tls: {}, timeoutMs: 1_000, maxBytes: 1 } as const;
     return shareOf(namespace).ask(question, new AbortController().signal);
@@ -64,7 +64,7 @@ test('names that are never resolved hold two threads, also after their requests 
 });
 
 test('of a namespace only 16 measurements keep their answers at once', async () => {
-  const shareOf = openShares(() => never, turnedClock());
+  const shareOf = createShares(() => never, turnedClock());
   const begun: string[] = [];
   for (const namespace of [...Array<string>(100).fill('large'), 'shop'])
     void shareOf(namespace).fewAtOnce(() => (begun.push(namespace), never));

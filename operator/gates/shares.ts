@@ -17,7 +17,7 @@ const SLOW_MS = 5;
 const LONGEST_REST_MS = 10_000;
 
 /** Gives the gates of each namespace a share of the operator's requests, and of its time for expressions and answers. */
-export function openShares(
+export function createShares(
   ask: Ask,
   clock: Pick<Clock, 'now' | 'after'>,
 ): (namespace: string) => Pick<Edge, 'ask' | 'inTurn' | 'fewAtOnce'> {
@@ -41,17 +41,17 @@ export function openShares(
 }
 
 /** Of one object, by `weighJson`. The largest ConfigMap with few keys fits. */
-const MOST_WEIGHT = 2 << 20;
+const MAX_WEIGHT = 2 << 20;
 
 /**
  * Gives the gates of each namespace one connection to the API server at a time. Gates read logins and CAs in each round, and the namespace's own people say how large
  * these are. A heavier object is not parsed: KubeError 'TooHeavy'.
  */
-export function openReads(kube: Edge['kube']): (namespace: string) => Edge['kube'] {
+export function createReads(kube: Edge['kube']): (namespace: string) => Edge['kube'] {
   const reads = slotsByKey(1);
   return (namespace) => ({
     ...kube,
-    get: (path, options) => reads(namespace, () => kube.get(path, { mostWeight: MOST_WEIGHT, ...options })),
+    get: (path, options) => reads(namespace, () => kube.get(path, { maxWeight: MAX_WEIGHT, ...options })),
     list: (path, options) => reads(namespace, () => kube.list(path, options)),
   });
 }

@@ -8,7 +8,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { WebSocket } from 'ws';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { issue } from '../../lib/pki/certificates.ts';
-import { ENTRANCE } from '../../lib/http/listener.ts';
+import { LISTENER_LIMITS } from '../../lib/http/listener.ts';
 import type { Review } from './authenticate.ts';
 import { GOODBYE_MS } from './pod-stream.ts';
 import { aLink, anAssignment, aPod, aSidecar, managed, refusal, tokenOf, until } from './testing/a-link.ts';
@@ -125,7 +125,7 @@ test('a second stream of a pod takes the place of the first', async () => {
   assert.deepEqual(await first.closed, { code: 1006, says: '' }, 'nobody reads it any more, so it is cut');
   assert.equal((await second.assigned()).revision, 'r1');
   assert.equal(link.report('1')?.link.kind, 'connected');
-  assert.ok(!logged.some(({ message }) => message === 'member away'));
+  assert.ok(!logged.some(({ message }) => message === 'pod away'));
   await link.close();
 });
 
@@ -197,10 +197,10 @@ test('a token that is used from another address while its pod has a stream is re
     [
       {
         namespace: 'shop',
-        member: 'web-1',
+        pod: 'web-1',
         from: '127.0.0.2',
         reason: 'replayed',
-        because: 'the pod is already connected from another address, and this connection does not come from the pod IP',
+        message: 'the pod is already connected from another address, and this connection does not come from the pod IP',
       },
     ],
   );
@@ -219,7 +219,7 @@ test('a refused dial is one line in the log, however often it comes; nothing of 
   const said = () => logged.filter(({ message }) => message === 'stream refused').map(({ fields }) => fields);
   for (let i = 0; i < 5; i++) await refusal(dial(tokenOf('1')));
   assert.deepEqual(said(), [
-    { from: '127.0.0.1', reason: 'invalid_token', because: 'the token is not valid for the audience fleetreload.dev' },
+    { from: '127.0.0.1', reason: 'invalid_token', message: 'the token is not valid for the audience fleetreload.dev' },
   ]);
   clock.turn(60_000);
   await refusal(dial(tokenOf('1')));
@@ -304,7 +304,7 @@ for (const [groups, agreed] of [
   });
 
 /** Nobody is slowed down by the rate. */
-const WIDE = { ...ENTRANCE, perSecond: 100, burst: 100, atOnce: 10, atOnceFromOne: 10, withinMs: 5_000 };
+const WIDE = { ...LISTENER_LIMITS, perSecond: 100, burst: 100, atOnce: 10, atOnceFromOne: 10, withinMs: 5_000 };
 
 test('connections that become no stream are bounded in number and in time, and so are those that wait for their place', async () => {
   const { link, clock, counted, join } = await leading({ limits: { ...WIDE, atOnce: 1, waiting: 1 } });

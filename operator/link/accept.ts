@@ -7,10 +7,10 @@ import { type Authenticate, linkAddress, type Pod } from './authenticate.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
-import { ENTRANCE, type Limits, openFront } from '../../lib/http/listener.ts';
+import { LISTENER_LIMITS, type Limits, createListener } from '../../lib/http/listener.ts';
 import { stopReadingAfter } from '../../lib/limits/stop-reading.ts';
-import { MAX_HEARD_BYTES } from './sidecar-frames.ts';
-import { openBucket, openBuckets } from '../../lib/limits/rate-limits.ts';
+import { MAX_FRAME_BYTES } from './sidecar-frames.ts';
+import { createBucket, createBuckets } from '../../lib/limits/rate-limits.ts';
 
 export type AcceptOptions = {
   readonly host?: string | undefined;
@@ -67,7 +67,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     noServer: true,
     clientTracking: false,
     perMessageDeflate: false,
-    maxPayload: MAX_HEARD_BYTES,
+    maxPayload: MAX_FRAME_BYTES,
     maxFragments: 64,
     handleProtocols: () => SUBPROTOCOL,
   });
@@ -89,7 +89,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     const objection = options.objection(pod, from);
     if (objection !== null) return refuse(objection, pod);
     upgrades.handleUpgrade(request, socket, head, (stream) => {
-      front.entered(request.socket);
+      listener.entered(request.socket);
       options.onStream(stream, pod, from);
     });
   };
@@ -100,19 +100,19 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     });
   });
 
-  const front = await openFront({
+  const listener = await createListener({
     port: options.port,
     host: options.host,
-    limits: options.limits ?? ENTRANCE,
+    limits: options.limits ?? LISTENER_LIMITS,
     clock: options.clock,
     enter: (socket) => https.emit('connection', socket),
     onBusy: () => counters.refused('busy'),
   });
   return {
-    port: front.port,
+    port: listener.port,
     serve: (serving) => https.setSecureContext({ ...tls, ...serving }),
-    shut: front.shut,
-    close: front.close,
+    shut: listener.shut,
+    close: listener.close,
   };
 }
 
@@ -150,12 +150,12 @@ const EACH = { perSecond: 1 / 60, burst: 1 };
 const ALL = { perSecond: 5, burst: 50 };
 
 export function complainer(log: Pick<Log, 'warn'>, clock: Pick<Clock, 'now'>): Complain {
-  const each = openBuckets(EACH, clock);
-  const all = openBucket(ALL, clock);
+  const each = createBuckets(EACH, clock);
+  const all = createBucket(ALL, clock);
   return (reason, from, pod) => {
     // 503 is ordinary: the sidecar dials again, and gets in.
     if (REFUSALS[reason].status === 503 || !each(`${reason} ${from}`) || !all()) return;
-    const member = pod && { namespace: pod.namespace, member: pod.name };
-    log.warn({ ...member, from, reason, because: REFUSALS[reason].says }, 'stream refused');
+    const targetPod = pod && { namespace: pod.namespace, pod: pod.name };
+    log.warn({ ...targetPod, from, reason, message: REFUSALS[reason].says }, 'stream refused');
   };
 }

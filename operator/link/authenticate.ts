@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { openBucket, type Expiring, openExpiring } from '../../lib/limits/rate-limits.ts';
+import { createBucket, type Expiring, createExpiring } from '../../lib/limits/rate-limits.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import type { Counters, Refusal } from './counters.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
@@ -38,10 +38,10 @@ const REVIEWS_OF_UNKNOWN = { perSecond: 20, burst: 100 };
  * A token whose own claims say that it is not for us is refused unasked.
  */
 export function authenticator({ review, podOf, clock, counters }: AuthenticateOptions): Authenticate {
-  const take = openBucket(REVIEWS, clock);
-  const takeUnknown = openBucket(REVIEWS_OF_UNKNOWN, clock);
-  const accepted: Expiring<Reviewed> = openExpiring(MAX_ACCEPTED, clock.now);
-  const refused: Expiring<Reviewed> = openExpiring(MAX_REFUSED, clock.now);
+  const take = createBucket(REVIEWS, clock);
+  const takeUnknown = createBucket(REVIEWS_OF_UNKNOWN, clock);
+  const accepted: Expiring<Reviewed> = createExpiring(MAX_ACCEPTED, clock.now);
+  const refused: Expiring<Reviewed> = createExpiring(MAX_REFUSED, clock.now);
   const asking = new Map<string, Promise<Reviewed>>();
 
   const ask = async (token: string, hash: string, { expiresAt }: Claims): Promise<Reviewed> => {

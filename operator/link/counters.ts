@@ -10,7 +10,7 @@ export type Counters = {
   readonly ended: (reason: Ending | 'closed' | 'error') => void;
   /** A frame answers nothing that is in flight, and has no effect. */
   readonly ignored: (frame: 'want' | 'ack') => void;
-  /** A member has seen a higher epoch than ours. It says so in its hello, or where it refuses an assignment. */
+  /** A pod has seen a higher epoch than ours. It says so in its hello, or where it refuses an assignment. */
   readonly outranked: (by: 'hello' | 'ack') => void;
   /** A try ended: applied with that proof, or refused. */
   readonly acked: (outcome: Proof | 'refused') => void;

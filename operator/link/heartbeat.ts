@@ -18,7 +18,7 @@ type Watched = { readonly turn: number; isAsked: boolean; readonly lost: (why: '
 
 const TURNS = 10;
 
-export function openHeartbeat(clock: Clock): Heartbeat {
+export function createHeartbeat(clock: Clock): Heartbeat {
   const watched = new Map<WebSocket, Watched>();
   let turn = 0;
   let next = 0;

@@ -2,17 +2,17 @@ import { once } from 'node:events';
 import type { WebSocket } from 'ws';
 import type { Ack, Epoch } from '../../lib/protocol/protocol.ts';
 import { accept } from './accept.ts';
-import { openAllowance } from '../../lib/limits/rate-limits.ts';
+import { createAllowance } from '../../lib/limits/rate-limits.ts';
 import { authenticator, type Pod, type Review } from './authenticate.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import { type Clock, type Log, machineClock } from '../../lib/process/process.ts';
 import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
 import type { Limits } from '../../lib/http/listener.ts';
-import { type BytesOf, openFileLists, openTurns } from './send-files.ts';
-import { openHeartbeat } from './heartbeat.ts';
-import { openQuestions, type Questions } from './questions.ts';
+import { type BytesOf, createFileLists, createTurns } from './send-files.ts';
+import { createHeartbeat } from './heartbeat.ts';
+import { createQuestions, type Questions } from './questions.ts';
 import type { Report } from './report.ts';
-import { openRoster } from './roster.ts';
+import { createRoster } from './roster.ts';
 import type { Assignment } from './assign-pod.ts';
 import { converse, GOODBYE_MS } from './pod-stream.ts';
 
@@ -23,13 +23,13 @@ export { tokenReview } from './authenticate.ts';
 export type { Assignment } from './assign-pod.ts';
 export type { BytesOf } from './send-files.ts';
 
-/** The operator's side of all sidecars' streams. `assign` says what a member should run; `report` says what became of it. */
+/** The operator's side of all sidecars' streams. `assign` says what a pod should run; `report` says what became of it. */
 export type Link = {
-  /** The member's last report; undefined before its first hello. */
+  /** The pod's last report; undefined before its first hello. */
   readonly report: (uid: string) => Report | undefined;
   /**
-   * States what the member should run. It is sent where the member's stream has not had it yet: now, or after the next hello. To state it again costs nothing.
-   * `bytes` gives the files that the member does not have. Throws RangeError where the assignment does not fit the link.
+   * States what the pod should run. It is sent where the pod's stream has not had it yet: now, or after the next hello. To state it again costs nothing.
+   * `bytes` gives the files that the pod does not have. Throws RangeError where the assignment does not fit the link.
    */
   readonly assign: (uid: string, assignment: Assignment, bytes: BytesOf) => void;
   /** Takes the assignment back: a later stream is not sent it. */
@@ -38,16 +38,16 @@ export type Link = {
   readonly forget: (uid: string) => void;
   /** Accepts streams from now on. Epochs begin at (transitions, 1). A leader that raised its Lease calls this again, and streams stay open. */
   readonly lead: (transitions: number) => void;
-  /** Ends all streams with `not leader`, refuses new ones, and forgets all reports: the next leader hears them from the members. */
+  /** Ends all streams with `not leader`, refuses new ones, and forgets all reports: the next leader hears them from the pods. */
   readonly follow: () => void;
-  /** The highest believable epoch that any member has seen since the start, from any leader. */
+  /** The highest believable epoch that any pod has seen since the start, from any leader. */
   readonly highestEpoch: () => Epoch | null;
   /**
-   * The highest epoch, where it is above ours: a Lease was deleted or restored. Members that saw it are assigned nothing until the Lease is raised above it and
+   * The highest epoch, where it is above ours: a Lease was deleted or restored. Pods that saw it are assigned nothing until the Lease is raised above it and
    * `lead` is called again. Pods without our sidecar are not believed, nor epochs of more than a hundred changes of leader above ours.
    */
   readonly outrankedBy: () => Epoch | null;
-  /** Sends CAs to all members, now and in future, so that sidecars trust the next CA before it signs. One PEM or more. */
+  /** Sends CAs to all pods, now and in future, so that sidecars trust the next CA before it signs. One PEM or more. */
   readonly trust: (pem: string) => void;
   /** Lets the pod's sidecar ask its app. The answer is what is wrong, or null. */
   readonly ask: Questions['ask'];
@@ -69,9 +69,9 @@ export type LinkOptions = {
   readonly review: Review;
   /** Looks for a sidecar's pod in our own cache. `managed`: the pod has a sidecar of ours. */
   readonly podOf: (uid: string) => SeenPod | undefined;
-  /** The part of a member's reason for a refusal that may be repeated. Default: all of it. */
+  /** The part of a pod's reason for a refusal that may be repeated. Default: all of it. */
   readonly wordsOf?: ((podUid: string, because: string) => string) | undefined;
-  /** A member's report has changed, also by an assignment that was sent. Must not throw. */
+  /** A pod's report has changed, also by an assignment that was sent. Must not throw. */
   readonly onChange: (uid: string) => void;
   /** Called once for each try that ended, for metrics. Where `firedAt` is null, the app was not told to reload. */
   readonly onAck?: ((pod: Pod, ack: Ack, askedAt: number | undefined) => void) | undefined;
@@ -83,13 +83,13 @@ export type LinkOptions = {
 
 export type SeenPod = Omit<Pod, 'uid'> & { readonly managed: boolean; readonly phase?: string; readonly ip?: string | null };
 
-/** So many members are sent files at once. For each, one frame of 256 KiB waits in memory. */
+/** So many pods are sent files at once. For each, one frame of 256 KiB waits in memory. */
 const TRANSFERS = { ofAll: 256, ofNamespace: 64 };
 
 /** Listens at once, and accepts no stream until `lead`. */
-export async function openLink(options: LinkOptions): Promise<Link> {
+export async function createLink(options: LinkOptions): Promise<Link> {
   const { log, podOf, clock = machineClock, counters = NO_COUNTERS } = options;
-  const members = openRoster({
+  const pods = createRoster({
     clock,
     log,
     counters,
@@ -101,13 +101,13 @@ export async function openLink(options: LinkOptions): Promise<Link> {
       options.onAck?.(pod, ack, askedAt);
     },
   });
-  const questions = openQuestions(members.ask, clock);
-  const beats = openHeartbeat(clock);
-  const turn = openTurns(TRANSFERS);
-  const listOf = openFileLists();
-  const allowed = openAllowance(clock);
+  const questions = createQuestions(pods.ask, clock);
+  const beats = createHeartbeat(clock);
+  const turn = createTurns(TRANSFERS);
+  const listOf = createFileLists();
+  const allowed = createAllowance(clock);
   const open = new Set<WebSocket>();
-  /** By uid: the address that the member's stream comes from. */
+  /** By uid: the address that the pod's stream comes from. */
   const addresses = new Map<string, { readonly stream: WebSocket; readonly from: string }>();
 
   /** A second stream replaces the first only if it comes from the same address, or from the pod's own. Else somebody else has the token. */
@@ -129,7 +129,7 @@ export async function openLink(options: LinkOptions): Promise<Link> {
       if (addresses.get(pod.uid)?.stream === stream) addresses.delete(pod.uid);
       counters.streams(open.size);
     });
-    members.welcome(pod, (events) => {
+    pods.welcome(pod, (events) => {
       const session = converse({
         pod,
         stream,
@@ -146,8 +146,8 @@ export async function openLink(options: LinkOptions): Promise<Link> {
       return session;
     });
     // While the token was reviewed, we may have lost the Lease, or the pod may have gone.
-    if (!members.isLeading()) members.follow();
-    else if (!podOf(pod.uid)) members.forget(pod.uid);
+    if (!pods.isLeading()) pods.follow();
+    else if (!podOf(pod.uid)) pods.forget(pod.uid);
   };
 
   const acceptor = await accept({
@@ -158,7 +158,7 @@ export async function openLink(options: LinkOptions): Promise<Link> {
     limits: options.limits,
     clock,
     counters,
-    isLeading: members.isLeading,
+    isLeading: pods.isLeading,
     log,
     objection,
     authenticate: authenticator({ review: options.review, podOf, clock, counters }),
@@ -167,21 +167,21 @@ export async function openLink(options: LinkOptions): Promise<Link> {
 
   return {
     port: acceptor.port,
-    report: members.report,
-    assign: members.assign,
-    withdraw: members.withdraw,
-    forget: members.forget,
-    lead: members.lead,
-    follow: members.follow,
-    highestEpoch: members.highestEpoch,
-    outrankedBy: members.outrankedBy,
-    trust: members.trust,
+    report: pods.report,
+    assign: pods.assign,
+    withdraw: pods.withdraw,
+    forget: pods.forget,
+    lead: pods.lead,
+    follow: pods.follow,
+    highestEpoch: pods.highestEpoch,
+    outrankedBy: pods.outrankedBy,
+    trust: pods.trust,
     ask: questions.ask,
     serve: acceptor.serve,
     close: async () => {
       // First of all: a sidecar that dials now would only be refused.
       acceptor.shut();
-      members.follow();
+      pods.follow();
       beats.stop();
       const goodbyes = Promise.all([...open].map((stream) => once(stream, 'close')));
       await Promise.race([goodbyes, new Promise<void>((resolve) => clock.after(GOODBYE_MS, resolve))]);

@@ -33,7 +33,7 @@ for (const [what, files] of [
   ['5,000 files', manyFiles(5_000)],
   ['300 files with the longest names', manyFiles(300, 253)],
 ] as const)
-  test(`of ${what} a member wants the list first, and then files by their places; small ones share a frame`, async () => {
+  test(`of ${what} a pod wants the list first, and then files by their places; small ones share a frame`, async () => {
     const { link, join, counted } = await leading();
     const sidecar = await join('1');
     const assignment = anAssignment('r1', files);
@@ -163,7 +163,7 @@ test('files that cannot be read, or have another length than announced, end the 
     assert.deepEqual(await sidecar.closed, { code: 1011, says: 'the files could not be read' });
     assert.deepEqual(logged.find(({ message }) => message === 'files could not be sent')?.fields, {
       namespace: 'shop',
-      member: 'web-1',
+      pod: 'web-1',
       error,
       revision: 'r1',
     });
@@ -197,7 +197,7 @@ test('an ack of what is not in flight has no effect, and is counted', async () =
   await link.close();
 });
 
-test('a member that was at a try when it dialled is heard, also where this stream states nothing', async () => {
+test('a pod that was at a try when it dialled is heard, also where this stream states nothing', async () => {
   const { link, join, counted } = await leading();
   const assign: Assign = { type: 'assign', epoch: [2, 7], ...anAssignment('r1', { conf: 'one' }) };
   const { revision, content, attempt } = assign;

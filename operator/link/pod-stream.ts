@@ -21,7 +21,7 @@ import { isSameTry } from './report.ts';
 
 /** One stream's conversation with the pod that its token is bound to. */
 export type Session = {
-  /** The member has said hello. Nothing is sent before. */
+  /** The pod has said hello. Nothing is sent before. */
   readonly isGreeted: () => boolean;
   /** Sends an assignment. `since`: the epoch at which this try was stated first; an ack from then on counts. False: the stream has ended. */
   readonly state: (assign: Assign, since: Epoch, bytesOf: BytesOf) => boolean;
@@ -41,7 +41,7 @@ export type Conversation = {
   readonly counters: Counters;
   /** Counts a frame against the limits. The answer is the limit that is reached, or null. */
   readonly hear: (pod: Pod, bytes: number) => Ending | null;
-  /** Waits for a turn to send files: few members are sent files at once. */
+  /** Waits for a turn to send files: few pods are sent files at once. */
   readonly turn: Turn;
   readonly listOf: ListOf;
   readonly hello: (hello: Hello) => void;
@@ -52,7 +52,7 @@ export type Conversation = {
   readonly left: () => void;
 };
 
-/** The member must say hello within this time. */
+/** The pod must say hello within this time. */
 export const HELLO_MS = 5_000;
 /** A stream that we end is cut after this time, also if the sidecar does not answer the close frame. */
 export const GOODBYE_MS = 1_000;
@@ -78,7 +78,7 @@ export function converse(conversation: Conversation): Session {
   const { pod, stream, clock, log, counters } = conversation;
   let hellos = 0;
   let lateFrames = 0;
-  /** What the last hello says that the member is at. An earlier stream stated it. */
+  /** What the last hello says that the pod is at. An earlier stream stated it. */
   let trying: Hello['trying'] = null;
   let inFlight: Stated | null = null;
   let ended: Ending | 'closed' | 'error' | null = null;
@@ -110,7 +110,7 @@ export function converse(conversation: Conversation): Session {
   stream.on('error', (error) => {
     if (ended) return;
     // ws reports a broken or too long frame, and closes the stream itself.
-    log.warn({ namespace: pod.namespace, member: pod.name, error: error.message }, 'stream broke');
+    log.warn({ namespace: pod.namespace, pod: pod.name, error: error.message }, 'stream broke');
     ended = 'error';
     leave();
   });
@@ -208,8 +208,8 @@ export function converse(conversation: Conversation): Session {
       if (isCurrent()) counters.sentBytes(await transfer(stream, pieces, clock, isCurrent, () => end('slow')));
     } catch (error) {
       if (!isCurrent()) return;
-      const { namespace, name: member } = pod;
-      log.error({ namespace, member, error: String(error), revision: stated.assign.revision }, 'files could not be sent');
+      const { namespace, name: targetPod } = pod;
+      log.error({ namespace, pod: targetPod, error: String(error), revision: stated.assign.revision }, 'files could not be sent');
       end('no_files');
     } finally {
       done();

@@ -35,7 +35,7 @@ test('a sidecar that is away or silent is told as such', async () => {
   await link.close();
 });
 
-/** A member hears the CA when its hello was heard. */
+/** A pod hears the CA when its hello was heard. */
 async function leading() {
   const it = await aLink();
   it.link.lead(7);

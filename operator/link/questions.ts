@@ -10,7 +10,7 @@ export type Questions = {
 /** A sidecar answers within the question's timeout. So long after that, its stream must be gone. */
 const SPARE_MS = 1_000;
 
-export function openQuestions(send: (uid: string, question: Question) => boolean, clock: Pick<Clock, 'after'>): Questions {
+export function createQuestions(send: (uid: string, question: Question) => boolean, clock: Pick<Clock, 'after'>): Questions {
   const open = new Map<number, { readonly uid: string; readonly end: (wrong: string | null) => void }>();
   let last = 0;
   return {

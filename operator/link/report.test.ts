@@ -51,7 +51,7 @@ test('a hello that shows the try in flight done, or refused, answers it', () => 
   assert.equal(hello({ running: runs(r1), refused: refuses(r2) }, asked).asked, null);
 });
 
-test('a new leader takes a member that is in the middle of a try for one that was asked', () => {
+test('a new leader takes a pod that is in the middle of a try for one that was asked', () => {
   const trying = { content: r2.content, revision: r2.revision, attempt: r2.attempt };
   const report = hello({ running: runs(r1), trying });
   assert.deepEqual(report.asked, askedFor(r2));
@@ -68,7 +68,7 @@ for (const [what, said, next, isAsked] of [
   ['these files, refused by the app at the attempt before', hello({ running: runs(r2), refused: refuses(r2) }), r2Again, true],
   ['these files, while another try is in flight', stated(hello({ running: runs(r1) }), assign(r2), NOW), r1, true],
 ] as const)
-  test(`an assignment to a member that shows ${what} is ${isAsked ? 'asked' : 'a repetition'}`, () => {
+  test(`an assignment to a pod that shows ${what} is ${isAsked ? 'asked' : 'a repetition'}`, () => {
     assert.deepEqual(stated(said, assign(next), NOW).asked, isAsked ? askedFor(next) : null);
   });
 
@@ -79,7 +79,7 @@ test('an ack of success says what runs and since when, and ends an older refusal
   assert.equal(report.refused, null);
 });
 
-test('a member that says again that it runs what it once refused is no refuser any more', () => {
+test('a pod that says again that it runs what it once refused is no refuser any more', () => {
   const before = stated(hello({ running: runs(r2, 0), refused: refuses(r2) }), assign(r2Again), NOW);
   assert.equal(answered(before, applied(r2Again), NOW).refused, null);
 });

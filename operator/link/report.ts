@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Ack, Assign, Attempt, Hello, Proof } from '../../lib/protocol/protocol.ts';
 
-/** What this leader knows of one member. Every time is in ms since 1970, by the operator's clock. */
+/** What this leader knows of one pod. Every time is in ms since 1970, by the operator's clock. */
 export type Report = {
   readonly link: { readonly kind: 'connected' } | { readonly kind: 'away'; readonly since: number };
   readonly booted: boolean;
-  /** The files that the member has; null before its first ones. `revision` is null where nobody assigned them. */
+  /** The files that the pod has; null before its first ones. `revision` is null where nobody assigned them. */
   readonly running: { readonly content: string; readonly revision: string | null; readonly at: number; readonly proof: Proof } | null;
   /** The assignment that was sent and has no ack yet. It outlives the stream. */
   readonly asked: (Try & { readonly at: number }) | null;
@@ -13,7 +13,7 @@ export type Report = {
   readonly refused: (Try & { readonly at: number; readonly because: string; readonly askedAt?: number }) | null;
 };
 
-/** One try of one member at one revision. */
+/** One try of one pod at one revision. */
 export type Try = { readonly content: string; readonly revision: string; readonly attempt: Attempt };
 
 export function isSameTry(a: Try, b: Try): boolean {
@@ -37,8 +37,8 @@ export function greeted(before: Report | undefined, hello: Hello, now: number): 
 }
 
 /**
- * An assignment was sent. Where the member has answered it before, it is a repetition, and no ack is awaited.
- * While another assignment is in flight, the member may have applied that one, so its old answer does not count.
+ * An assignment was sent. Where the pod has answered it before, it is a repetition, and no ack is awaited.
+ * While another assignment is in flight, the pod may have applied that one, so its old answer does not count.
  */
 export function stated(report: Report, assignment: Assign, now: number): Report {
   if (report.asked === null ? isSettled(report, assignment) : isSameTry(report.asked, assignment)) return report;
@@ -79,7 +79,7 @@ export function left(report: Report, now: number): Report {
   return { ...report, link: { kind: 'away', since: now } };
 }
 
-/** The member has applied the try, or refused this attempt. If it refused the content before, files of that content prove nothing. */
+/** The pod has applied the try, or refused this attempt. If it refused the content before, files of that content prove nothing. */
 function isSettled({ running, refused }: Report, tried: Try): boolean {
   if (refused?.content === tried.content) return refused.attempt === tried.attempt;
   return running?.content === tried.content;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
-import { openRoster, type StreamEvents } from './roster.ts';
+import { createRoster, type StreamEvents } from './roster.ts';
 import type { Assignment } from './assign-pod.ts';
 import type { Session } from './pod-stream.ts';
 import { aHello, anAssignment, aPod } from './testing/a-link.ts';
@@ -11,106 +11,106 @@ const r1 = anAssignment('r1', { conf: 'one' }, { attempt: '1.1' });
 const r2 = anAssignment('r2', { conf: 'two' }, { attempt: '2.1' });
 
 test('an assignment is sent once, however often it is said', () => {
-  const { members, connect } = aRoster();
+  const { pods, connect } = aRoster();
   const stream = connect('1');
-  for (let i = 0; i < 3; i++) members.assign('1', r1, bytes);
-  members.assign('1', { ...r1, containerId: 'another' }, bytes);
+  for (let i = 0; i < 3; i++) pods.assign('1', r1, bytes);
+  pods.assign('1', { ...r1, containerId: 'another' }, bytes);
   assert.deepEqual(stream.sent, ['r1 at 5.1']);
 });
 
 test('another revision, attempt or content is sent, with a higher epoch', () => {
-  const { members, connect } = aRoster();
+  const { pods, connect } = aRoster();
   const stream = connect('1');
-  members.assign('1', r1, bytes);
-  members.assign('1', r2, bytes);
-  members.assign('1', { ...r2, attempt: '2.2' }, bytes);
-  members.assign('1', { ...r2, content: r1.content, attempt: '2.2' }, bytes);
+  pods.assign('1', r1, bytes);
+  pods.assign('1', r2, bytes);
+  pods.assign('1', { ...r2, attempt: '2.2' }, bytes);
+  pods.assign('1', { ...r2, content: r1.content, attempt: '2.2' }, bytes);
   assert.deepEqual(stream.sent, ['r1 at 5.1', 'r2 at 5.2', 'r2 at 5.3', 'r2 at 5.4']);
 });
 
 test('the bytes of what it runs already are not sent with it again', () => {
-  const { members, connect } = aRoster();
+  const { pods, connect } = aRoster();
   const enclosed = { abc: 'b25l' };
   const running = { content: r1.content, revision: 'r1', proof: 'Delivered', agoMs: 0 } as const;
   const [has, lacks] = [connect('1', { running }), connect('2')];
-  for (const uid of ['1', '2']) members.assign(uid, { ...r1, enclosed }, bytes);
+  for (const uid of ['1', '2']) pods.assign(uid, { ...r1, enclosed }, bytes);
   assert.deepEqual([has.assign?.enclosed, lacks.assign?.enclosed], [undefined, enclosed]);
 });
 
 test('a pod that connects later is told what it should run, after its hello', () => {
-  const { members, connect } = aRoster();
-  members.assign('1', r1, bytes);
+  const { pods, connect } = aRoster();
+  pods.assign('1', r1, bytes);
   const stream = connect('1', null);
   assert.deepEqual(stream.sent, []);
   stream.events.hello(aHello());
   assert.deepEqual(stream.sent, ['r1 at 5.1']);
-  assert.equal(members.report('1')?.asked?.revision, 'r1');
+  assert.equal(pods.report('1')?.asked?.revision, 'r1');
 });
 
 test('a second stream is told nothing before its own hello', () => {
-  const { members, connect } = aRoster();
+  const { pods, connect } = aRoster();
   connect('1');
   const second = connect('1', null);
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   assert.deepEqual(second.sent, []);
 });
 
 test('what was in flight is sent again on the next stream, and its ack counts from the first time on', () => {
-  const { members, connect, clock } = aRoster();
+  const { pods, connect, clock } = aRoster();
   const first = connect('1');
-  members.assign('1', r1, bytes);
-  const { at } = members.report('1')?.asked ?? {};
+  pods.assign('1', r1, bytes);
+  const { at } = pods.report('1')?.asked ?? {};
   first.leave();
-  assert.deepEqual(members.report('1')?.link, { kind: 'away', since: clock.now() });
+  assert.deepEqual(pods.report('1')?.link, { kind: 'away', since: clock.now() });
   clock.turn(1_000);
   const second = connect('1', { epoch: [5, 1] });
   assert.deepEqual(second.sent, ['r1 at 5.2']);
   assert.deepEqual(second.since, [5, 1]);
-  assert.equal(members.report('1')?.asked?.at, at);
+  assert.equal(pods.report('1')?.asked?.at, at);
 });
 
-test('a member that is told what it runs already is not waited for', () => {
-  const { members, connect, acks, changed } = aRoster();
+test('a pod that is told what it runs already is not waited for', () => {
+  const { pods, connect, acks, changed } = aRoster();
   const stream = connect('1', { running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 60_000 } });
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   assert.deepEqual(stream.sent, ['r1 at 5.1'], 'from now on it refuses what the leader before says');
-  const report = members.report('1');
+  const report = pods.report('1');
   assert.equal(report?.asked, null);
   changed.length = 0;
   stream.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 60_000 });
-  assert.equal(members.report('1'), report);
+  assert.equal(pods.report('1'), report);
   assert.deepEqual(acks, []);
   assert.deepEqual(changed, []);
 });
 
 test('an ack is told once, be it that the hello before it said the same', () => {
-  const { members, connect, acks, logged } = aRoster();
+  const { pods, connect, acks, logged } = aRoster();
   connect('1');
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   const second = connect('1', { running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 0 } });
-  assert.equal(members.report('1')?.asked, null);
+  assert.equal(pods.report('1')?.asked, null);
   second.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   second.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   assert.deepEqual(acks, ['1 r1 applied']);
   assert.deepEqual(logged.at(-1), {
-    message: 'member applied',
-    fields: { namespace: 'shop', member: 'web-1', revision: 'r1', attempt: '1.1', firedAt: 17, tookMs: 20, proof: 'Confirmed' },
+    message: 'pod applied',
+    fields: { namespace: 'shop', pod: 'web-1', revision: 'r1', attempt: '1.1', firedAt: 17, tookMs: 20, proof: 'Confirmed' },
   });
 });
 
 test('a refusal is told with what the app answered', () => {
-  const { members, connect, logged } = aRoster();
+  const { pods, connect, logged } = aRoster();
   const stream = connect('1');
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   stream.ack(r1, { kind: 'refused', because: 'unknown key "timeot"', agoMs: 0 });
-  assert.equal(members.report('1')?.refused?.because, 'unknown key "timeot"');
-  assert.equal(logged.at(-1)?.message, 'member refused');
+  assert.equal(pods.report('1')?.refused?.because, 'unknown key "timeot"');
+  assert.equal(logged.at(-1)?.message, 'pod refused');
 });
 
 test('neither digests nor tokens are logged', () => {
-  const { members, connect, logged } = aRoster();
+  const { pods, connect, logged } = aRoster();
   const stream = connect('1', { running: { content: r2.content, revision: 'r2', proof: 'Confirmed', agoMs: 0 } });
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   stream.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   stream.leave();
   const text = JSON.stringify(logged);
@@ -118,123 +118,123 @@ test('neither digests nor tokens are logged', () => {
   assert.equal(logged.length, 3);
 });
 
-test('a member that has seen a higher epoch is assigned nothing until the Lease is raised above it', () => {
-  const { members, connect, counted } = aRoster();
+test('a pod that has seen a higher epoch is assigned nothing until the Lease is raised above it', () => {
+  const { pods, connect, counted } = aRoster();
   const stream = connect('1', { epoch: [9, 4] });
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   assert.deepEqual([stream.sent, counted], [[], ['outranked hello']]);
-  assert.deepEqual(members.outrankedBy(), [9, 4]);
-  members.lead(10);
+  assert.deepEqual(pods.outrankedBy(), [9, 4]);
+  pods.lead(10);
   assert.deepEqual(stream.sent, ['r1 at 10.1']);
-  assert.equal(members.outrankedBy(), null);
-  assert.deepEqual(members.highestEpoch(), [9, 4]);
+  assert.equal(pods.outrankedBy(), null);
+  assert.deepEqual(pods.highestEpoch(), [9, 4]);
 });
 
-test('an epoch far above ours is not believed: its member is told nothing, others are, and the log says so', () => {
-  const { members, connect, logged } = aRoster();
+test('an epoch far above ours is not believed: its pod is told nothing, others are, and the log says so', () => {
+  const { pods, connect, logged } = aRoster();
   const stream = connect('1', { epoch: [106, 0] });
-  members.assign('1', r1, bytes);
-  members.assign('2', r1, bytes);
-  assert.equal(members.outrankedBy(), null);
+  pods.assign('1', r1, bytes);
+  pods.assign('2', r1, bytes);
+  assert.equal(pods.outrankedBy(), null);
   assert.deepEqual([stream.sent, connect('2').sent], [[], ['r1 at 5.1']]);
   const said =
-    'member has seen a higher epoch than ours: the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/troubleshooting/operator-log.md';
+    'pod has seen a higher epoch than ours: the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/troubleshooting/operator-log.md';
   assert.deepEqual(logged.find(({ message }) => message === said)?.fields, {
     namespace: 'shop',
-    member: 'web-1',
+    pod: 'web-1',
     seen: [106, 0],
     epoch: [5, 0],
   });
 });
 
 test('a Lease that was made anew with the same number of transitions is outranked as well', () => {
-  const { members, connect } = aRoster();
+  const { pods, connect } = aRoster();
   const stream = connect('1', { epoch: [5, 7] });
-  members.assign('1', r1, bytes);
-  assert.deepEqual(members.outrankedBy(), [5, 7]);
+  pods.assign('1', r1, bytes);
+  assert.deepEqual(pods.outrankedBy(), [5, 7]);
   assert.deepEqual(stream.sent, []);
 });
 
-test('a member that refuses since it has seen a higher epoch has refused no revision: it is counted, and asked again when the Lease is raised', () => {
-  const { members, connect, counted, acks } = aRoster();
+test('a pod that refuses since it has seen a higher epoch has refused no revision: it is counted, and asked again when the Lease is raised', () => {
+  const { pods, connect, counted, acks } = aRoster();
   const stream = connect('1');
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   stream.ack(r1, { kind: 'refused', because: 'epoch 5.1 is lower than 6.3', seen: [6, 3], agoMs: 0 });
   assert.deepEqual(counted, ['outranked ack']);
-  const { refused, asked } = members.report('1') ?? {};
+  const { refused, asked } = pods.report('1') ?? {};
   assert.deepEqual([refused, asked?.attempt, acks], [null, '1.1', []]);
-  members.assign('1', r2, bytes);
-  assert.deepEqual(members.outrankedBy(), [6, 3]);
-  members.lead(7);
+  pods.assign('1', r2, bytes);
+  assert.deepEqual(pods.outrankedBy(), [6, 3]);
+  pods.lead(7);
   assert.deepEqual(stream.sent, ['r1 at 5.1', 'r2 at 7.1']);
 });
 
 test('that an epoch was too low is no answer about the revision, also where ours is above it by now', () => {
-  const { members, connect, acks } = aRoster();
+  const { pods, connect, acks } = aRoster();
   const stream = connect('1');
-  members.assign('1', r1, bytes);
-  members.lead(7);
+  pods.assign('1', r1, bytes);
+  pods.lead(7);
   stream.ack(r1, { kind: 'refused', because: 'epoch 5.1 is lower than 6.3', seen: [6, 3], agoMs: 0 });
-  const { refused, asked } = members.report('1') ?? {};
+  const { refused, asked } = pods.report('1') ?? {};
   assert.deepEqual([refused, asked?.attempt, acks], [null, '1.1', []]);
 });
 
-test('a member that comes back under the same leader outranks nobody', () => {
-  const { members, connect } = aRoster();
+test('a pod that comes back under the same leader outranks nobody', () => {
+  const { pods, connect } = aRoster();
   connect('1');
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   assert.deepEqual(connect('1', { epoch: [5, 1] }).sent, ['r1 at 5.2']);
-  assert.equal(members.outrankedBy(), null);
+  assert.equal(pods.outrankedBy(), null);
 });
 
-test('another attempt at what a member was told and runs is no news to it; after a refusal it is', () => {
+test('another attempt at what a pod was told and runs is no news to it; after a refusal it is', () => {
   const running = { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 0 } as const;
-  const { members, connect } = aRoster();
+  const { pods, connect } = aRoster();
   const stream = connect('1', { running });
-  members.assign('1', r1, bytes);
-  members.assign('1', { ...r1, attempt: '2.1' }, bytes);
+  pods.assign('1', r1, bytes);
+  pods.assign('1', { ...r1, attempt: '2.1' }, bytes);
   assert.deepEqual(stream.sent, ['r1 at 5.1']);
 
   const other = connect('2');
-  members.assign('2', r1, bytes);
+  pods.assign('2', r1, bytes);
   // The first files it ever had: there was nothing to go back to.
   other.ack(r1, { kind: 'refused', because: 'no', agoMs: 0 }, r1.content);
-  members.assign('2', { ...r1, attempt: '1.2' }, bytes);
+  pods.assign('2', { ...r1, attempt: '1.2' }, bytes);
   assert.deepEqual(other.sent, ['r1 at 5.2', 'r1 at 5.3']);
 });
 
-test('a Lease that was raised states again what every member was told', () => {
-  const { members, connect } = aRoster();
+test('a Lease that was raised states again what every pod was told', () => {
+  const { pods, connect } = aRoster();
   const stream = connect('1');
-  members.assign('1', r1, bytes);
-  members.lead(6);
+  pods.assign('1', r1, bytes);
+  pods.lead(6);
   assert.deepEqual(stream.sent, ['r1 at 5.1', 'r1 at 6.1']);
   assert.deepEqual(stream.since, [5, 1]);
 });
 
 test('the next leader knows nothing: neither reports nor assignments outlive the Lease', () => {
-  const { members, connect } = aRoster();
+  const { pods, connect } = aRoster();
   const stream = connect('1');
-  members.assign('1', r1, bytes);
-  members.follow();
+  pods.assign('1', r1, bytes);
+  pods.follow();
   assert.deepEqual(stream.ended, ['not_leader']);
-  members.lead(7);
-  assert.equal(members.report('1'), undefined);
+  pods.lead(7);
+  assert.equal(pods.report('1'), undefined);
   assert.deepEqual(connect('1').sent, []);
 });
 
 test('what is forgotten is not sent to a pod that comes under this uid', () => {
-  const { members, connect } = aRoster();
-  members.assign('1', r1, bytes);
-  members.forget('1');
+  const { pods, connect } = aRoster();
+  pods.assign('1', r1, bytes);
+  pods.forget('1');
   assert.deepEqual(connect('1').sent, []);
 });
 
 test('each change of a report is told, and a repetition is none', () => {
-  const { members, connect, changed } = aRoster();
+  const { pods, connect, changed } = aRoster();
   const stream = connect('1');
-  members.assign('1', r1, bytes);
-  members.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
+  pods.assign('1', r1, bytes);
   stream.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   stream.leave();
   assert.deepEqual(
@@ -244,7 +244,7 @@ test('each change of a report is told, and a repetition is none', () => {
 });
 
 test('a hello that says what the one before said is told to nobody', () => {
-  const { members, connect, changed, logged, clock } = aRoster();
+  const { pods, connect, changed, logged, clock } = aRoster();
   const running = { content: r1.content, revision: 'r1', proof: 'Confirmed' } as const;
   const stream = connect('1', { running: { ...running, agoMs: 2 } });
   clock.turn(10_000);
@@ -253,15 +253,15 @@ test('a hello that says what the one before said is told to nobody', () => {
   for (const news of [{ running: { ...running, agoMs: 5 } }, { running: { ...running, agoMs: 5 }, booted: false }, {}])
     stream.events.hello(aHello(news));
   assert.deepEqual([changed.length, logged.length], [4, 4]);
-  assert.equal(members.report('1')?.running, null);
+  assert.equal(pods.report('1')?.running, null);
 });
 
 test('a stream that has just ended takes no assignment with it', () => {
-  const { members, connect } = aRoster();
+  const { pods, connect } = aRoster();
   const stream = connect('1');
   stream.refuse();
-  members.assign('1', r1, bytes);
-  assert.equal(members.report('1')?.asked, null);
+  pods.assign('1', r1, bytes);
+  assert.equal(pods.report('1')?.asked, null);
 });
 
 const bytes = () => Buffer.alloc(0);
@@ -274,16 +274,16 @@ function aRoster() {
   const counted: string[] = [];
   const logged: { message: string; fields: object }[] = [];
   const keep = (fields: object, message: string) => void logged.push({ message, fields });
-  const members = openRoster({
+  const pods = createRoster({
     clock,
     log: { debug: keep, info: keep, warn: keep, error: keep },
     counters: { outranked: (by) => counted.push(`outranked ${by}`) },
     onChange: (uid) => changed.push(uid),
     onAck: ({ uid }, { revision, outcome }) => acks.push(`${uid} ${revision} ${outcome.kind}`),
   });
-  members.lead(5);
+  pods.lead(5);
   return {
-    members,
+    pods,
     clock,
     changed,
     acks,
@@ -291,7 +291,7 @@ function aRoster() {
     logged,
     connect: (uid: string, hello: Partial<Hello> | null = {}) => {
       const stream = aStream();
-      members.welcome(aPod(uid), stream.open);
+      pods.welcome(aPod(uid), stream.open);
       if (hello !== null) stream.events.hello(aHello(hello));
       return stream;
     },
@@ -322,12 +322,12 @@ function aStream() {
   return {
     sent,
     ended,
-    open: (ofMember: StreamEvents) => {
+    open: (ofPod: StreamEvents) => {
       events = {
-        ...ofMember,
+        ...ofPod,
         hello: (hello) => {
           greeted = true;
-          ofMember.hello(hello);
+          ofPod.hello(hello);
         },
       };
       return session;

@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto';
 import type { Ack, Epoch, Hello, Question } from '../../lib/protocol/protocol.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
-import { assignMember, type Assignment, type Member, newMember, openFitCheck } from './assign-pod.ts';
+import { assignPod, type Assignment, type TargetPod, newTargetPod, createFitCheck } from './assign-pod.ts';
 import type { Pod } from './authenticate.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
 import { hearAck, hearEnd, hearHello, type Hearing } from './handle-frames.ts';
 import type { Session } from './pod-stream.ts';
 import { isSameTry, type Report } from './report.ts';
-import { openSeenEpochs } from './seen-epochs.ts';
+import { createSeenEpochs } from './seen-epochs.ts';
 import type { BytesOf } from './send-files.ts';
 
 export type RosterOptions = {
@@ -16,16 +16,16 @@ export type RosterOptions = {
   readonly counters?: Pick<Counters, 'outranked'> | undefined;
   /** The pod has our sidecar. Default: every pod has. */
   readonly isManaged?: ((uid: string) => boolean) | undefined;
-  /** The part of a member's reason for a refusal that may be repeated. Default: all of it. */
+  /** The part of a pod's reason for a refusal that may be repeated. Default: all of it. */
   readonly wordsOf?: Hearing['wordsOf'] | undefined;
   readonly onChange: (uid: string) => void;
   readonly onAck?: Hearing['onAck'];
 };
 
-/** What a stream tells of its member. */
+/** What a stream tells of its pod. */
 export type StreamEvents = { readonly hello: (hello: Hello) => void; readonly ack: (ack: Ack) => void; readonly left: () => void };
 
-/** All members, connected or not: what each should run, and what it reported last. `Link` describes the verbs. */
+/** All pods, connected or not: what each should run, and what it reported last. `Link` describes the verbs. */
 export type Roster = {
   readonly isLeading: () => boolean;
   readonly report: (uid: string) => Report | undefined;
@@ -37,95 +37,95 @@ export type Roster = {
   readonly highestEpoch: () => Epoch | null;
   readonly outrankedBy: () => Epoch | null;
   readonly trust: (pem: string) => void;
-  /** False where the member is not connected. */
+  /** False where the pod is not connected. */
   readonly ask: (uid: string, question: Question) => boolean;
   /** The pod has a new stream, which replaces an older one. */
   readonly welcome: (pod: Pod, open: (events: StreamEvents) => Session) => void;
 };
 
-export function openRoster(options: RosterOptions): Roster {
+export function createRoster(options: RosterOptions): Roster {
   const { clock, log, counters = NO_COUNTERS, isManaged = () => true, wordsOf = (_, because) => because, onChange, onAck } = options;
-  const members = new Map<string, Member>();
-  const epochs = openSeenEpochs({ log, counters, isManaged });
+  const pods = new Map<string, TargetPod>();
+  const epochs = createSeenEpochs({ log, counters, isManaged });
   const hearing: Hearing = { clock, log, epochs, wordsOf, onChange, onAck };
-  const checkFits = openFitCheck();
+  const checkFits = createFitCheck();
   let ca: { readonly pem: string; readonly digest: string } | null = null;
 
-  const memberOf = (uid: string): Member => {
-    const member = members.get(uid) ?? newMember();
-    members.set(uid, member);
-    return member;
+  const targetPodOf = (uid: string): TargetPod => {
+    const pod = pods.get(uid) ?? newTargetPod();
+    pods.set(uid, pod);
+    return pod;
   };
 
-  const sendAssignment = (uid: string, member: Member) => {
-    if (assignMember(member, epochs, clock.now())) onChange(uid);
+  const sendAssignment = (uid: string, pod: TargetPod) => {
+    if (assignPod(pod, epochs, clock.now())) onChange(uid);
   };
 
-  /** Ends the member's stream. Since we end it, the member does not count as away. */
-  const dismiss = (member: Member | undefined, ending: Ending) => {
-    const session = member?.session;
-    if (member) member.session = null;
+  /** Ends the pod's stream. Since we end it, the pod does not count as away. */
+  const dismiss = (pod: TargetPod | undefined, ending: Ending) => {
+    const session = pod?.session;
+    if (pod) pod.session = null;
     session?.end(ending);
   };
 
   return {
     isLeading: epochs.isLeading,
-    report: (uid) => members.get(uid)?.report,
+    report: (uid) => pods.get(uid)?.report,
     assign: (uid, assignment, bytes) => {
-      const member = memberOf(uid);
-      const { assigned } = member;
+      const pod = targetPodOf(uid);
+      const { assigned } = pod;
       const isSame = assigned !== null && isSameTry(assigned.assignment, assignment);
       if (!isSame) checkFits(assignment);
-      member.assigned = { assignment, bytes, since: isSame ? assigned.since : null };
-      sendAssignment(uid, member);
+      pod.assigned = { assignment, bytes, since: isSame ? assigned.since : null };
+      sendAssignment(uid, pod);
     },
     withdraw: (uid) => {
-      const member = members.get(uid);
-      if (member) member.assigned = null;
+      const pod = pods.get(uid);
+      if (pod) pod.assigned = null;
     },
     forget: (uid) => {
-      const member = members.get(uid);
-      members.delete(uid);
-      dismiss(member, 'forgotten');
+      const pod = pods.get(uid);
+      pods.delete(uid);
+      dismiss(pod, 'forgotten');
     },
     lead: (transitions) => {
-      if (!epochs.isLeading()) members.clear();
+      if (!epochs.isLeading()) pods.clear();
       epochs.lead(transitions);
-      for (const [uid, { seen }] of members) epochs.hearAgain(uid, seen);
-      for (const [uid, member] of members) sendAssignment(uid, member);
+      for (const [uid, { seen }] of pods) epochs.hearAgain(uid, seen);
+      for (const [uid, pod] of pods) sendAssignment(uid, pod);
     },
     follow: () => {
       epochs.follow();
-      const known = [...members.values()];
-      members.clear();
-      for (const member of known) dismiss(member, 'not_leader');
+      const known = [...pods.values()];
+      pods.clear();
+      for (const pod of known) dismiss(pod, 'not_leader');
     },
     highestEpoch: epochs.highest,
     outrankedBy: () => (epochs.isAboveOurs(epochs.highest()) ? epochs.highest() : null),
     trust: (pem) => {
       ca = { pem, digest: hash('sha256', pem) };
-      for (const { session } of members.values()) if (session?.isGreeted()) session.trust(pem);
+      for (const { session } of pods.values()) if (session?.isGreeted()) session.trust(pem);
     },
     ask: (uid, question) => {
-      const session = members.get(uid)?.session;
+      const session = pods.get(uid)?.session;
       if (!session?.isGreeted()) return false;
       session.ask(question);
       return true;
     },
     welcome: (pod, open) => {
-      const member = memberOf(pod.uid);
-      dismiss(member, 'replaced');
+      const targetPod = targetPodOf(pod.uid);
+      dismiss(targetPod, 'replaced');
       const trust = (digest: Hello['trusts']) => {
-        if (ca !== null && digest !== ca.digest) member.session?.trust(ca.pem);
+        if (ca !== null && digest !== ca.digest) targetPod.session?.trust(ca.pem);
       };
       const session = open({
-        hello: (hello) => hearHello(pod, member, hello, trust, hearing),
-        ack: (ack) => hearAck(pod, member, ack, hearing),
+        hello: (hello) => hearHello(pod, targetPod, hello, trust, hearing),
+        ack: (ack) => hearAck(pod, targetPod, ack, hearing),
         left: () => {
-          if (member.session === session) hearEnd(pod, member, hearing);
+          if (targetPod.session === session) hearEnd(pod, targetPod, hearing);
         },
       });
-      member.session = session;
+      targetPod.session = session;
     },
   };
 }

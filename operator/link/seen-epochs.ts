@@ -3,21 +3,21 @@ import type { Pod } from './authenticate.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Counters } from './counters.ts';
 
-/** Our own epoch, and the epochs that members have seen from any leader. */
+/** Our own epoch, and the epochs that pods have seen from any leader. */
 export type SeenEpochs = {
   readonly isLeading: () => boolean;
-  /** A reign begins, or its Lease was raised. */
+  /** A leadership begins, or its Lease was raised. */
   readonly lead: (transitions: number) => void;
   readonly follow: () => void;
   /** The epoch of the next assignment; null while we do not lead. */
   readonly next: () => Epoch | null;
-  /** Whether an assignment with this epoch was made in this reign. */
-  readonly isOfThisReign: (epoch: Epoch) => boolean;
-  /** Another leader has spoken to the member that saw this epoch, or the member lies. */
+  /** Whether an assignment with this epoch was made in this leadership. */
+  readonly isOfThisLeadership: (epoch: Epoch) => boolean;
+  /** Another leader has spoken to the pod that saw this epoch, or the pod lies. */
   readonly isAboveOurs: (seen: Epoch | null) => boolean;
-  /** A member says which epoch it has seen. The answer is `isAboveOurs`. */
+  /** A pod says which epoch it has seen. The answer is `isAboveOurs`. */
   readonly hear: (pod: Pod, seen: Epoch | null, by: 'hello' | 'ack') => boolean;
-  /** To be called for each member after `lead`: an epoch that was too far above ours may be believable now. */
+  /** To be called for each pod after `lead`: an epoch that was too far above ours may be believable now. */
   readonly hearAgain: (uid: string, seen: Epoch | null) => void;
   readonly highest: () => Epoch | null;
 };
@@ -29,7 +29,7 @@ export type SeenEpochsOptions = {
   readonly isManaged: (uid: string) => boolean;
 };
 
-export function openSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions): SeenEpochs {
+export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions): SeenEpochs {
   let ours: Epoch | null = null;
   let highest: Epoch | null = null;
 
@@ -52,7 +52,7 @@ export function openSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions):
       if (ours !== null) ours = [ours[0], ours[1] + 1];
       return ours;
     },
-    isOfThisReign: ([transitions]) => transitions === ours?.[0],
+    isOfThisLeadership: ([transitions]) => transitions === ours?.[0],
     isAboveOurs,
     hear: ({ uid, namespace, name }, seen, by) => {
       const isBelieved = believe(uid, seen);
@@ -60,7 +60,7 @@ export function openSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions):
       const what = isBelieved
         ? 'the pod gets no edits until the operator has raised the epoch in its Lease'
         : 'the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/troubleshooting/operator-log.md';
-      log.warn({ namespace, member: name, seen, epoch: ours }, `member has seen a higher epoch than ours: ${what}`);
+      log.warn({ namespace, pod: name, seen, epoch: ours }, `pod has seen a higher epoch than ours: ${what}`);
       counters.outranked(by);
       return true;
     },

@@ -67,8 +67,8 @@ function send(stream: WebSocket, piece: Buffer): Promise<void> {
 }
 
 /** An assignment names up to so many files. A sidecar that has none of them must be able to want all by name, in one frame of 64 KiB. */
-export const MOST_NAMED = 350;
-const MOST_NAMES_BYTES = 60 * 1024;
+export const MAX_NAMED = 350;
+const MAX_NAMES_BYTES = 60 * 1024;
 /** The bytes of a file in that frame, beside its names. */
 const NAME_FRAME_BYTES = 32;
 
@@ -78,8 +78,8 @@ export type FileList = { readonly files: readonly FileEntry[]; readonly bytes: B
 /** The list of the files, where an assignment has no room for their names; else null. */
 export type ListOf = (files: readonly FileEntry[]) => FileList | null;
 
-/** Makes a list once for all members, and keeps it as long as its files. */
-export function openFileLists(): ListOf {
+/** Makes a list once for all pods, and keeps it as long as its files. */
+export function createFileLists(): ListOf {
   const made = new WeakMap<readonly FileEntry[], FileList>();
   return (files) => {
     if (!isLong(files)) return null;
@@ -93,8 +93,8 @@ export function openFileLists(): ListOf {
 }
 
 export function isLong(files: readonly FileEntry[]): boolean {
-  if (files.length > MOST_NAMED) return true;
-  return files.reduce((sum, { source, key }) => sum + source.length + key.length + NAME_FRAME_BYTES, 0) > MOST_NAMES_BYTES;
+  if (files.length > MAX_NAMED) return true;
+  return files.reduce((sum, { source, key }) => sum + source.length + key.length + NAME_FRAME_BYTES, 0) > MAX_NAMES_BYTES;
 }
 
 /** The assignment as it is sent. */
@@ -103,17 +103,17 @@ export function frameOf(assign: Assign, list: FileList | null): Assign {
   return { ...assign, files: [], enclosed: undefined, list: { sha256: list.sha256, bytes: list.bytes.length } };
 }
 
-/** Waits for a member's turn to be sent files. The caller ends the turn by calling the function that it gets. */
-export type Turn = (member: { readonly uid: string; readonly namespace: string }) => Promise<() => void>;
+/** Waits for a pod's turn to be sent files. The caller ends the turn by calling the function that it gets. */
+export type Turn = (pod: { readonly uid: string; readonly namespace: string }) => Promise<() => void>;
 
 /**
- * Gives turns in the order of the requests. A member has one turn at a time, however often it dials. A namespace has fewer turns than all together, so members
+ * Gives turns in the order of the requests. A pod has one turn at a time, however often it dials. A namespace has fewer turns than all together, so pods
  * that stall do not hold up other namespaces.
  */
-export function openTurns({ ofAll, ofNamespace }: { readonly ofAll: number; readonly ofNamespace: number }): Turn {
-  const [members, namespaces, all] = [slotsByKey(1), slotsByKey(ofNamespace), slots(ofAll)];
+export function createTurns({ ofAll, ofNamespace }: { readonly ofAll: number; readonly ofNamespace: number }): Turn {
+  const [pods, namespaces, all] = [slotsByKey(1), slotsByKey(ofNamespace), slots(ofAll)];
   return ({ uid, namespace }) =>
     new Promise((begin) => {
-      void members(uid, () => namespaces(namespace, () => all(() => new Promise<void>(begin))));
+      void pods(uid, () => namespaces(namespace, () => all(() => new Promise<void>(begin))));
     });
 }

@@ -10,20 +10,20 @@ import {
   type SourcePath,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import { MOST_NAMED } from './send-files.ts';
+import { MAX_NAMED } from './send-files.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 
 /** A text frame of a sidecar. Its bytes are a stranger's: everything is checked, and words are cut and escaped. */
-export type Heard =
+export type ParsedFrame =
   | { readonly kind: 'frame'; readonly frame: FromSidecar }
   | { readonly kind: 'other version'; readonly theirs: number }
   /** `because` names the field, and never quotes the frame. */
   | { readonly kind: 'unreadable'; readonly because: string };
 
 /** The longest frame of a sidecar is a `want`. A longer frame ends the stream. */
-export const MAX_HEARD_BYTES = 64 * 1024;
+export const MAX_FRAME_BYTES = 64 * 1024;
 
-export function parseFrame(bytes: Buffer): Heard {
+export function parseFrame(bytes: Buffer): ParsedFrame {
   const json = parseJson(bytes);
   const greeting = isHello(json) ? aGreeting.safeParse(json) : null;
   // The hello of another version may look different, so its version is read first.
@@ -47,10 +47,10 @@ function parseJson(bytes: Buffer): unknown {
   }
 }
 
-const MAX_BECAUSE = 1024;
+const MAX_MESSAGE = 1024;
 
 const whole = z.int().min(0);
-const words = z.string().transform((text) => escapedStart(text, MAX_BECAUSE));
+const words = z.string().transform((text) => escapedStart(text, MAX_MESSAGE));
 const agoMs = z.number().min(0);
 const stepMs = whole.optional();
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
@@ -81,7 +81,7 @@ const aWant = z.object({
   type: z.literal('want'),
   epoch,
   files: z.union([
-    z.array(z.object({ source, key: z.string().regex(/^[-._a-zA-Z0-9]{1,253}$/) })).max(MOST_NAMED),
+    z.array(z.object({ source, key: z.string().regex(/^[-._a-zA-Z0-9]{1,253}$/) })).max(MAX_NAMED),
     z.array(whole).max(MAX_REVISION_FILES),
     z.literal('list'),
   ]),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Reload } from '../../crds/reload.ts';
 import { revisionName } from '../../lib/sources/content.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
-import { requestsOf, sayWish, stripReload, verbsOf, wishOn } from './actions-and-requests.ts';
+import { requestsOf, sayRequest, stripReload, actionsOf, requestOn } from './actions-and-requests.ts';
 import { aPolicy, aReload, madeOf, nameOf } from '../report/history/testing/a-shop.ts';
 
 const [r0, r1, r2] = [nameOf('0'), nameOf('1'), nameOf('2')];
@@ -15,15 +15,15 @@ const history = [
 const at = '2026-01-02T00:00:00Z';
 const asked = (...reloads: readonly Reload[]) => requestsOf(policy, [...history, ...reloads], ({ status }) => status ?? {});
 
-test('a Reload that a person made is a wish for its revision, with who and why', () => {
-  const wish = aReload('web-undo-x', { revision: r1, by: 'alice' });
+test('a Reload that a person made is a request for its revision, with who and why', () => {
+  const request = aReload('web-undo-x', { revision: r1, by: 'alice' });
   const reload = 'web-undo-x (uid-web-)';
-  assert.deepEqual(asked(wish), [
+  assert.deepEqual(asked(request), [
     { reload, kind: 'goTo', revision: r1, rollout: null, by: 'alice', reason: 'the new one is slow', missing: null },
   ]);
 });
 
-test('a wish without a name is of whoever made it, by what they made it with', () => {
+test('a request without a name is of whoever made it, by what they made it with', () => {
   const fields = (...names: readonly string[]) => ({ 'f:spec': Object.fromEntries(names.map((name) => [`f:${name}`, {}])) });
   const managedFields = [
     { manager: 'kubectl-create', time: '2026-01-02T00:00:00Z', fieldsV1: fields('policy', 'revision') },
@@ -39,7 +39,7 @@ test('kept is what is alive, what the history names, and what the oldest one cam
 test('a revision that is not kept is said so, with those that are', () =>
   assert.equal(asked(aReload('web-x', { revision: 'r9' }))[0]?.missing, `revision r9 is not kept: kept are r3, ${r2}, ${r1}, ${r0}`));
 
-test('what a wish itself says of its sources is not taken: they could be those of another Secret', () =>
+test('what a request itself says of its sources is not taken: they could be those of another Secret', () =>
   assert.match(String(asked(aReload('web-x', { revision: 'r9', sources: madeOf('9') }))[0]?.missing), /is not kept/));
 
 test('nor is a history that somebody made up of what is no source of the policy', () => {
@@ -87,14 +87,14 @@ test('the oldest comes first, and those of one second in the order of their name
   );
 });
 
-test('a wish is known by its Reload, and not by the name alone: one that is made again under the name of another is another wish', () => {
-  const wish = (uid: string) => wishOn(aReload('undo', {}, undefined, { uid }));
-  assert.equal(wish('5c1b2c3d-0000-4000-8000-000000000000'), 'undo (5c1b2c3d)');
-  assert.notEqual(wish('5c1b2c3d-0000-4000-8000-000000000000'), wish('6c1b2c3d-0000-4000-8000-000000000000'));
+test('a request is known by its Reload, and not by the name alone: one that is made again under the name of another is another request', () => {
+  const request = (uid: string) => requestOn(aReload('undo', {}, undefined, { uid }));
+  assert.equal(request('5c1b2c3d-0000-4000-8000-000000000000'), 'undo (5c1b2c3d)');
+  assert.notEqual(request('5c1b2c3d-0000-4000-8000-000000000000'), request('6c1b2c3d-0000-4000-8000-000000000000'));
 });
 
-test('people are told of a wish by its Reload, and of a retry by its reason', () => {
-  const said = (reload: Parameters<typeof wishOn>[0]) => sayWish(wishOn(reload));
+test('people are told of a request by its Reload, and of a retry by its reason', () => {
+  const said = (reload: Parameters<typeof requestOn>[0]) => sayRequest(requestOn(reload));
   assert.equal(said(aReload('web-undo-x')), 'Reload web-undo-x');
   assert.equal(
     said(aReload('web-7', { retry: { reason: 'the disk (sdb): larger' } })),
@@ -103,13 +103,13 @@ test('people are told of a wish by its Reload, and of a retry by its reason', ()
   assert.equal(said(aReload('web-7', { retry: {} } as never)), 'the retry on Reload web-7');
 });
 
-test('what knows a wish by is short, and says a reason whole', () => {
+test('what knows a request by is short, and says a reason whole', () => {
   const reason = 'x'.repeat(180);
-  const retried = wishOn(aReload(`${'p'.repeat(251)}-7`, { policy: 'p'.repeat(251), retry: { reason } }));
+  const retried = requestOn(aReload(`${'p'.repeat(251)}-7`, { policy: 'p'.repeat(251), retry: { reason } }));
   assert.ok(retried.length <= 253 && retried.endsWith(`: ${reason}`), retried);
 });
 
-test("another policy's wishes, and one that is on its way out, are nothing to this one", () => {
+test("another policy's requests, and one that is on its way out, are nothing to this one", () => {
   assert.deepEqual(asked(aReload('api-x', { policy: 'api' })), []);
   assert.deepEqual(asked(aReload('web-x', {}, undefined, { namespace: 'other' })), []);
   assert.deepEqual(asked(aReload('web-x', {}, undefined, { deletionTimestamp: at })), []);
@@ -123,37 +123,37 @@ const wrote = (manager: string, time: string, ...fields: readonly string[]): Wri
 });
 const ours = wrote('fleet-reload', '2026-01-01T00:00:00Z', 'policy', 'revision', 'rollout');
 
-test('without a Reload nobody says anything, and nothing is taken back', () => assert.equal(verbsOf(undefined, 'web'), null));
+test('without a Reload nobody says anything, and nothing is taken back', () => assert.equal(actionsOf(undefined, 'web'), null));
 
-test("a wish of another policy that has the name of this one's rollout says nothing to it", () =>
-  assert.equal(verbsOf(aReload('web-1-2', { policy: 'web', pause: {} }), 'web-1'), null));
+test("a request of another policy that has the name of this one's rollout says nothing to it", () =>
+  assert.equal(actionsOf(aReload('web-1-2', { policy: 'web', pause: {} }), 'web-1'), null));
 
 test('a Reload on which nothing is said says so', () =>
-  assert.deepEqual(verbsOf(aReload('web-3'), 'web'), { abort: null, pause: null, promote: null, approve: null }));
+  assert.deepEqual(actionsOf(aReload('web-3'), 'web'), { abort: null, pause: null, promote: null, approve: null }));
 
 test('who is named in the write said it: admission has compared the name with who wrote it', () => {
   const managedFields = [ours, wrote('kubectl-patch', '2026-01-01T00:01:00Z', 'approve')];
   const reload = aReload('web-3', { approve: { wave: 2, by: 'alice', reason: 'looks good' } }, undefined, { managedFields });
-  assert.deepEqual(verbsOf(reload, 'web')?.approve, { by: 'alice', reason: 'looks good', wave: 2 });
+  assert.deepEqual(actionsOf(reload, 'web')?.approve, { by: 'alice', reason: 'looks good', wave: 2 });
 });
 
-test('who is not named is known by the field manager of that very verb, the last one to write it', () => {
+test('who is not named is known by the field manager of that very action, the last one to write it', () => {
   const managedFields = [
     wrote('argocd', '2026-01-01T00:03:00Z', 'pause'),
     ours,
     wrote('kubectl-edit', '2026-01-01T00:01:00Z', 'abort', 'promote'),
     wrote('kubectl-patch', '2026-01-01T00:02:00Z', 'promote'),
   ];
-  const verbs = verbsOf(aReload('web-3', { abort: {}, promote: {}, pause: { reason: 'lunch' } }, undefined, { managedFields }), 'web');
-  assert.deepEqual(verbs?.abort, { by: 'field manager kubectl-edit', reason: null });
-  assert.deepEqual(verbs?.promote, { by: 'field manager kubectl-patch', reason: null, wave: null });
-  assert.deepEqual(verbs?.pause, { by: 'field manager argocd', reason: 'lunch' });
+  const actions = actionsOf(aReload('web-3', { abort: {}, promote: {}, pause: { reason: 'lunch' } }, undefined, { managedFields }), 'web');
+  assert.deepEqual(actions?.abort, { by: 'field manager kubectl-edit', reason: null });
+  assert.deepEqual(actions?.promote, { by: 'field manager kubectl-patch', reason: null, wave: null });
+  assert.deepEqual(actions?.pause, { by: 'field manager argocd', reason: 'lunch' });
 });
 
-test('nobody is made up', () => assert.equal(verbsOf(aReload('web-3', { pause: {} }), 'web')?.pause?.by, 'unknown'));
+test('nobody is made up', () => assert.equal(actionsOf(aReload('web-3', { pause: {} }), 'web')?.pause?.by, 'unknown'));
 
 test('what a person wrote is one line: it reaches terminals', () => {
-  const said = verbsOf(aReload('web-3', { pause: { by: 'eve\u001b[2J', reason: 'first\nsecond\u2028third ' } }), 'web')?.pause;
+  const said = actionsOf(aReload('web-3', { pause: { by: 'eve\u001b[2J', reason: 'first\nsecond\u2028third ' } }), 'web')?.pause;
   assert.deepEqual(said, { by: 'eve [2J', reason: 'first second third' });
 });
 
@@ -164,12 +164,12 @@ test('of a Reload is kept who said what, and neither how its waves went nor whos
     { manager: 'fleet-reload', fieldsV1: { 'f:status': {} } },
   ];
   const revision = '0123456789abcdef';
-  const status = { outcome: 'Succeeded', members: { asked: 1, applied: 1, refused: 0 }, waves: [] } as const;
+  const status = { outcome: 'Succeeded', podCounts: { asked: 1, applied: 1, refused: 0 }, waves: [] } as const;
   const reload = aReload('web-3', { revision, approve: { wave: 2 } }, { ...status, waves: [] }, { managedFields });
   const stripped = stripReload(reload);
-  assert.deepEqual(verbsOf(stripped, 'web'), verbsOf(reload, 'web'));
+  assert.deepEqual(actionsOf(stripped, 'web'), actionsOf(reload, 'web'));
   assert.deepEqual(stripped.metadata.managedFields, [managedFields[1]]);
   assert.equal(stripped.status?.outcome, 'Succeeded');
-  assert.equal(stripped.status?.members, undefined);
+  assert.equal(stripped.status?.pods, undefined);
   assert.equal(stripReload(aReload('web-4', { revision }, undefined, { managedFields })).metadata.managedFields, undefined);
 });

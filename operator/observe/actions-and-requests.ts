@@ -1,6 +1,6 @@
 import { Reload, type ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Request, Revision, Said, Verbs } from '../plan/situation.ts';
+import type { Request, Revision, Said, Actions } from '../plan/situation.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { byAge, keptRevisions, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
 
@@ -10,7 +10,7 @@ const NAMED = 5;
 const NAME_MAX = 60;
 const UID_MAX = 8;
 
-/** Wishes for a revision of the policy that have no answer yet, oldest first. `statusOf` is what is known of a Reload's status. */
+/** Requests for a revision of the policy that have no answer yet, oldest first. `statusOf` is what is known of a Reload's status. */
 export function requestsOf(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
@@ -22,7 +22,7 @@ export function requestsOf(
   return open.toSorted(byAge).map((reload) => requestOf(reload, [...kept.keys()]));
 }
 
-/** It asks for nothing, or was answered. A retry that says another reason is another wish. */
+/** It asks for nothing, or was answered. A retry that says another reason is another request. */
 function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean {
   const { metadata, spec } = reload;
   if (metadata.deletionTimestamp !== undefined) return true;
@@ -32,19 +32,19 @@ function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean 
 }
 
 /**
- * What the planner knows a wish by, and status remembers: its Reload's name and the beginning of its uid, since one that is made again under that
- * name is another wish; of a retry with its reason, since there may be another one on the same Reload.
+ * What the planner knows a request by, and status remembers: its Reload's name and the beginning of its uid, since one that is made again under that
+ * name is another request; of a retry with its reason, since there may be another one on the same Reload.
  * `web-undo-x7k2p (5c1b2c3d)`, `web-7 (0d9a8b7c): the disk is larger now`.
  */
-export function wishOn(reload: Reload): string {
+export function requestOn(reload: Reload): string {
   const { metadata, spec } = reload;
   const name = `${metadata.name.slice(0, NAME_MAX)} (${metadata.uid.slice(0, UID_MAX)})`;
   return spec.retry === undefined ? name : `${name}: ${saidOf(reload, 'retry', spec.retry).reason ?? ''}`;
 }
 
 /** The same for people: `Reload web-undo-x7k2p`; `the retry on Reload web-7 (the disk is larger now)`. */
-export function sayWish(wish: string): string {
-  const [, name = wish, reason] = /^(\S+) \(\S+\)(?:: (.*))?$/s.exec(wish) ?? [];
+export function sayRequest(request: string): string {
+  const [, name = request, reason] = /^(\S+) \(\S+\)(?:: (.*))?$/s.exec(request) ?? [];
   return reason === undefined ? `Reload ${name}` : `the retry on Reload ${name}${reason === '' ? '' : ` (${reason})`}`;
 }
 
@@ -54,11 +54,11 @@ function requestOf(reload: Reload, kept: readonly Revision[]): Request {
   const rollout = rolloutOf(reload);
   if (rollout !== null && spec.retry) {
     const { by, reason } = saidOf(reload, 'retry', spec.retry);
-    return { reload: wishOn(reload), kind: 'retry', revision, rollout, by, reason: reason ?? '', missing: null };
+    return { reload: requestOn(reload), kind: 'retry', revision, rollout, by, reason: reason ?? '', missing: null };
   }
   const { by, reason } = saidOf(reload, 'revision', { by: spec.by, reason: spec.because });
   const missing = kept.includes(revision) ? null : notKept(revision, kept);
-  return { reload: wishOn(reload), kind: 'goTo', revision, rollout: null, by, reason: reason ?? '', missing };
+  return { reload: requestOn(reload), kind: 'goTo', revision, rollout: null, by, reason: reason ?? '', missing };
 }
 
 function notKept(revision: Revision, kept: readonly Revision[]): string {
@@ -66,14 +66,14 @@ function notKept(revision: Revision, kept: readonly Revision[]): string {
   return `revision ${revision} is not kept: ${kept.length === 0 ? 'none is' : `kept are ${kept.slice(0, NAMED).join(', ')}${more}`}`;
 }
 
-/** Fields of a Reload's spec that a person writes. `revision` is a wish's own; the others are verbs. */
+/** Fields of a Reload's spec that a person writes. `revision` is a request's own; the others are actions. */
 type Spoken = 'abort' | 'pause' | 'promote' | 'approve' | 'retry' | 'revision';
 
 /**
- * What the policy's Reload asks for; null where there is none: then nothing is new, and nothing is taken back. A wish of `web` may be named `web-1-2`, as
+ * What the policy's Reload asks for; null where there is none: then nothing is new, and nothing is taken back. A request of `web` may be named `web-1-2`, as
  * is rollout 2 of `web-1`.
  */
-export function verbsOf(reload: Reload | undefined, policy: string): Verbs | null {
+export function actionsOf(reload: Reload | undefined, policy: string): Actions | null {
   if (reload === undefined || reload.spec.policy !== policy) return null;
   const { abort, pause, promote, approve } = reload.spec;
   return {
@@ -108,14 +108,14 @@ function writerOf({ managedFields = [] }: Reload['metadata'], field: Spoken): st
 const SPOKEN: readonly Spoken[] = ['abort', 'pause', 'promote', 'approve', 'retry', 'revision'];
 
 /** A Reload has a few managers. Its writer can list thousands. */
-const MOST_MANAGERS = 32;
+const MAX_MANAGERS = 32;
 
 /** What the operator keeps of a Reload. How its waves went is for people: it is written once, and never read back. */
 export function stripReload(raw: unknown): Reload {
   const { apiVersion, kind, metadata, spec, status } = Reload.parse(raw);
   const { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp } = metadata;
   const said = SPOKEN.filter((field) => spec[field] !== undefined && (field !== 'revision' || spec.rollout === undefined));
-  const managedFields = (metadata.managedFields ?? []).slice(-MOST_MANAGERS).flatMap(({ manager, time, fieldsV1 }) => {
+  const managedFields = (metadata.managedFields ?? []).slice(-MAX_MANAGERS).flatMap(({ manager, time, fieldsV1 }) => {
     const owned = said.filter((field) => isOf(fieldsV1, field));
     return owned.length === 0
       ? []

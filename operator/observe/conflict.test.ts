@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
-import { openTurns } from '../runtime/leader/loop.ts';
+import { createTurns } from '../runtime/leader/loop.ts';
 import { conflictOf, reloadedIn, sourcesOfYounger } from './conflict.ts';
 
 type Look = { source?: string; handle?: object; born?: string; labels?: Record<string, string>; deleted?: boolean };
@@ -35,7 +35,7 @@ const aPolicy = (
 const mine = aPolicy('mine', { born: '2026-01-01T12:00:00Z' });
 const pods = [{ name: 'web-1', labels: { app: 'web', tier: 'front' }, refersTo: ['ConfigMap/web'] } as unknown as Pod];
 const against = (other: PolicyEntry) =>
-  conflictOf(mine, pods, { turns: openTurns, policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: mine }, other] } });
+  conflictOf(mine, pods, { turns: createTurns, policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: mine }, other] } });
 const policy = (...look: Parameters<typeof aPolicy>): PolicyEntry => ({ kind: 'policy', policy: aPolicy(...look) });
 
 test('a policy yields to an older one that claims one of its pods, and says so', async () =>
@@ -48,7 +48,7 @@ const cases: [other: PolicyEntry, why: string][] = [
   [policy('other', { born: '2026-01-01T13:00:00Z' }), 'a younger one yields itself'],
   [policy('other', { labels: { app: 'db' } }), 'an older one has other pods'],
   [policy('other', { deleted: true }), 'an older one is on its way out'],
-  [{ kind: 'unreadable', because: 'x' }, 'what is not understood claims nothing'],
+  [{ kind: 'unreadable', message: 'x' }, 'what is not understood claims nothing'],
 ];
 for (const [other, why] of cases) test(`no conflict: ${why}`, async () => assert.equal(await against(other), null));
 
@@ -60,7 +60,7 @@ test('of two that were born in the same second, the first by name has the pods',
 
 test('a policy that names no sources takes those of a policy that leaves: nobody reloads them any more', async () => {
   const reloaded = (other: ReloadPolicy) =>
-    reloadedIn(pods, 'shop', { turns: openTurns, policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: other }] } });
+    reloadedIn(pods, 'shop', { turns: createTurns, policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: other }] } });
   assert.deepEqual([...(await reloaded(mine))], ['ConfigMap/web']);
   const left = { ...mine, spec: { ...mine.spec, leave: true }, status: { reasons: [{ reason: 'Left' }] } };
   assert.deepEqual([...(await reloaded(left))], []);
@@ -74,15 +74,15 @@ test('of two policies that replace the same pods, the older one rolls out the so
     aPolicy('elsewhere', { ...restarts, source: 'api', born: '2026-01-02T00:00:00Z', labels: { app: 'api' } }),
     aPolicy('hot', { source: 'flags', born: '2026-01-02T00:00:00Z' }),
   ];
-  const world = {
-    turns: openTurns,
+  const context = {
+    turns: createTurns,
     policies: { get: () => undefined, list: () => all.map((it) => ({ kind: 'policy' as const, policy: it })) },
   };
-  const namesFor = async (one: ReloadPolicy) => (await sourcesOfYounger(one, pods, world)).map(({ name }) => name);
+  const namesFor = async (one: ReloadPolicy) => (await sourcesOfYounger(one, pods, context)).map(({ name }) => name);
   const [first, second] = all as [ReloadPolicy, ReloadPolicy];
   assert.deepEqual([await namesFor(first), await namesFor(second)], [['tls'], []]);
   assert.match(
-    (await conflictOf(second, pods, world)) ?? '',
+    (await conflictOf(second, pods, context)) ?? '',
     /by the older policy first, which rolls out the sources of both\. This policy/,
   );
 });

@@ -4,7 +4,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
 import { conflictWith } from '../../lib/inject/policy-conflict.ts';
 import { matches } from '../../lib/kube/selector.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 
 /**
  * Several policies may select one pod, each with its own volumes. Where two claim the same, the older one has it, and the other one sends nothing at all.
@@ -12,15 +12,15 @@ import type { World } from '../runtime/context.ts';
 export async function conflictOf(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  { policies, turns }: Pick<World, 'policies' | 'turns'>,
+  { policies, turns }: Pick<Context, 'policies' | 'turns'>,
 ): Promise<string | null> {
   const turn = turns();
   // A namespace with 1,000 policies and 1,000 pods has a million pairs.
   for (const entry of policies.list(policy.metadata.namespace)) {
     await turn();
     if (entry.kind !== 'policy' || !isOlder(entry.policy, policy)) continue;
-    const because = conflictWith(entry.policy, policy, pods);
-    if (because !== null) return because;
+    const message = conflictWith(entry.policy, policy, pods);
+    if (message !== null) return message;
   }
   return null;
 }
@@ -29,7 +29,7 @@ export async function conflictOf(
 export async function sourcesOfYounger(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  { policies, turns }: Pick<World, 'policies' | 'turns'>,
+  { policies, turns }: Pick<Context, 'policies' | 'turns'>,
 ): Promise<readonly Source[]> {
   const turn = turns();
   const found: Source[] = [];
@@ -46,7 +46,7 @@ export async function sourcesOfYounger(
 export async function reloadedIn(
   pods: readonly Pod[],
   namespace: string,
-  { policies, turns }: Pick<World, 'policies' | 'turns'>,
+  { policies, turns }: Pick<Context, 'policies' | 'turns'>,
 ): Promise<ReadonlySet<string>> {
   const turn = turns();
   const reloaded = new Set<string>();

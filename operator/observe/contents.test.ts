@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { openRecall } from '../runtime/leader-cache.ts';
+import { createLeaderCache } from '../runtime/leader-cache.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import { contentsOf, type Wanted } from './contents.ts';
 
 const [r1, r2, r3] = [contentOf('one'), contentOf('two'), contentOf('three')];
@@ -32,7 +32,7 @@ type Kept = { kept?: readonly RevisionContent[]; boots?: RevisionContent | null;
 /** What is kept is found by its digest. */
 function start({ kept = [], boots = null, pods = [] }: Kept = {}) {
   const asked: string[] = [];
-  const revisions: Pick<World['revisions'], 'load' | 'loadStable'> = {
+  const revisions: Pick<Context['revisions'], 'load' | 'loadStable'> = {
     load: async (_, [ref]) => {
       asked.push(ref?.digest ?? '');
       return kept.find(({ sources }) => sources[0]?.digest === ref?.digest) ?? 'it is gone';
@@ -42,9 +42,9 @@ function start({ kept = [], boots = null, pods = [] }: Kept = {}) {
       return boots;
     },
   };
-  const world = { recall: openRecall(), revisions, policies: { list: () => [] }, pods: { list: () => pods } } as unknown as World;
+  const context = { cache: createLeaderCache(), revisions, policies: { list: () => [] }, pods: { list: () => pods } } as unknown as Context;
   const look = async (policy: ReloadPolicy, reading: Reading, wanted: Wanted = new Map()) => {
-    const { contents, ...rest } = await contentsOf(policy, reading, wanted, world);
+    const { contents, ...rest } = await contentsOf(policy, reading, wanted, context);
     const said = rest.reading.kind === 'present' ? rest.reading.revision.name : null;
     return { ...rest, said, names: contents.map(({ name }) => name), asked: asked.splice(0) };
   };
@@ -106,12 +106,12 @@ test('a policy that knows no stable takes what an earlier policy pinned most of 
     ...more,
   });
   const canary = pinned(r3, { bornAt: 9 });
-  const ill = { ...canary, readySince: undefined };
+  const unhealthy = { ...canary, readySince: undefined };
   for (const [pods, why] of [
     [[canary, pinned(r1), pinned(r1)], 'most pods have it'],
     [[canary, pinned(r1)], 'the older of two pods has it'],
-    [[ill, ill, pinned(r1)], 'the pods that have another one are not Ready'],
-    [[ill, pinned(r1, { isReleased: true })], 'the only pod that serves waits for its successor'],
+    [[unhealthy, unhealthy, pinned(r1)], 'the pods that have another one are not Ready'],
+    [[unhealthy, pinned(r1, { isDetached: true })], 'the only pod that serves waits for its successor'],
   ] as const)
     assert.equal((await start({ kept: [r1, r3], pods }).look(policy, saying(r2))).bootable, r1.name, why);
   assert.equal((await start({ kept: [r1, r3] }).look(policy, saying(r2))).bootable, null, 'no pod is there');

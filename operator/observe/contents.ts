@@ -7,18 +7,18 @@ import type { Reading } from '../../lib/sources/read.ts';
 import { indexReferences } from '../../lib/sources/index-references.ts';
 import { digestIn, type SourceRef } from '../../lib/sources/revisions.ts';
 import type { Owner } from '../../lib/sources/stable.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { Workloads } from './observe-pods.ts';
 import { grouped } from './regroup.ts';
-import { hasRoom, NO_ROOM } from './revision-budget.ts';
+import { fitsBudget, OVER_BUDGET } from './revision-budget.ts';
 import { addressesIn, isThere, selectedPods } from './selected-pods.ts';
 import { knownStatus, keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { requestsOf } from './actions-and-requests.ts';
 
 type Contents = {
   readonly reading: Reading;
-  /** What the revisions that a pass may name are made of. */
+  /** What the revisions that a reconcile may name are made of. */
   readonly contents: readonly RevisionContent[];
   /** Why stable or the candidate is not to be had; null where they are. */
   readonly gone: string | null;
@@ -30,38 +30,38 @@ type Contents = {
   readonly lacksRoom: (next: Reading) => boolean;
 };
 
-/** Kept revisions that a pass may go to besides stable and the candidate, and what they are made of. */
+/** Kept revisions that a reconcile may go to besides stable and the candidate, and what they are made of. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
 
 /** What the alive revisions are made of, what the sources say, and what is wanted besides. */
-export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wanted, world: World): Promise<Contents> {
+export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wanted, context: Context): Promise<Contents> {
   const { metadata, status } = policy;
   const present = read.kind === 'present' ? read.revision : undefined;
   const alive = [status?.stableRevision, status?.candidateRevision].filter((name) => name !== undefined);
   const found: RevisionContent[] = [];
   const missing = new Map<Revision, string>();
   const fitsEarlier = (revision: RevisionContent) =>
-    hasRoom(policy, { kind: 'earlier', revision, beside: [...found, ...world.recall.contentsOf(metadata.uid)] }, world);
+    fitsBudget(policy, { kind: 'earlier', revision, beside: [...found, ...context.cache.contentsOf(metadata.uid)] }, context);
   let isFull = false;
   // One after the other: each revision needs room beside those before it.
   for (const name of new Set([...alive, ...wanted.keys()])) {
-    const known = name === present?.name ? present : world.recall.content(metadata.uid, name);
-    const revision = known ?? (isFull ? NO_ROOM : await loadRevision(policy, name, wanted, world));
+    const known = name === present?.name ? present : context.cache.content(metadata.uid, name);
+    const revision = known ?? (isFull ? OVER_BUDGET : await loadRevision(policy, name, wanted, context));
     if (typeof revision === 'string') missing.set(name, revision);
     else if (alive.includes(name) || fitsEarlier(revision)) found.push(revision);
     else {
-      missing.set(name, NO_ROOM);
+      missing.set(name, OVER_BUDGET);
       isFull = true;
     }
   }
 
-  const boots = status?.stableRevision === undefined ? await bootableOf(policy, read, world) : null;
+  const boots = status?.stableRevision === undefined ? await bootableOf(policy, read, context) : null;
   const others = [...(present ? [present] : []), ...(boots ? [boots] : [])];
   const contents = others.reduce((all, it) => (sameAs(it, all) ? all : [...all, it]), found);
-  const fitsEdit = (revision: RevisionContent) => hasRoom(policy, { kind: 'edit', revision, beside: found }, world);
-  // This pass may look at a revision without room. It is not kept, and no rollout of it begins.
+  const fitsEdit = (revision: RevisionContent) => fitsBudget(policy, { kind: 'edit', revision, beside: found }, context);
+  // This reconcile may look at a revision without room. It is not kept, and no rollout of it begins.
   const kept = contents.filter((it) => (it === boots ? fitsEarlier(it) : fitsEdit(it)));
-  world.recall.keep(metadata.uid, kept);
+  context.cache.keep(metadata.uid, kept);
   return {
     reading: read.kind === 'present' ? { ...read, revision: sameAs(read.revision, contents) ?? read.revision } : read,
     contents,
@@ -69,7 +69,7 @@ export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wa
     bootable: boots === null ? null : (sameAs(boots, contents)?.name ?? boots.name),
     missing,
     lacksRoom: (next) =>
-      [...missing.values()].includes(NO_ROOM) ||
+      [...missing.values()].includes(OVER_BUDGET) ||
       (boots !== null && sameAs(boots, kept) === undefined) ||
       (next.kind === 'present' && !fitsEdit(next.revision)),
   };
@@ -80,14 +80,14 @@ async function loadRevision(
   { metadata, status }: ReloadPolicy,
   name: Revision,
   wanted: Wanted,
-  world: World,
+  context: Context,
 ): Promise<RevisionContent | string> {
   const recorded = status?.revisions?.find((revision) => revision.name === name)?.sources;
   const sources = recorded ?? wanted.get(name);
   if (sources === undefined) return `status.revisions does not say what ${name} is made of`;
-  if (sources.some(({ kind }) => kind === 'Secret') && !world.sees.secrets(metadata.namespace))
+  if (sources.some(({ kind }) => kind === 'Secret') && !context.sees.secrets(metadata.namespace))
     return `revision ${name} has Secrets, which the operator may not read in ${metadata.namespace}`;
-  const content = await world.revisions.load(metadata.namespace, sources);
+  const content = await context.revisions.load(metadata.namespace, sources);
   if (typeof content === 'string') return content;
   // What status names we named ourselves; a history may be made up.
   if (recorded === undefined && content.name !== name)
@@ -96,36 +96,36 @@ async function loadRevision(
   return content.name === name ? content : { ...content, name };
 }
 
-async function bootableOf(policy: ReloadPolicy, read: Reading, world: World): Promise<RevisionContent | null> {
+async function bootableOf(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
   const isWritten = ({ kind, name }: Source) => !read.renewed?.some(({ source }) => source === `${kind}/${name}`);
-  const written = await world.revisions.loadStable(ownerOf(policy, world), sourcesOf(policy.spec.sources).filter(isWritten));
-  return written ?? (await pinnedEarlier(policy, read, world));
+  const written = await context.revisions.loadStable(ownerOf(policy, context), sourcesOf(policy.spec.sources).filter(isWritten));
+  return written ?? (await pinnedEarlier(policy, read, context));
 }
 
 /**
  * What most pods that serve are pinned to: by an earlier policy, since this one knows no stable. Of two pods, the older one counts: the other one may be the canary of a
  * bad edit. Null where no pod is pinned.
  */
-async function pinnedEarlier(policy: ReloadPolicy, read: Reading, world: World): Promise<RevisionContent | null> {
+async function pinnedEarlier(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
   const { namespace } = policy.metadata;
   if (policy.spec.handle.restart === undefined || read.kind !== 'present') return null;
-  const pods = selectedPods(policy, world.pods.list(namespace)).filter(isThere);
+  const pods = selectedPods(policy, context.pods.list(namespace)).filter(isThere);
   const serving = pods.filter(({ readySince }) => readySince !== undefined);
   const refs = (serving.length > 0 ? serving : pods).toSorted((a, b) => a.bornAt - b.bornAt).flatMap(({ refersTo = [] }) => refersTo);
   const { pinsOf } = indexReferences(refs);
   const pins = read.revision.sources.flatMap(({ kind, name }): readonly SourceRef[] => {
-    const [most] = [...Map.groupBy(pinsOf({ kind, name }), (ref) => ref).values()].toSorted((a, b) => b.length - a.length);
-    return most?.[0] === undefined ? [] : [{ kind, name, digest: digestIn(most[0]) }];
+    const [max] = [...Map.groupBy(pinsOf({ kind, name }), (ref) => ref).values()].toSorted((a, b) => b.length - a.length);
+    return max?.[0] === undefined ? [] : [{ kind, name, digest: digestIn(max[0]) }];
   });
   if (pins.length === 0) return null;
-  const kept = await world.revisions.load(namespace, pins);
+  const kept = await context.revisions.load(namespace, pins);
   if (typeof kept === 'string') return null;
   // The pods read the other sources live.
   return revisionOf(grouped(read.revision.sources, kept.sources));
 }
 
 /** Whose pods start on what is written. */
-export function ownerOf(policy: ReloadPolicy, { policies }: Pick<World, 'policies'>): Owner {
+export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'policies'>): Owner {
   const { namespace, name } = policy.metadata;
   const others = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
   const isGone = (its: string) => !others.some(({ metadata }) => metadata.name === its);
@@ -140,35 +140,35 @@ function sameAs({ content }: RevisionContent, contents: readonly RevisionContent
 }
 
 /** What people ask for on Reloads and have no answer to, and the kept revision that the first of them needs: one is taken up at a time. */
-export function wishesOf(
+export function reloadRequestsOf(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
-  { recall }: Pick<World, 'recall'>,
+  { cache }: Pick<Context, 'cache'>,
 ): { readonly requests: readonly Request[]; readonly wanted: Wanted } {
-  const requests = requestsOf(policy, reloads, (reload) => knownStatus(reload, recall.reloads));
+  const requests = requestsOf(policy, reloads, (reload) => knownStatus(reload, cache.reloads));
   const [first] = requests;
   const sources = first?.kind === 'goTo' ? keptRevisions(policy, reloads).get(first.revision) : undefined;
   return { requests, wanted: new Map(first && sources ? [[first.revision, sources]] : []) };
 }
 
 /** Each sidecar may name another revision. A pod on a further one is replaced, and not reloaded. */
-const MOST_RUNNING = 8;
+const MAX_RUNNING = 8;
 
 /**
- * Kept revisions that the pass may name though they are neither stable nor the candidate: what a template ran on to which a workload goes back, and, with
- * `restartOn`, what members run. Whether an edit replaces a pod depends on what the pod has.
+ * Kept revisions that the reconcile may name though they are neither stable nor the candidate: what a template ran on to which a workload goes back, and, with
+ * `restartOn`, what pods run. Whether an edit replaces a pod depends on what the pod has.
  */
 export function keptFor(
   policy: ReloadPolicy,
   { selected, newest }: Workloads,
   reloads: readonly Reload[],
-  { link }: Pick<World, 'link'>,
+  { link }: Pick<Context, 'link'>,
 ): Wanted {
   const before = newest.flatMap(({ isBack, ranOn }) => (isBack && ranOn !== null ? [ranOn] : []));
   const addresses = policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
   const running = new Set(addresses.flatMap((address) => link.report(address)?.running?.revision ?? []));
   if (before.length === 0 && running.size === 0) return new Map();
   const kept = keptRevisions(policy, reloads);
-  const names = new Set([...before, ...[...running].filter((name) => kept.has(name)).slice(0, MOST_RUNNING)]);
+  const names = new Set([...before, ...[...running].filter((name) => kept.has(name)).slice(0, MAX_RUNNING)]);
   return new Map([...kept].filter(([name]) => names.has(name)));
 }

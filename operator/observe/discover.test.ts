@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { openDiscovery } from './discover.ts';
+import { createDiscovery } from './discover.ts';
 
 const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ uid, controller: true }] } });
 const CERTIFICATE = { type: 'kubernetes.io/tls', metadata: { annotations: { 'cert-manager.io/certificate-name': 'web' } } };
@@ -75,7 +75,7 @@ function aNamespace(first: object | null, others: Readonly<Record<string, object
       return { metadata: {}, ...(other ?? state.object) };
     },
   } as unknown as Kube;
-  const discovery = openDiscovery(
+  const discovery = createDiscovery(
     kube,
     () => (state.object === null ? null : '1'),
     { secrets: () => true },

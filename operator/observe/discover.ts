@@ -4,7 +4,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { controllerUid, LONGEST_NAME } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { openExpiring } from '../../lib/limits/rate-limits.ts';
+import { createExpiring } from '../../lib/limits/rate-limits.ts';
 import type { Sees } from './rights.ts';
 import { kinds } from '../../lib/sources/source-kinds.ts';
 import { pinPrefixOf } from '../../lib/sources/index-references.ts';
@@ -51,7 +51,7 @@ const CREDENTIALS = new Set([
 /** An object keeps its nature until it is made again. Only the nature is remembered, since annotations may have the whole content. */
 const KNOWN = { most: 10_000, forMs: 600_000 };
 
-export function openDiscovery(
+export function createDiscovery(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   sees: Pick<Sees, 'secrets'>,
@@ -59,9 +59,9 @@ export function openDiscovery(
   now: () => number = Date.now,
 ): Discovery {
   /** By kind, namespace and name. */
-  const known = openExpiring<{ readonly nature: Nature; readonly controller: string | undefined }>(KNOWN.most, now);
+  const known = createExpiring<{ readonly nature: Nature; readonly controller: string | undefined }>(KNOWN.most, now);
   /** The source of each copy; '' for an object that is none. */
-  const copies = openExpiring<string>(KNOWN.most, now);
+  const copies = createExpiring<string>(KNOWN.most, now);
 
   return {
     sourcesFor: async (policy, pods, expected, makers = new Set()) => {

@@ -8,7 +8,7 @@ const progress = {
   stable: 'r1',
   candidate: 'r2',
   undone: 'r4',
-  quarantined: [{ revision: 'r3', at: 0, reason: 'GateFailed' as const, because: 'bad', rollout: 1 }],
+  quarantined: [{ revision: 'r3', at: 0, reason: 'GateFailed' as const, message: 'bad', rollout: 1 }],
 };
 const bursts = (...revisions: readonly string[]) =>
   revisions.reduce<Burst | null>((before, revision, i) => burstOf(before, revision, progress, i), null);

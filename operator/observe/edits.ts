@@ -40,7 +40,7 @@ function isSettled(revision: Revision, progress: Progress | null): boolean {
 export type Changes = ReadonlyMap<string, { readonly digest: string | null; readonly times: readonly Millis[] }>;
 
 const HOUR_MS: Millis = 3_600_000;
-const MOST_AN_HOUR = 20;
+const MAX_PER_HOUR = 20;
 
 /** Sources that change so often that they are hardly config. `known`: by the policy's uid, as this leader remembers them. A new leader begins with those of the status. */
 export function restlessSources(
@@ -49,7 +49,7 @@ export function restlessSources(
   reading: Reading,
   now: Millis,
 ): readonly string[] {
-  const restless = { digest: null, times: Array<Millis>(MOST_AN_HOUR + 1).fill(now) };
+  const restless = { digest: null, times: Array<Millis>(MAX_PER_HOUR + 1).fill(now) };
   const before: Changes = known.get(uid) ?? new Map((status?.restless ?? []).map((source) => [source, restless]));
   const changes = reading.kind === 'present' ? changesOf(before, [...reading.revision.sources, ...machinesIn(reading)], now) : before;
   known.set(uid, changes);
@@ -71,7 +71,7 @@ export function changesOf(before: Changes, sources: readonly Said[], now: Millis
       const source = `${kind} ${name}`;
       const last = before.get(source);
       const recent = (last?.times ?? []).filter((time) => time > now - HOUR_MS);
-      const times = last === undefined || last.digest === digest ? recent : [...recent, now].slice(-MOST_AN_HOUR - 1);
+      const times = last === undefined || last.digest === digest ? recent : [...recent, now].slice(-MAX_PER_HOUR - 1);
       return [source, { digest, times }];
     }),
   );
@@ -79,5 +79,5 @@ export function changesOf(before: Changes, sources: readonly Said[], now: Millis
 
 /** Sources that are hardly config: a program writes them. */
 export function restlessIn(changes: Changes): readonly string[] {
-  return [...changes].flatMap(([source, { times }]) => (times.length > MOST_AN_HOUR ? [source] : []));
+  return [...changes].flatMap(([source, { times }]) => (times.length > MAX_PER_HOUR ? [source] : []));
 }

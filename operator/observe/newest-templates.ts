@@ -1,13 +1,13 @@
 import type { Pod } from '../../lib/kube/pods.ts';
 import { type Template, templateName } from '../../lib/kube/workloads.ts';
-import type { Member, Millis, Newest, Progress } from '../plan/situation.ts';
+import type { TargetPod, Millis, Newest, Progress } from '../plan/situation.ts';
 
 /** A pod so young is a sign that its owner is at it: the next one may be replaced in a moment. */
 const YOUNG_MS: Millis = 30_000;
 /** An owner that makes no new pod for so long is stuck, or was stopped half way. */
 const STUCK_MS: Millis = 600_000;
 
-type TemplateOf = (pod: Pick<Pod, 'owner' | 'templateHash'>) => Member['template'];
+type TemplateOf = (pod: Pick<Pod, 'owner' | 'templateHash'>) => TargetPod['template'];
 
 /** From which template a pod was made; undefined where that is not known. `templates`: those of the pods' namespace. */
 export function templatesIn(templates: readonly Template[]): TemplateOf {

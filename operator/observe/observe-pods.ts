@@ -5,9 +5,9 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import { isShort } from '../../lib/kube/refusals.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
-import type { World } from '../runtime/context.ts';
-import type { Member, Millis, Newest, Policy, Progress, Situation } from '../plan/situation.ts';
-import { leavingMember, type Looking, ownersOf, reloadedMember, restartingMember, systemMember } from './restarting-pods.ts';
+import type { Context } from '../runtime/context.ts';
+import type { TargetPod, Millis, Newest, Policy, Progress, Situation } from '../plan/situation.ts';
+import { leavingPod, type Looking, ownersOf, reloadedPod, restartingPod, systemPod } from './restarting-pods.ts';
 import { isReplacedNow } from './start-keys.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
@@ -15,8 +15,8 @@ import { newestOf, newestTemplates, templatesIn } from './newest-templates.ts';
 import {
   addressesIn,
   budgetsOver,
-  isMember,
-  memberOf,
+  isTargetPod,
+  targetPodOf,
   type Naming,
   selectedPods,
   spreadsOf,
@@ -39,30 +39,30 @@ export type Workloads = {
   readonly isChanging: boolean;
 };
 
-export async function observeWorkloads(policy: ReloadPolicy, progress: Progress | null, world: World): Promise<Workloads> {
+export async function observeWorkloads(policy: ReloadPolicy, progress: Progress | null, context: Context): Promise<Workloads> {
   const { namespace } = policy.metadata;
-  const pods = selectedPods(policy, world.pods.list(namespace));
-  const found = replacesPods(policy) ? await withOtherWorkloads(pods, world.scales) : { pods, workloads: new Map<string, Workload>() };
+  const pods = selectedPods(policy, context.pods.list(namespace));
+  const found = replacesPods(policy) ? await withOtherWorkloads(pods, context.scales) : { pods, workloads: new Map<string, Workload>() };
   const owners = new Set(found.pods.map(({ owner }) => owner));
   // A workload that has no pod yet is known by the labels that its pods will have.
-  const templates = world
+  const templates = context
     .templatesOf(namespace)
     .filter(({ owner, labels }) => owners.has(owner) || matches(policy.spec.targets.selector, labels));
   const podsOf = Map.groupBy(found.pods, ({ owner }) => owner);
   const stuck = new Map<string, Workload>();
   for (const owner of new Set(templates.map((template) => template.owner))) {
-    const workload = world.workloadOf(namespace, owner);
+    const workload = context.workloadOf(namespace, owner);
     const pods = (podsOf.get(owner) ?? []).filter(({ phase }) => phase !== 'ended');
-    if (workload !== undefined && isShort(workload, pods)) stuck.set(owner, await world.refusals.completed(workload, pods));
+    if (workload !== undefined && isShort(workload, pods)) stuck.set(owner, await context.refusals.completed(workload, pods));
   }
-  const workloadOf = (owner: string) => found.workloads.get(owner) ?? stuck.get(owner) ?? world.workloadOf(namespace, owner);
+  const workloadOf = (owner: string) => found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
   // Where a person brings out a release pod by pod, it is no release that the config came with.
   const newest = newestOf(found.pods, templates, progress).filter(({ owner }) => workloadOf(owner)?.keepsPods === undefined);
   const isChanging = [...owners].some((owner) => owner !== null && workloadOf(owner)?.isChanging === true);
   return { selected: found.pods, others: [...found.workloads.keys()], workloadOf, templates, newest, isChanging };
 }
 
-/** What a pass knows when it looks at the members. */
+/** What a reconcile knows when it looks at the pods. */
 type Known = {
   readonly policy: ReloadPolicy;
   readonly planned: Policy;
@@ -70,7 +70,7 @@ type Known = {
   readonly workloads: Workloads;
   readonly reading: Reading;
   readonly contents: readonly RevisionContent[];
-  /** The members are another policy's. */
+  /** The pods are another policy's. */
   readonly hasConflict: boolean;
   readonly now: Millis;
 };
@@ -83,15 +83,18 @@ type Fleet = {
   readonly situation: Pick<Situation, 'fleet' | 'budgets' | 'owners' | 'isReplacingNext' | 'isLeaving' | 'isObserving'>;
 };
 
-/** Members get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
-export function observeFleet({ policy, planned, progress, workloads, reading, contents, hasConflict, now }: Known, world: World): Fleet {
+/** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
+export function observeFleet(
+  { policy, planned, progress, workloads, reading, contents, hasConflict, now }: Known,
+  context: Context,
+): Fleet {
   const { uid, namespace } = policy.metadata;
   const { restart, restartOn } = policy.spec.handle;
   const { selected, templates, workloadOf } = workloads;
-  const pods = hasConflict ? [] : selected.filter(isMember);
+  const pods = hasConflict ? [] : selected.filter(isTargetPod);
   const addresses = addressesIn(pods, policy);
   const named: Naming = (content) => contents.find((it) => it.content === content)?.name;
-  const reportOf = (pod: Pod) => world.link.report(addresses.get(pod.uid) ?? '');
+  const reportOf = (pod: Pod) => context.link.report(addresses.get(pod.uid) ?? '');
   const runningOf = (pod: Pod) => {
     const running = reportOf(pod)?.running;
     return running ? (named(running.content) ?? 'other') : undefined;
@@ -108,38 +111,38 @@ export function observeFleet({ policy, planned, progress, workloads, reading, co
   const isRestarting = isObserving || isLeaving || restart !== undefined || isReplacing;
 
   const spreads = spreadsOf(planned.waves);
-  const topologyIn = (pod: Pod) => topologyOf(pod, spreads, world.nodes.get);
+  const topologyIn = (pod: Pod) => topologyOf(pod, spreads, context.nodes.get);
   const newest = newestTemplates(templates);
   const looking: Looking = {
     contents,
-    isLabelled: isRestarting && world.isLabelled(namespace),
+    isLabelled: isRestarting && context.isLabelled(namespace),
     stable: progress?.stable ?? (progress?.candidate == null && reading.kind === 'present' ? reading.revision.name : null),
     editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
     ...(reading.renewed !== undefined && { renewed: reading.renewed }),
     workloadOf,
     newestTemplateOf: (owner) => newest.get(owner)?.name,
     topologyOf: topologyIn,
-    unreplaced: world.recall.unreplaced.get(uid) ?? new Map<string, string>(),
+    unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
     now,
   };
   const signalled = targetOf(policy.spec.handle)?.container;
-  const memberIn = (pod: Pod): Member => {
+  const targetPodIn = (pod: Pod): TargetPod => {
     // Pods need no label to be observed.
-    if (isObserving) return { ...restartingMember(pod, looking), managed: true };
-    if (isRestarting && ['kube-system', world.namespace].includes(namespace)) return systemMember(pod, looking);
-    if (isLeaving) return leavingMember(pod, isOurs(pod), looking);
+    if (isObserving) return { ...restartingPod(pod, looking), managed: true };
+    if (isRestarting && ['kube-system', context.namespace].includes(namespace)) return systemPod(pod, looking);
+    if (isLeaving) return leavingPod(pod, isOurs(pod), looking);
     const hasSidecar = addresses.has(pod.uid);
-    if (isReplacing) return reloadedMember(pod, { hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null }, looking);
-    if (isRestarting) return restartingMember(pod, looking);
-    return memberOf(pod, hasSidecar, reportOf(pod), topologyIn(pod), named, signalled);
+    if (isReplacing) return reloadedPod(pod, { hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null }, looking);
+    if (isRestarting) return restartingPod(pod, looking);
+    return targetPodOf(pod, hasSidecar, reportOf(pod), topologyIn(pod), named, signalled);
   };
   const templateOf = templatesIn(templates);
   return {
     addresses,
     isReplacing,
     situation: {
-      fleet: pods.map((pod) => ({ ...memberIn(pod), template: templateOf(pod) })),
-      budgets: isRestarting ? budgetsOver(pods, world.budgets.list(namespace)) : [],
+      fleet: pods.map((pod) => ({ ...targetPodIn(pod), template: templateOf(pod) })),
+      budgets: isRestarting ? budgetsOver(pods, context.budgets.list(namespace)) : [],
       ...(isRestarting && { owners: hasConflict ? [] : ownersOf(selected, looking) }),
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),

@@ -4,32 +4,32 @@ import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import { isNamedByOther, progressOf } from '../../lib/policy/status.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import { isNewTemplate, unknownTemplates } from '../plan/new-templates.ts';
 import type { Situation } from '../plan/situation.ts';
 import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
-import { verbsOf } from './actions-and-requests.ts';
-import { mostFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
+import { actionsOf } from './actions-and-requests.ts';
+import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
 import type { Observed as ObservedSource, Reading } from '../../lib/sources/read.ts';
 import { lackingOf } from './rights.ts';
 import { conflictOf } from './conflict.ts';
-import { contentsOf, keptFor, wishesOf } from './contents.ts';
+import { contentsOf, keptFor, reloadRequestsOf } from './contents.ts';
 import { editedSince, restlessSources } from './edits.ts';
 import { observeFleet, observeWorkloads } from './observe-pods.ts';
 import { planned } from '../../lib/policy/planned-policy.ts';
 import { releasesUnderWay } from './releases-under-way.ts';
 import { renewalFirst } from './renewal-first.ts';
-import { NO_ROOM } from './revision-budget.ts';
-import { isMember, selectedPods } from './selected-pods.ts';
+import { OVER_BUDGET } from './revision-budget.ts';
+import { isTargetPod, selectedPods } from './selected-pods.ts';
 import { regroup } from './regroup.ts';
 import { heldBy, heldByPreflight, sourceOf, unread, withSources } from './source-state.ts';
 import { waitForTurn } from './source-turns.ts';
 import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
 
-/** Everything a pass looks at, taken together before anything is decided. */
+/** Everything a reconcile looks at, taken together before anything is decided. */
 export type Observed = {
   readonly policy: ReloadPolicy;
-  /** As the API server had it when the pass began, also where the policy begins anew. */
+  /** As the API server had it when the reconcile began, also where the policy begins anew. */
   readonly statusRead: ReloadPolicy['status'];
   readonly situation: Situation;
   readonly reading: Reading;
@@ -52,28 +52,28 @@ export type Observed = {
   readonly contents: readonly RevisionContent[];
 };
 
-/** Null where there is no such policy, or it is being deleted: then nothing is assigned any more, and members stay where they are. */
-export async function observe(key: string, world: World): Promise<Observed | null> {
-  const entry = world.policies.get(key);
+/** Null where there is no such policy, or it is being deleted: then nothing is assigned any more, and pods stay where they are. */
+export async function observe(key: string, context: Context): Promise<Observed | null> {
+  const entry = context.policies.get(key);
   if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined) return null;
-  const newest = world.recall.newest(entry.policy);
-  const { policy, found, crowded } = await withSources(withOwnStatus(newest, world), world);
+  const newest = context.cache.newest(entry.policy);
+  const { policy, found, crowded } = await withSources(withOwnStatus(newest, context), context);
   const { uid, name, namespace, creationTimestamp } = policy.metadata;
 
   const unserved =
     heldBy('PolicyTooLarge', entry.refused ?? null) ??
     heldBy('SourceTooLarge', crowded) ??
-    heldBy('RightMissing', lackingOf(policy, world.sees));
+    heldBy('RightMissing', lackingOf(policy, context.sees));
   const before = progressOf(policy.status);
-  const workloads = await observeWorkloads(policy, before, world);
+  const workloads = await observeWorkloads(policy, before, context);
   // Their config was applied before them. The watch of the sources may be later than that of the templates.
-  const isFresh = before !== null && unknownTemplates({ newest: workloads.newest, progress: before, now: world.now() }).length > 0;
+  const isFresh = before !== null && unknownTemplates({ newest: workloads.newest, progress: before, now: context.now() }).length > 0;
   const how = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh };
-  const read = unserved === null ? await world.sources.read(key, sourcesOf(policy.spec.sources), how) : unread(unserved, policy);
-  const reloads = world.reloads.list(namespace);
-  const { requests, wanted } = wishesOf(policy, reloads, world);
-  const kept = keptFor(policy, workloads, reloads, world);
-  const loaded = await contentsOf(policy, read, new Map([...wanted, ...kept]), world);
+  const read = unserved === null ? await context.sources.read(key, sourcesOf(policy.spec.sources), how) : unread(unserved, policy);
+  const reloads = context.reloads.list(namespace);
+  const { requests, wanted } = reloadRequestsOf(policy, reloads, context);
+  const kept = keptFor(policy, workloads, reloads, context);
+  const loaded = await contentsOf(policy, read, new Map([...wanted, ...kept]), context);
   const regrouped = regroup(policy, read, loaded.contents);
   const { reading, contents, isRenewal } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
   const { gone, bootable, missing } = loaded;
@@ -81,34 +81,36 @@ export async function observe(key: string, world: World): Promise<Observed | nul
   const progress = progressOf(present.status);
   // A search for conflicts may take a while. All that comes after it is looked at in one go.
   const isObserving = policy.spec.mode === 'Observe';
-  const conflict = isObserving ? null : await conflictOf(policy, selectedPods(policy, world.pods.list(namespace)).filter(isMember), world);
+  const conflict = isObserving
+    ? null
+    : await conflictOf(policy, selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod), context);
 
-  const now = world.now();
+  const now = context.now();
   // Of a policy that was just made again, or whose namespace has just let us in, as little is known as after a change of the leader.
-  const leaderSince = Math.max(world.lead.since, Date.parse(creationTimestamp ?? '') || 0, world.sees.policiesSince(namespace) ?? now);
-  const spec = planned(policy.spec, mostFilesIn(contents));
-  const pods = workloads.selected.filter(isMember);
+  const leaderSince = Math.max(context.lead.since, Date.parse(creationTimestamp ?? '') || 0, context.sees.policiesSince(namespace) ?? now);
+  const spec = planned(policy.spec, maxFilesIn(contents));
+  const pods = workloads.selected.filter(isTargetPod);
   const isReleasing = workloads.newest.some((newest) => isNewTemplate(newest, now));
   const heldEarlier =
     heldBy('PolicyConflict', conflict) ??
     unserved ??
     heldBy('RevisionGone', gone) ??
-    heldBy('RevisionsTooLarge', loaded.lacksRoom(reading) ? NO_ROOM : null);
+    heldBy('RevisionsTooLarge', loaded.lacksRoom(reading) ? OVER_BUDGET : null);
   const isChecked = heldEarlier === null && !isObserving;
   const edit = { policy: present, reading, contents, pods, isReleasing: isReleasing || isRenewal };
   // Preflight keeps the edit that it checks, until it is told that there is none.
-  if (!isChecked) world.checks.verdictOn(present, null, pods);
-  const held = isChecked ? heldByPreflight(edit, world) : heldEarlier;
-  const restless = restlessSources(world.recall.changes, policy, reading, now);
+  if (!isChecked) context.checks.verdictOn(present, null, pods);
+  const held = isChecked ? heldByPreflight(edit, context) : heldEarlier;
+  const restless = restlessSources(context.cache.changes, policy, reading, now);
   // Each change of these would replace all pods.
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
   const hasConflict = conflict !== null;
   const known = { policy, planned: spec, progress, workloads, reading, contents, hasConflict, now };
-  const { addresses, isReplacing, situation } = world.recall.cpuCosts.count(uid, () => observeFleet(known, world));
+  const { addresses, isReplacing, situation } = context.cache.cpuCosts.count(uid, () => observeFleet(known, context));
   const { restart, restartOn } = policy.spec.handle;
   const releases = hasConflict
     ? undefined
-    : world.recall.cpuCosts.count(uid, () => releasesUnderWay(policy, workloads, { contents, stable: progress?.stable ?? null }));
+    : context.cache.cpuCosts.count(uid, () => releasesUnderWay(policy, workloads, { contents, stable: progress?.stable ?? null }));
   const isKept = (revision: string | null) => contents.some((it) => it.name === revision);
   return {
     policy,
@@ -127,35 +129,35 @@ export async function observe(key: string, world: World): Promise<Observed | nul
     situation: {
       ...situation,
       policy: isReplacing && restartOn ? { ...spec, timeoutMs: millis(restartOn.timeout) } : spec,
-      edited: editedSince(world.recall.bursts, uid, reading, progress, now),
+      edited: editedSince(context.cache.bursts, uid, reading, progress, now),
       source: (isObserving ? null : held) ?? sourceOf(reading, isRenewal),
       ...(renewed !== undefined && { renewed }),
       ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
-      ...(world.webhookPods.areAway() && { isWebhookAway: true }),
+      ...(context.webhookPods.areAway() && { isWebhookAway: true }),
       progress,
       lastReload: lastReloadOf(policy, reloads, progress?.rollout ?? null),
       leaderSince,
-      ...(leaderSince === world.lead.since && world.lead.hasCaughtUp() && { isCaughtUp: true }),
+      ...(leaderSince === context.lead.since && context.lead.hasCaughtUp() && { isCaughtUp: true }),
       now,
-      verbs: verbsOf(world.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`), name),
+      actions: actionsOf(context.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`), name),
       requests: requests.map((request) => ({ ...request, missing: request.missing ?? missing.get(request.revision) ?? null })),
-      freeze: freezeOf(namespace, world.namespace, world.freezes.get),
-      window: windowNow(world.recall.windows, policy, now),
-      turn: held === null && !isRenewal ? waitForTurn(present, reading, world, now) : null,
+      freeze: freezeOf(namespace, context.namespace, context.freezes.get),
+      window: windowNow(context.cache.windows, policy, now),
+      turn: held === null && !isRenewal ? waitForTurn(present, reading, context, now) : null,
       newest: workloads.newest.map((newest) => {
         const ranOn = newest.ranOn === null ? null : (regrouped?.nameOf(newest.ranOn) ?? newest.ranOn);
         return { ...newest, ranOn: isKept(ranOn) ? ranOn : null };
       }),
       ...(workloads.isChanging && { isChanging: true }),
       ...(releases !== undefined && { releases }),
-      measured: world.gates.measured(policy),
+      measured: context.gates.measured(policy),
       bootable,
     },
   };
 }
 
 /** Without a status that says nothing about the revisions that are kept now: then the policy begins anew. */
-function withOwnStatus(policy: ReloadPolicy, { revisions, log }: Pick<World, 'revisions' | 'log'>): ReloadPolicy {
+function withOwnStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context, 'revisions' | 'log'>): ReloadPolicy {
   const { status, spec, metadata } = policy;
   const isOthers = status !== undefined && isNamedByOther(status, revisions.digestKey);
   // When a policy has left, what was kept for it is deleted.

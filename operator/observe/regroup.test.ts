@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { restartingMember } from './restarting-pods.ts';
+import { restartingPod } from './restarting-pods.ts';
 import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { keptName } from '../../lib/sources/revisions.ts';
@@ -39,7 +39,7 @@ function aPolicy(
       stableRevision: made(stable).name,
       ...(candidate && { candidateRevision: made(candidate).name }),
       ...(failed && {
-        quarantined: [{ revision: made(failed).name, at: '2026-01-01T00:00:00Z', reason: 'MemberRefused', because: 'it ended' }],
+        quarantined: [{ revision: made(failed).name, at: '2026-01-01T00:00:00Z', reason: 'MemberRefused', message: 'it ended' }],
       }),
     },
   });
@@ -65,7 +65,7 @@ test('a source that is new to a policy is no edit, and its next edit is one for 
     topologyOf: () => ({}),
     unreplaced: new Map(),
   };
-  const { pin } = restartingMember(pod as unknown as Pod, looking as unknown as Parameters<typeof restartingMember>[1]);
+  const { pin } = restartingPod(pod as unknown as Pod, looking as unknown as Parameters<typeof restartingPod>[1]);
   assert.deepEqual(pin?.on, [stable.name]);
 });
 

@@ -35,13 +35,13 @@ export function releasesUnderWay(
       isBack,
       isFit: !unfitBy.has(owner),
       held: own.filter(({ isHeld }) => isHeld).map((pod) => heldPod(pod, looking)),
-      started: own.filter(({ isHeld, isReleased }) => isHeld !== true && isReleased !== true).map(startedPod),
+      started: own.filter(({ isHeld, isDetached }) => isHeld !== true && isDetached !== true).map(startedPod),
       older: { pods: older.length, ready: older.filter(({ readySince }) => readySince !== undefined).length },
       wanted: workloadOf(owner)?.wanted ?? 0,
       startupMs: Math.max(0, ...own.map(({ startupMs = 0 }) => startupMs)),
     };
   });
-  return { unfit: [...unfitBy.values()].filter((because) => because !== ''), underWay };
+  return { unfit: [...unfitBy.values()].filter((message) => message !== ''), underWay };
 }
 
 /** Why the workload's new pods cannot wait for the first one. '' where there is nothing to set. */
@@ -54,8 +54,8 @@ function unfitness(owner: string | null, workloadOf: Workloads['workloadOf']): r
 }
 
 function heldPod(pod: Pod, looking: Pick<Looking, 'contents' | 'stable'>): HeldPod {
-  const { uid, bornAt, place } = pod;
-  return { uid, bornAt, on: place === undefined ? null : revisionsOf(pod, looking) };
+  const { uid, bornAt, slot } = pod;
+  return { uid, bornAt, on: slot === undefined ? null : revisionsOf(pod, looking) };
 }
 
 function startedPod({ uid, name, bornAt, readySince, firstReadyAt, unreadySince, containers }: Pod): StartedPod {

@@ -25,7 +25,7 @@ function nextOf(live: RevisionContent, failed: readonly { readonly content: Revi
     status: {
       stableRevision: stable.name,
       revisions: [stable, ...failed.map(({ content }) => content)].map((it) => ({ name: it.name, sources: refs(it) })),
-      quarantined: failed.map(({ content, reason }) => ({ revision: content.name, at: '2026-12-22T00:00:00Z', reason, because: '' })),
+      quarantined: failed.map(({ content, reason }) => ({ revision: content.name, at: '2026-12-22T00:00:00Z', reason, message: '' })),
     },
   };
   const reading: Reading = { kind: 'present', revision: live, observed: [], changedBy: null, editedAt: new Map() };

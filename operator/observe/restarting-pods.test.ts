@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { type Looking, restartingMember } from './restarting-pods.ts';
+import { type Looking, restartingPod } from './restarting-pods.ts';
 
 const LOOKING: Looking = {
   contents: [],
@@ -17,33 +17,33 @@ const LOOKING: Looking = {
 
 const COPY = 'ConfigMap/web-0123456789abcdef';
 
-for (const [begunAt, reads, mayBeOlder, because] of [
+for (const [begunAt, reads, mayBeOlder, message] of [
   [2_000, 'ConfigMap/web', undefined, 'it started after the last edit'],
   [1_000, 'ConfigMap/web', true, 'it started before it'],
   [1_000, COPY, undefined, 'its pin says on what it started'],
 ] as const)
-  test(`whether a pod runs the last edit is ${mayBeOlder ? 'not ' : ''}known: ${because}`, () => {
-    const place = reads === COPY ? { place: 'shop/web' } : {};
-    const pod = { labels: {}, owner: null, containers: [], refersTo: [reads, 'ConfigMap/other'], begunAt, ...place };
+  test(`whether a pod runs the last edit is ${mayBeOlder ? 'not ' : ''}known: ${message}`, () => {
+    const slot = reads === COPY ? { slot: 'shop/web' } : {};
+    const pod = { labels: {}, owner: null, containers: [], refersTo: [reads, 'ConfigMap/other'], begunAt, ...slot };
     const editedAt = new Map([['ConfigMap/web', 2_000]]);
-    assert.equal(restartingMember(pod as unknown as Pod, { ...LOOKING, editedAt }).pin?.mayBeOlder, mayBeOlder);
+    assert.equal(restartingPod(pod as unknown as Pod, { ...LOOKING, editedAt }).pin?.mayBeOlder, mayBeOlder);
   });
 
 test('a pinned pod may run older content of what its policy named later; of what machines renew, it has a record', () => {
   const refersTo = [COPY, 'ConfigMap/named-later'];
-  const pod = { labels: {}, owner: null, containers: [], refersTo, begunAt: 1_000, place: 'shop/web' } as unknown as Pod;
+  const pod = { labels: {}, owner: null, containers: [], refersTo, begunAt: 1_000, slot: 'shop/web' } as unknown as Pod;
   const looking = { ...LOOKING, editedAt: new Map([['ConfigMap/named-later', 2_000]]) };
   const renewed = [{ source: 'ConfigMap/named-later', digest: 'a' }];
-  assert.equal(restartingMember(pod, looking).pin?.mayBeOlder, true);
-  assert.equal(restartingMember(pod, { ...looking, renewed }).pin?.mayBeOlder, undefined);
+  assert.equal(restartingPod(pod, looking).pin?.mayBeOlder, true);
+  assert.equal(restartingPod(pod, { ...looking, renewed }).pin?.mayBeOlder, undefined);
 });
 
-for (const [cause, refersTo, because, why] of [
+for (const [cause, refersTo, message, why] of [
   ['config', [], 'it ended: bad key', 'it has no Secret'],
   ['config', ['Secret/db'], 'it ended', 'it has a Secret, though no policy may name it'],
   ['outside', ['Secret/db'], 'it ended: bad key', 'these are words of the scheduler or the kubelet'],
 ] as const)
-  test(`of why a pod does not run, ${because === 'it ended' ? 'no word' : 'the words'} are repeated: ${why}`, () => {
-    const pod = { labels: {}, owner: null, containers: [], refersTo, trouble: { cause, because: 'it ended', words: 'bad key' } };
-    assert.equal(restartingMember(pod as unknown as Pod, LOOKING).pin?.trouble?.because, because);
+  test(`of why a pod does not run, ${message === 'it ended' ? 'no word' : 'the words'} are repeated: ${why}`, () => {
+    const pod = { labels: {}, owner: null, containers: [], refersTo, trouble: { cause, message: 'it ended', words: 'bad key' } };
+    assert.equal(restartingPod(pod as unknown as Pod, LOOKING).pin?.trouble?.message, message);
   });

@@ -1,10 +1,10 @@
-import { BECAUSE_MAX } from '../../crds/message.ts';
+import { MESSAGE_MAX } from '../../crds/message.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { hasSecret } from '../../lib/kube/references.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { isSince } from '../plan/pods/state.ts';
-import type { Member, Millis, Owner, Pin, Revision } from '../plan/situation.ts';
+import type { TargetPod, Millis, Owner, Pin, Revision } from '../plan/situation.ts';
 import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
 import type { Renewed } from '../../lib/sources/read.ts';
 import { indexReferences } from '../../lib/sources/index-references.ts';
@@ -24,23 +24,23 @@ export type Looking = {
   readonly workloadOf: (owner: string) => Workload | undefined;
   /** The name of the workload's newest template, such as `web-5d9c7b`. */
   readonly newestTemplateOf: (owner: string) => string | undefined;
-  readonly topologyOf: (pod: Pod) => Member['topology'];
+  readonly topologyOf: (pod: Pod) => TargetPod['topology'];
   /** By the pod's uid: why the API server did not let it be replaced. */
   readonly unreplaced: ReadonlyMap<string, string>;
   readonly now: Millis;
 };
 
-/** A member that is given another revision by being replaced. */
-export function restartingMember(pod: Pod, looking: Looking): Member {
-  const { owner, containers, place, unpinnable, readySince, trouble, begunAt, startupMs = 0, firstReadyAt = null } = pod;
+/** A pod that is given another revision by being replaced. */
+export function restartingPod(pod: Pod, looking: Looking): TargetPod {
+  const { owner, containers, slot, unpinnable, readySince, trouble, begunAt, startupMs = 0, firstReadyAt = null } = pod;
   const workload = owner === null ? undefined : looking.workloadOf(owner);
   const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
   return {
     uid: pod.uid,
     name: pod.name,
     bornAt: pod.bornAt,
-    managed: workload !== undefined && (place !== undefined || (unpinnable === undefined && takesPart(pod, looking))),
-    // It holds a place from its birth on.
+    managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && takesPart(pod, looking))),
+    // It holds a slot from its birth on.
     phase: 'running',
     ready: readyAt !== null && readyAt <= looking.now,
     unreadySince: pod.unreadySince,
@@ -54,9 +54,9 @@ export function restartingMember(pod: Pod, looking: Looking): Member {
     pin: {
       owner: owner ?? '',
       ordinal: owner?.startsWith('StatefulSet ') ? ordinalIn(pod.name) : null,
-      isPinned: place !== undefined,
+      isPinned: slot !== undefined,
       ...renewedIn(pod, looking),
-      unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, BECAUSE_MAX),
+      unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
       on: revisionsOf(pod, looking),
       ...(isOlderThanEdit(pod, looking) && { mayBeOlder: true }),
       // The clock of its node may be behind: no container starts before its pod is made.
@@ -66,7 +66,7 @@ export function restartingMember(pod: Pod, looking: Looking): Member {
       readyAt,
       pendingRelease: workload === undefined ? null : pendingReleaseOf(pod, workload, looking.newestTemplateOf),
       unreplaced: looking.unreplaced.get(pod.uid) ?? null,
-      trouble: trouble === undefined ? null : { cause: trouble.cause, because: wordsOf(trouble, pod) },
+      trouble: trouble === undefined ? null : { cause: trouble.cause, message: wordsOf(trouble, pod) },
     },
   };
 }
@@ -75,30 +75,30 @@ export function restartingMember(pod: Pod, looking: Looking): Member {
 type Reloaded = { readonly hasSidecar: boolean; readonly running: Revision | undefined; readonly startedAt: Millis | null };
 
 /** Of a policy with `handle.restartOn`, while its pods are replaced. */
-export function reloadedMember(pod: Pod, { hasSidecar, running, startedAt }: Reloaded, looking: Looking): Member {
-  const member = restartingMember(pod, looking);
-  const { pin } = member;
-  if (pin === undefined) return member;
+export function reloadedPod(pod: Pod, { hasSidecar, running, startedAt }: Reloaded, looking: Looking): TargetPod {
+  const targetPod = restartingPod(pod, looking);
+  const { pin } = targetPod;
+  if (pin === undefined) return targetPod;
   // A successor without a sidecar came past the webhook. One that the webhook left out, or that was there before, takes no part, as in a reload.
   const isLeftOut = pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
-  if (!hasSidecar) return { ...member, managed: member.managed && !isLeftOut };
+  if (!hasSidecar) return { ...targetPod, managed: targetPod.managed && !isLeftOut };
   const isStarting = pod.phase !== 'Running';
-  const madeOn = pod.place === undefined ? null : pin.on;
+  const madeOn = pod.slot === undefined ? null : pin.on;
   // One that runs, and has not reported to this leader, may have been told of other files since it was made: nobody replaces it for that.
   const unsaid = isStarting || madeOn?.length ? madeOn : null;
   const isManaged = pod.owner !== null && looking.workloadOf(pod.owner) !== undefined;
-  return { ...member, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? unsaid : [running] } };
+  return { ...targetPod, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? unsaid : [running] } };
 }
 
 /** Of a policy that leaves: `managed` as long as the pod has something of it. */
-export function leavingMember(pod: Pod, managed: boolean, looking: Looking): Member {
-  return { ...restartingMember(pod, looking), managed };
+export function leavingPod(pod: Pod, managed: boolean, looking: Looking): TargetPod {
+  return { ...restartingPod(pod, looking), managed };
 }
 
 /** Of kube-system, or of the operator's own namespace: the webhook is not asked there, and the operator's account may replace no pod there. */
-export function systemMember(pod: Pod, looking: Looking): Member {
+export function systemPod(pod: Pod, looking: Looking): TargetPod {
   const unpinnable = `pods of namespace ${pod.namespace} are never replaced: use a handle that reloads, or mode: Observe`;
-  return { ...restartingMember({ ...pod, unpinnable }, looking), managed: false };
+  return { ...restartingPod({ ...pod, unpinnable }, looking), managed: false };
 }
 
 function takesPart({ labels }: Pod, { isLabelled }: Looking): boolean {
@@ -106,8 +106,8 @@ function takesPart({ labels }: Pod, { isLabelled }: Looking): boolean {
 }
 
 /** What an app says as it ends may quote its Secrets: then nothing of it is repeated. Where no node or no image is there for it, it has said nothing. */
-function wordsOf({ cause, because, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
-  return words === null || (cause !== 'outside' && hasSecret(pod)) ? because : `${because}: ${words}`;
+function wordsOf({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
+  return words === null || (cause !== 'outside' && hasSecret(pod)) ? message : `${message}: ${words}`;
 }
 
 /**
@@ -130,11 +130,11 @@ function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = []
 
 /** The revisions whose objects the pod refers to. What it reads live, it read as stable said it. Null where neither is known. */
 export function revisionsOf(
-  { refersTo = [], place }: Pod,
+  { refersTo = [], slot }: Pod,
   { contents, stable }: Pick<Looking, 'contents' | 'stable'>,
 ): readonly Revision[] | null {
   const live = contents.find(({ name }) => name === stable)?.sources ?? [];
-  if (place === undefined && live.length === 0) return null;
+  if (slot === undefined && live.length === 0) return null;
   const { isLive, pinsOf } = indexReferences(refersTo);
   const isOn = (source: SourceRef) => {
     const { kind, name, digest } = source;
@@ -146,9 +146,9 @@ export function revisionsOf(
 }
 
 /** It reads an object live that was edited since. A pinned pod does, too, where its policy has named the object later. */
-function isOlderThanEdit({ refersTo = [], begunAt, place }: Pod, { editedAt, renewed = [] }: Looking): boolean {
+function isOlderThanEdit({ refersTo = [], begunAt, slot }: Pod, { editedAt, renewed = [] }: Looking): boolean {
   // Of what machines renew, a pinned pod has a record.
-  const isRecorded = (ref: string) => place !== undefined && renewed.some(({ source }) => source === ref);
+  const isRecorded = (ref: string) => slot !== undefined && renewed.some(({ source }) => source === ref);
   return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref));
 }
 
@@ -157,18 +157,18 @@ export function ownersOf(selected: readonly Pod[], { workloadOf, now }: Pick<Loo
   return [...Map.groupBy(selected, ({ owner }) => owner)].flatMap(([name, pods]): readonly Owner[] => {
     if (name === null) return [];
     const its = pods.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
-    const released = its.filter(({ isReleased }) => isReleased).toSorted((a, b) => a.bornAt - b.bornAt);
+    const detached = its.filter(({ isDetached }) => isDetached).toSorted((a, b) => a.bornAt - b.bornAt);
     const { wanted, surge, unavailable, firstOrdinal, stuck, hasSidecar } = workloadOf(name) ?? GONE;
     return [
       {
         name,
         wanted,
-        missing: Math.max(0, wanted - (its.length - released.length)),
+        missing: Math.max(0, wanted - (its.length - detached.length)),
         surge,
         unavailable,
         firstOrdinal: name.startsWith('StatefulSet ') ? firstOrdinal : null,
-        released: released.map(({ uid }) => uid),
-        releasedReady: released.filter(({ readySince }) => readySince !== undefined).length,
+        detached: detached.map(({ uid }) => uid),
+        detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
         stuck: stuck ?? waitsForEnd(name, pods, now),
         ...(hasSidecar && { hasSidecar }),
       },

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openRecall } from '../runtime/leader-cache.ts';
-import type { World } from '../runtime/context.ts';
+import { createLeaderCache } from '../runtime/leader-cache.ts';
+import type { Context } from '../runtime/context.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { contentsOf } from './contents.ts';
-import { NO_ROOM } from './revision-budget.ts';
+import { OVER_BUDGET } from './revision-budget.ts';
 
 const FOUR_MB = Buffer.alloc(4_000_000);
 const SMALL = Buffer.from('small');
@@ -23,19 +23,19 @@ function saying(revision: RevisionContent): Reading {
 
 /** A policy on STABLE, beside so many policies with one revision each. `stored`: what the API server has of its other revisions. */
 function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier')) {
-  const recall = openRecall();
+  const cache = createLeaderCache();
   const policy = { ...aPolicy({}), status: { stableRevision: STABLE.name } };
-  recall.keep(policy.metadata.uid, [STABLE]);
+  cache.keep(policy.metadata.uid, [STABLE]);
   const entries = Array.from({ length: others }, (_, i) => {
-    recall.keep(`other-${i}`, [aRevision(`r${i}`, bytes)]);
+    cache.keep(`other-${i}`, [aRevision(`r${i}`, bytes)]);
     return { kind: 'policy', policy: { ...policy, metadata: { ...policy.metadata, uid: `other-${i}` } } };
   });
   const revisions = { load: async () => stored, loadStable: async () => stored };
-  const world = { recall, revisions, policies: { list: () => [...entries, { kind: 'policy', policy }] } } as unknown as World;
-  return { policy, world, kept: () => recall.contentsOf(policy.metadata.uid).map(({ name }) => name) };
+  const context = { cache, revisions, policies: { list: () => [...entries, { kind: 'policy', policy }] } } as unknown as Context;
+  return { policy, context, kept: () => cache.contentsOf(policy.metadata.uid).map(({ name }) => name) };
 }
 
-for (const [others, bytes, edit, kind, because] of [
+for (const [others, bytes, edit, kind, message] of [
   [49, undefined, aRevision('new'), 'present', 'the fiftieth large revision of a namespace fits'],
   [50, undefined, aRevision('new'), 'held', 'the next large one does not fit'],
   [50, undefined, aRevision('new', SMALL), 'present', 'a small one still fits'],
@@ -43,22 +43,22 @@ for (const [others, bytes, edit, kind, because] of [
   [70, undefined, { ...STABLE, name: 'renamed' }, 'present', 'the content of stable has room under any name'],
   [500, FOUR_MB, aRevision('new'), 'present', 'policies that read the same ConfigMap share its bytes'],
 ] as const)
-  test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${because}`, async () => {
-    const { policy, world, kept } = aNamespace(others, bytes);
-    const { reading, lacksRoom } = await contentsOf(policy, saying(edit), new Map(), world);
+  test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${message}`, async () => {
+    const { policy, context, kept } = aNamespace(others, bytes);
+    const { reading, lacksRoom } = await contentsOf(policy, saying(edit), new Map(), context);
     assert.equal(lacksRoom(reading) ? 'held' : 'present', kind);
     assert.equal(kept().includes('new'), kind === 'present' && edit.name === 'new');
   });
 
 test('an edit takes the room of the edit before it', async () => {
-  const { policy, world, kept } = aNamespace(49);
-  for (const name of ['first', 'second']) await contentsOf(policy, saying(aRevision(name)), new Map(), world);
+  const { policy, context, kept } = aNamespace(49);
+  for (const name of ['first', 'second']) await contentsOf(policy, saying(aRevision(name)), new Map(), context);
   assert.deepEqual(kept(), ['stable', 'second']);
 });
 
 test('a small renewal has room while a large edit waits', async () => {
-  const { policy, world } = aNamespace(50);
-  const { reading, lacksRoom } = await contentsOf(policy, saying(aRevision('new')), new Map(), world);
+  const { policy, context } = aNamespace(50);
+  const { reading, lacksRoom } = await contentsOf(policy, saying(aRevision('new')), new Map(), context);
   assert.deepEqual([lacksRoom(reading), lacksRoom(saying(aRevision('renewal', SMALL)))], [true, false]);
 });
 
@@ -67,26 +67,26 @@ for (const [others, isHeld, what] of [
   [67, true, 'holds the policy where the reserve is used up, and is not taken for lost'],
 ] as const) {
   test(`a revision to go back to ${what}`, async () => {
-    const { policy, world } = aNamespace(others);
-    const { reading, lacksRoom, missing } = await contentsOf(policy, saying(STABLE), new Map([['earlier', []]]), world);
-    assert.deepEqual([lacksRoom(reading), missing.get('earlier')], [isHeld, isHeld ? NO_ROOM : undefined]);
+    const { policy, context } = aNamespace(others);
+    const { reading, lacksRoom, missing } = await contentsOf(policy, saying(STABLE), new Map([['earlier', []]]), context);
+    assert.deepEqual([lacksRoom(reading), missing.get('earlier')], [isHeld, isHeld ? OVER_BUDGET : undefined]);
   });
 
   test(`the revision that pods of a new policy start on ${what}`, async () => {
-    const { policy, world, kept } = aNamespace(others);
-    const { reading, lacksRoom } = await contentsOf({ ...policy, status: {} }, saying(STABLE), new Map(), world);
+    const { policy, context, kept } = aNamespace(others);
+    const { reading, lacksRoom } = await contentsOf({ ...policy, status: {} }, saying(STABLE), new Map(), context);
     assert.deepEqual([lacksRoom(reading), kept().includes('earlier')], [isHeld, !isHeld]);
   });
 }
 
 test('earlier revisions that are wanted at once share the room, and none is loaded after it is full', async () => {
-  const { policy, world, kept } = aNamespace(60);
+  const { policy, context, kept } = aNamespace(60);
   let loads = 0;
   const revisions = { load: async () => aRevision(`earlier-${kept().length - 1 + loads++}`) };
   const wanted = new Map(Array.from({ length: 200 }, (_, i) => [`earlier-${i}`, []]));
   for (const expected of [8, 1]) {
     loads = 0;
-    const { missing } = await contentsOf(policy, saying(STABLE), wanted, { ...world, revisions } as unknown as World);
+    const { missing } = await contentsOf(policy, saying(STABLE), wanted, { ...context, revisions } as unknown as Context);
     assert.deepEqual([loads, kept().length, missing.size], [expected, 8, 193]);
   }
 });

@@ -31,7 +31,7 @@ const cases: readonly (readonly [why: string, spec: object, sees: Sees, says: Re
 for (const [why, spec, sees, says] of cases)
   test(why, () => {
     const { metadata, spec: plain } = aPolicy({});
-    const because = lackingOf({ metadata, spec: { ...plain, waves: [{ upTo: '100%' }], ...spec } as unknown as typeof plain }, sees);
-    if (says === null) assert.equal(because, null);
-    else assert.match(because ?? '', says);
+    const message = lackingOf({ metadata, spec: { ...plain, waves: [{ upTo: '100%' }], ...spec } as unknown as typeof plain }, sees);
+    if (says === null) assert.equal(message, null);
+    else assert.match(message ?? '', says);
   });

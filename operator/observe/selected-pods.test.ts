@@ -3,17 +3,17 @@ import { test } from 'node:test';
 import type { Container } from '../../lib/kube/containers.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import type { Member } from '../plan/situation.ts';
-import { budgetsOver, isMember, jobsIn, memberOf, topologyOf, whyLeftOut } from './selected-pods.ts';
+import type { TargetPod } from '../plan/situation.ts';
+import { budgetsOver, isTargetPod, jobsIn, targetPodOf, topologyOf, whyLeftOut } from './selected-pods.ts';
 
 const runs = (name: string, ...starts: number[]): Container => ({ name, ready: true, id: `${name}-id`, starts, endedAt: null });
 const app = runs('app', 10);
 const dying: Container = { name: 'proxy', ready: false, id: null, starts: [5, 20], endedAt: 30 };
 
-/** How a member stands whose policy signals that container. */
-const memberIn = (nativeSidecars: readonly Container[], signalled?: string) => {
+/** How a pod stands whose policy signals that container. */
+const targetPodIn = (nativeSidecars: readonly Container[], signalled?: string) => {
   const pod = { uid: 'u', name: 'web-1', phase: 'Running', containers: [app], nativeSidecars } as unknown as Pod;
-  const { ready, startedAt, endedAt } = memberOf(pod, true, undefined, {}, () => undefined, signalled);
+  const { ready, startedAt, endedAt } = targetPodOf(pod, true, undefined, {}, () => undefined, signalled);
   return { ready, startedAt, endedAt };
 };
 const appAlone = { ready: true, startedAt: [10], endedAt: [] };
@@ -24,7 +24,7 @@ for (const [nativeSidecars, signalled, expected, why] of [
   [[dying], undefined, appAlone, 'nor is one where no container is named'],
   [[runs('proxy', 5)], 'proxy', { ready: true, startedAt: [10, 5], endedAt: [] }, 'one that runs is well'],
 ] as const)
-  test(`${signalled ?? 'no container'} is signalled: ${why}`, () => assert.deepEqual(memberIn(nativeSidecars, signalled), expected));
+  test(`${signalled ?? 'no container'} is signalled: ${why}`, () => assert.deepEqual(targetPodIn(nativeSidecars, signalled), expected));
 
 const aPod = (spec: RawPod['spec'], annotations: Record<string, string> = {}): Pod =>
   stripPod({
@@ -38,9 +38,9 @@ for (const [restartPolicy, isOfFleet, why] of [
   ['OnFailure', false, 'it runs to its end'],
   ['Never', false, 'it runs to its end'],
 ] as const)
-  test(`a pod with restartPolicy ${restartPolicy} is ${isOfFleet ? 'a member' : 'none'}: ${why}`, () => {
+  test(`a pod with restartPolicy ${restartPolicy} is ${isOfFleet ? 'a pod' : 'none'}: ${why}`, () => {
     const pod = aPod({ restartPolicy });
-    assert.equal(isMember(pod), isOfFleet);
+    assert.equal(isTargetPod(pod), isOfFleet);
     assert.equal(jobsIn([pod]), isOfFleet ? 0 : 1);
   });
 
@@ -52,7 +52,7 @@ for (const [annotation, expected, why] of [
   test(`a pod says ${JSON.stringify(annotation)}: ${why}`, () => {
     const pods = new Map([['u', aPod({}, { 'fleetreload.dev/left-out': annotation })]]);
     const policy = { metadata: { name: 'web' } } as ReloadPolicy;
-    assert.equal(whyLeftOut({ uid: 'u' } as Member, { policy, pods }), expected);
+    assert.equal(whyLeftOut({ uid: 'u' } as TargetPod, { policy, pods }), expected);
   });
 
 const ZONE = 'topology.kubernetes.io/zone';
@@ -73,7 +73,7 @@ test('what no wave is spread over is not asked', () => assert.deepEqual(topology
 const pod = (uid: string, app: string) => ({ uid, labels: { app } }) as unknown as Pod;
 const budget = (name: string, app: string, left: number) => ({ name, namespace: 'shop', selector: { matchLabels: { app } }, left });
 
-test('a budget counts with the members that it covers, and one that covers none does not count', () => {
+test('a budget counts with the pods that it covers, and one that covers none does not count', () => {
   const fleet = [pod('a', 'web'), pod('b', 'web'), pod('c', 'db')];
   assert.deepEqual(budgetsOver(fleet, [budget('web', 'web', 1), budget('other', 'api', 0)]), [
     { name: 'web', left: 1, uids: new Set(['a', 'b']) },

@@ -1,4 +1,4 @@
-import { BECAUSE_MAX } from '../../crds/message.ts';
+import { MESSAGE_MAX } from '../../crds/message.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Scales } from '../../lib/kube/scales.ts';
@@ -6,7 +6,7 @@ import type { Workload } from '../../lib/kube/workloads.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import type { Report } from '../link/link.ts';
-import type { Budget, Member, Policy, Revision } from '../plan/situation.ts';
+import type { Budget, TargetPod, Policy, Revision } from '../plan/situation.ts';
 import type { Container } from '../../lib/kube/containers.ts';
 import { covers, type DisruptionBudget } from '../../lib/kube/disruption-budgets.ts';
 import { sidecarOf } from '../../lib/inject/claim.ts';
@@ -37,8 +37,8 @@ export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: 
 }
 
 /** It has neither ended nor is it on its way out, nor does another one take its place, nor does it wait to be scheduled. A Job's pod has nothing to reload. */
-export function isMember(pod: Pod): boolean {
-  return isThere(pod) && pod.isReleased !== true && pod.isHeld !== true && pod.isJob !== true;
+export function isTargetPod(pod: Pod): boolean {
+  return isThere(pod) && pod.isDetached !== true && pod.isHeld !== true && pod.isJob !== true;
 }
 
 /** Pods of Jobs that run now: they are counted, and left alone. */
@@ -50,12 +50,12 @@ export function jobsIn(pods: readonly Pod[]): number {
 export function whyWithoutSidecar({ metadata }: ReloadPolicy, { leftOut }: Pod): string | null {
   const start = `${metadata.name}: `;
   const line = leftOut?.split('\n').find((it) => it.startsWith(start));
-  return line ? firstLine(line.slice(start.length), BECAUSE_MAX) : null;
+  return line ? firstLine(line.slice(start.length), MESSAGE_MAX) : null;
 }
 
-/** Why the webhook left a member out. */
+/** Why the webhook left a pod out. */
 export function whyLeftOut(
-  { uid, pin }: Member,
+  { uid, pin }: TargetPod,
   { policy, pods }: { readonly policy: ReloadPolicy; readonly pods: ReadonlyMap<string, Pod> },
 ): string | null {
   const pod = pods.get(uid);
@@ -66,18 +66,18 @@ export function isThere({ terminating, phase }: Pod): boolean {
   return !terminating && phase !== 'ended';
 }
 
-/** Answers with the name of a content, where it is one that the pass knows. */
+/** Answers with the name of a content, where it is one that the reconcile knows. */
 export type Naming = (content: string) => Revision | undefined;
 
-/** There are as many as pods, in every pass: what is the same is shared. `managed`: it has the policy's sidecar. `signalled`: the container that the policy names in its handle. */
-export function memberOf(
+/** There are as many as pods, in every reconcile: what is the same is shared. `managed`: it has the policy's sidecar. `signalled`: the container that the policy names in its handle. */
+export function targetPodOf(
   pod: Pod,
   managed: boolean,
   report: Report | undefined,
-  topology: Member['topology'],
+  topology: TargetPod['topology'],
   named: Naming,
   signalled: string | undefined,
-): Member {
+): TargetPod {
   const containers = appContainers(pod, signalled);
   return {
     uid: pod.uid,
@@ -96,7 +96,7 @@ export function memberOf(
     asked: report?.asked
       ? { revision: named(report.asked.content) ?? report.asked.revision, attempt: report.asked.attempt, at: report.asked.at }
       : null,
-    refused: report?.refused ? { ...report.refused, revision: named(report.refused.content) ?? report.refused.revision } : null,
+    refused: report?.refused ? readRefusal(report.refused, named(report.refused.content)) : null,
   };
 }
 
@@ -107,7 +107,7 @@ function appContainers({ containers, nativeSidecars }: Pod, signalled: string | 
 }
 
 const NONE: readonly never[] = [];
-const UNREPORTED: Member['link'] = { kind: 'unreported' };
+const UNREPORTED: TargetPod['link'] = { kind: 'unreported' };
 
 function isReady({ ready }: Container): boolean {
   return ready;
@@ -137,18 +137,18 @@ export function topologyOf({ node }: Pod, spreads: readonly string[], labelsOf: 
   return Object.fromEntries(spreads.map((key) => [key, valueOf(key) ?? '']));
 }
 
-/** Of a policy that spreads nothing: one for all its members. */
+/** Of a policy that spreads nothing: one for all its pods. */
 const NOWHERE: Labels = {};
 
 /** The API server evicts no pod that two of them cover, so that a namespace has a few. */
-const MOST_BUDGETS = 200;
+const MAX_BUDGETS = 200;
 
-/** Those of the namespace that cover a member of the fleet. Of too many, none is compared with it, and nobody may be disrupted. */
+/** Those of the namespace that cover a pod of the fleet. Of too many, none is compared with it, and nobody may be disrupted. */
 export function budgetsOver(fleet: readonly Pod[], budgets: readonly DisruptionBudget[]): readonly Budget[] {
-  if (budgets.length > MOST_BUDGETS && fleet.length > 0)
+  if (budgets.length > MAX_BUDGETS && fleet.length > 0)
     return [
       {
-        name: `(not checked: the namespace has ${budgets.length} budgets, and the limit is ${MOST_BUDGETS})`,
+        name: `(not checked: the namespace has ${budgets.length} budgets, and the limit is ${MAX_BUDGETS})`,
         left: 0,
         uids: new Set(fleet.map(({ uid }) => uid)),
       },
@@ -179,4 +179,9 @@ export function sidecarsIn(pod: Pod): readonly { readonly container: string; rea
 /** A sidecar without a policy's name dials for its pod. */
 function addressIn({ uid }: Pod, container: string): string {
   return container === SIDECAR_CONTAINER ? uid : linkAddress(uid, container);
+}
+
+/** Sidecars call the message of a refusal `because`. `revision` is the operator's name for the refused content, if it has one. */
+function readRefusal({ because, ...refusal }: NonNullable<Report['refused']>, revision: string | null | undefined) {
+  return { ...refusal, message: because, revision: revision ?? refusal.revision };
 }

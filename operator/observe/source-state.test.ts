@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import { withSources } from './source-state.ts';
 
 test('a live source is left to the app: it is in no revision, and no pod is replaced for it', async () => {
   const sources = [{ configMap: { name: 'web' } }, { secret: { name: 'tls', live: true } }];
-  const world = { pods: { list: () => [] }, policies: { list: () => [] }, turns: () => async () => {} } as unknown as World;
-  const { policy } = await withSources(aPolicy({ sources, handle: { restart: {} } }), world);
+  const context = { pods: { list: () => [] }, policies: { list: () => [] }, turns: () => async () => {} } as unknown as Context;
+  const { policy } = await withSources(aPolicy({ sources, handle: { restart: {} } }), context);
   assert.deepEqual(
     policy.spec.sources.map(({ configMap, secret }) => [configMap?.name, secret?.name]),
     [['web', undefined]],

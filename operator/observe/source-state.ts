@@ -1,7 +1,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { entriesOf, type Source as SourceSpec, SOURCES_MAX, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import type { SourceFault } from '../plan/reasons.ts';
 import type { Source } from '../plan/situation.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
@@ -13,23 +13,23 @@ import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 type Held = Source & { readonly kind: 'held' };
 
 /** Null where there is no reason to hold what the sources say. */
-export function heldBy(reason: SourceFault, because: string | null): Held | null {
-  return because === null ? null : { kind: 'held', reason, because };
+export function heldBy(reason: SourceFault, message: string | null): Held | null {
+  return message === null ? null : { kind: 'held', reason, message };
 }
 
 /** `found`: for a policy that names no sources, what its pods refer to; null for others. `crowded`: why that is too much; null where it is not. */
 type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<string> | null; readonly crowded: string | null };
 
 /** A policy that names no sources has those that its pods refer to. One that replaces pods has those of younger policies, too, which would replace the same pods. */
-export async function withSources(policy: ReloadPolicy, world: World): Promise<WithSources> {
+export async function withSources(policy: ReloadPolicy, context: Context): Promise<WithSources> {
   const { metadata, spec } = policy;
   const having = (of: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(of) } });
   if (spec.handle.restart === undefined) return { policy, found: null, crowded: null };
   if (spec.sources.length > 0) {
     const own = sourcesOf(spec.sources);
-    const younger = await sourcesOfYounger(policy, selectedPods(policy, world.pods.list(metadata.namespace)), world);
+    const younger = await sourcesOfYounger(policy, selectedPods(policy, context.pods.list(metadata.namespace)), context);
     // Their mistakes hold nothing here: a source may be missing, or may be a Secret that the operator does not see.
-    const seen = younger.filter(({ kind }) => kind !== 'Secret' || world.sees.secrets(metadata.namespace));
+    const seen = younger.filter(({ kind }) => kind !== 'Secret' || context.sees.secrets(metadata.namespace));
     const all = new Map([...seen.map((it) => ({ ...it, optional: true })), ...own].map((it) => [`${it.kind}/${it.name}`, it]));
     const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(({ live }) => live !== true);
     return {
@@ -38,9 +38,9 @@ export async function withSources(policy: ReloadPolicy, world: World): Promise<W
       crowded: null,
     };
   }
-  const { pods: selected } = await withOtherWorkloads(selectedPods(policy, world.pods.list(metadata.namespace)), world.scales);
+  const { pods: selected } = await withOtherWorkloads(selectedPods(policy, context.pods.list(metadata.namespace)), context.scales);
   const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
-  const expected = new Set(world.places.expected(metadata.uid));
+  const expected = new Set(context.slots.expected(metadata.uid));
   const found = referencesOf(pods, expected);
   const crowdedBy = (count: string): WithSources => ({
     // The policy keeps the sources that it had: the API server refuses a status with more.
@@ -48,33 +48,33 @@ export async function withSources(policy: ReloadPolicy, world: World): Promise<W
     found,
     crowded: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
   });
-  if (found.size > MOST_REFERENCES) return crowdedBy(`more than ${MOST_REFERENCES}`);
+  if (found.size > MAX_REFERENCES) return crowdedBy(`more than ${MAX_REFERENCES}`);
   const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap(
-    (owner) => world.workloadOf(metadata.namespace, owner) ?? [],
+    (owner) => context.workloadOf(metadata.namespace, owner) ?? [],
   );
   const makers = new Set(workloads.flatMap(({ uid, controller }) => [uid, controller]).filter((it) => it !== undefined));
-  const referred = await world.discovery.sourcesFor(policy, pods, expected, makers);
-  const reloaded = await reloadedIn(pods, metadata.namespace, world);
+  const referred = await context.discovery.sourcesFor(policy, pods, expected, makers);
+  const reloaded = await reloadedIn(pods, metadata.namespace, context);
   const sources = referred.filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`));
   return sources.length <= SOURCES_MAX ? { policy: having(sources), found, crowded: null } : crowdedBy(`${sources.length}`);
 }
 
 /** Above this limit, the operator does not look for sources. The limit is high because each of 10,000 pods may have its own certificate. */
-const MOST_REFERENCES = 20_000;
+const MAX_REFERENCES = 20_000;
 
-/** What the pods refer to. The search stops soon after MOST_REFERENCES. */
+/** What the pods refer to. The search stops soon after MAX_REFERENCES. */
 function referencesOf(pods: readonly Pod[], expected: ReadonlySet<string>): ReadonlySet<string> {
   const references = new Set(expected);
   for (const { refersTo = [] } of pods) {
-    if (references.size > MOST_REFERENCES) break;
+    if (references.size > MAX_REFERENCES) break;
     for (const reference of refersTo) references.add(reference);
   }
   return references;
 }
 
 /** The sources were not read, so that nothing is known to have changed. */
-export function unread({ reason, because }: Held, { status }: ReloadPolicy): Reading {
-  return { kind: 'held', reason, because, observed: status?.observedSources ?? [] };
+export function unread({ reason, message }: Held, { status }: ReloadPolicy): Reading {
+  return { kind: 'held', reason, message, observed: status?.observedSources ?? [] };
 }
 
 export function sourceOf(reading: Reading, isRenewal = false): Source {
@@ -82,9 +82,9 @@ export function sourceOf(reading: Reading, isRenewal = false): Source {
     case 'present':
       return { kind: 'present', revision: reading.revision.name, ...(isRenewal && { isRenewal }) };
     case 'unknown':
-      return { kind: 'unknown', because: reading.because };
+      return { kind: 'unknown', message: reading.message };
     case 'held':
-      return { kind: 'held', reason: reading.reason, because: reading.because };
+      return { kind: 'held', reason: reading.reason, message: reading.message };
   }
 }
 
@@ -101,14 +101,14 @@ type Edit = {
  * Holds an edit that preflight still checks, or has found fault with. Only an edit that no rollout has begun for, and that did not fail before: what rolls out
  * has passed, also where a newer operator would hold it.
  */
-export function heldByPreflight({ policy, reading, contents, pods, isReleasing }: Edit, { checks }: Pick<World, 'checks'>): Held | null {
+export function heldByPreflight({ policy, reading, contents, pods, isReleasing }: Edit, { checks }: Pick<Context, 'checks'>): Held | null {
   const { spec, status } = policy;
   const stable = contents.find(({ name }) => name === status?.stableRevision);
   const edit = reading.kind === 'present' && stable !== undefined && !isKnown(reading.revision.name, status) ? reading.revision : null;
   const suspicious = edit && stable && !isReleasing ? compareWithStable(stable.sources, edit.sources, spec.preflight) : null;
   const verdict = checks.verdictOn(policy, suspicious === null ? edit : null, pods);
   if (verdict.kind === 'running') return heldBy('PreflightRunning', 'preflight looks at the edit before any pod gets it');
-  return heldBy('PreflightFailed', suspicious ?? (verdict.kind === 'failed' ? verdict.because : null));
+  return heldBy('PreflightFailed', suspicious ?? (verdict.kind === 'failed' ? verdict.message : null));
 }
 
 function isKnown(revision: string, status: ReloadPolicy['status']): boolean {

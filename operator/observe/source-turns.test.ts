@@ -6,7 +6,7 @@ import { waitForTurn } from './source-turns.ts';
 const sourcesAt = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'shared', digest }];
 const OLD = { name: 'r1', sources: sourcesAt('1') };
 const NEW = { name: 'r2', sources: sourcesAt('2') };
-const AT_REST: ReloadPolicyStatus = { phase: 'Healthy', stableRevision: 'r1', revisions: [OLD], members: { managed: 3 } as never };
+const AT_REST: ReloadPolicyStatus = { phase: 'Healthy', stableRevision: 'r1', revisions: [OLD], pods: { managed: 3 } as never };
 const ROLLING: ReloadPolicyStatus = {
   ...AT_REST,
   phase: 'Progressing',
@@ -19,12 +19,12 @@ const ROLLING: ReloadPolicyStatus = {
 function ask(status: ReloadPolicyStatus, { now = 0, turns = new Map(), who = 'web' } = {}) {
   const policies = [aPolicy('web', AT_REST), aPolicy('api', status)];
   const asking = policies.find(({ metadata }) => metadata.name === who);
-  const world = {
+  const context = {
     policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
     reloads: { list: () => [] },
-    recall: { newest: (policy: unknown) => policy, turns },
+    cache: { newest: (policy: unknown) => policy, turns },
   };
-  return waitForTurn(asking as never, { kind: 'present', revision: NEW } as never, world as never, now);
+  return waitForTurn(asking as never, { kind: 'present', revision: NEW } as never, context as never, now);
 }
 
 function aPolicy(name: string, status: ReloadPolicyStatus) {
@@ -42,21 +42,21 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     { ...ROLLING, phase: 'Paused', waves: [{ openedAt: '1969-12-31T23:50:01Z' } as never] },
     { kind: 'begun', policy: 'api' },
   ],
-  ['has no pods: it proves nothing', { ...ROLLING, members: { managed: 0 } as never }, null],
+  ['has no pods: it proves nothing', { ...ROLLING, pods: { managed: 0 } as never }, null],
   ['has it as stable: this one follows', { ...AT_REST, stableRevision: 'r2', revisions: [NEW] }, null],
   [
     'refused it: this one waits for another edit',
-    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'MemberRefused', because: '', at: '' }] },
+    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'MemberRefused', message: '', at: '' }] },
     { kind: 'refused', policy: 'api' },
   ],
   [
     'tries it once more: this one waits',
-    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'Undecided', because: '', at: '1970-01-01T00:00:00Z' }] },
+    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'Undecided', message: '', at: '1970-01-01T00:00:00Z' }] },
     { kind: 'begun', policy: 'api' },
   ],
   [
     'was told by a person to go back: that says nothing of the edit',
-    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'Undone', because: '', at: '' }] },
+    { ...AT_REST, revisions: [OLD, NEW], quarantined: [{ revision: 'r2', reason: 'Undone', message: '', at: '' }] },
     null,
   ],
 ];

@@ -1,6 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Turns } from '../runtime/leader-cache.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import type { Millis, Situation } from '../plan/situation.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { Reading } from '../../lib/sources/read.ts';
@@ -11,7 +11,7 @@ const CLAIM_MS: Millis = 5_000;
 /** A policy that tries the edit once more, or is held with a pod that has it, keeps its turn for so long. */
 const KEEPS_TURN_MS: Millis = 600_000;
 /** More policies than this that begin at once would be remembered for 5 s only: the oldest turns are forgotten. */
-const MOST_TURNS = 10_000;
+const MAX_TURNS = 10_000;
 
 /**
  * Policies that read the same source take turns with an edit of it. One begins, and the others follow when its first wave has passed. If it refused the edit, they wait
@@ -20,7 +20,7 @@ const MOST_TURNS = 10_000;
 export function waitForTurn(
   policy: ReloadPolicy,
   reading: Reading,
-  world: Pick<World, 'policies' | 'reloads' | 'recall'>,
+  context: Pick<Context, 'policies' | 'reloads' | 'cache'>,
   now: Millis,
 ): Situation['turn'] {
   const { uid, namespace } = policy.metadata;
@@ -30,10 +30,10 @@ export function waitForTurn(
   const edited = reading.revision.sources.filter((source) => source.digest !== null && !stable.sources.some((it) => isSame(it, source)));
   if (edited.length === 0) return null;
 
-  const reloads = world.reloads.list(namespace);
-  const others = world.policies
+  const reloads = context.reloads.list(namespace);
+  const others = context.policies
     .list(namespace)
-    .flatMap((entry) => (entry.kind === 'policy' && entry.policy.metadata.uid !== uid ? [world.recall.newest(entry.policy)] : []));
+    .flatMap((entry) => (entry.kind === 'policy' && entry.policy.metadata.uid !== uid ? [context.cache.newest(entry.policy)] : []));
   const has = (sources: readonly SourceRef[] = []) => edited.some((source) => sources.some((it) => isSame(it, source)));
   const readers = others.map((other) => ({ other, standing: standingOf(other, has, () => keptRevisions(other, reloads), now) }));
   if (readers.some(({ standing }) => standing === 'passed')) return null;
@@ -41,7 +41,7 @@ export function waitForTurn(
   if (refused !== undefined) return { kind: 'refused', policy: refused.other.metadata.name };
   const first = readers.find(({ standing }) => standing === 'begun');
   if (first !== undefined) return { kind: 'begun', policy: first.other.metadata.name };
-  return claim(policy, edited, others, world.recall.turns, now);
+  return claim(policy, edited, others, context.cache.turns, now);
 }
 
 /** How the policy stands to the edit. `begun`: its first wave has not passed. `away`: it has not begun, or is held for long, or has no pods. */
@@ -51,10 +51,10 @@ function standingOf(
   kept: () => ReadonlyMap<string, readonly SourceRef[]>,
   now: Millis,
 ): 'passed' | 'refused' | 'begun' | 'away' {
-  const { stableRevision, candidateRevision, revisions = [], quarantined = [], waves = [], phase, members } = status ?? {};
+  const { stableRevision, candidateRevision, revisions = [], quarantined = [], waves = [], phase, pods } = status ?? {};
   const sourcesOf = (revision: string | undefined) =>
     revisions.find(({ name }) => name === revision)?.sources as readonly SourceRef[] | undefined;
-  const hasPods = (members?.managed ?? 0) > 0;
+  const hasPods = (pods?.managed ?? 0) > 0;
   if (hasPods && has(sourcesOf(stableRevision))) return 'passed';
   if (has(sourcesOf(candidateRevision))) {
     if (waves[0]?.passedAt !== undefined) return 'passed';
@@ -87,7 +87,7 @@ function claim(
     turns.delete(key);
     turns.set(key, { uid, until: now + CLAIM_MS });
   }
-  for (const [key] of turns) if (turns.size > MOST_TURNS) turns.delete(key);
+  for (const [key] of turns) if (turns.size > MAX_TURNS) turns.delete(key);
   return null;
 }
 

@@ -9,7 +9,7 @@ type About = {
   readonly contents: readonly RevisionContent[];
   readonly progress: Progress | null;
   readonly selected: readonly Pod[];
-  /** The revisions that members run. */
+  /** The revisions that pods run. */
   readonly running: readonly Revision[];
 };
 
@@ -24,14 +24,14 @@ export function isReplacedNow(restartOn: RestartOn, { contents, progress, select
     },
     progress,
     running,
-    hasReleased: present.some(({ isReleased }) => isReleased),
+    hasReleased: present.some(({ isDetached }) => isDetached),
   });
 }
 
 /** The keys of a revision that apps read only as they start, as one value to compare. It has digests of Secrets, so it is never shown. */
 export function startReader({ keys = [], variables }: RestartOn, pods: readonly Pod[]): (content: RevisionContent) => string {
   const patterns = keys.map(testOf);
-  const variablesOf = openVariables(variables ? pods : []);
+  const variablesOf = createVariables(variables ? pods : []);
   return ({ sources, files }) => {
     const filesOf = Map.groupBy(files, ({ source }) => source);
     const starts = sources.flatMap((source) => {
@@ -49,7 +49,7 @@ export function startReader({ keys = [], variables }: RestartOn, pods: readonly 
 type KeyTest = (key: string) => boolean;
 
 /** Which keys of a source the pods take variables from. A pod may have thousands of variables, and a source thousands of keys: none is looked for in a list. */
-function openVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
+function createVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
   const keysOf = new Map<string, Set<string>>();
   const add = (object: string, key: string) => keysOf.set(object, (keysOf.get(object) ?? new Set()).add(key));
   // Pods of one workload share one list.

@@ -30,7 +30,7 @@ const exemption: Exemption = {
   at: AT,
   verdict: 'Trying',
   cause: 'NotStarted',
-  because: 'the pod did not start',
+  message: 'the pod did not start',
 };
 const without = (changes: Partial<Starter>) => aPod({ uid: 'web-2', name: 'web-2', isManaged: false, bornAt: AT + 3_000, ...changes });
 
@@ -48,7 +48,7 @@ type Given = {
 };
 const atRest: Progress = { ...beginning, stable: 'r1', outcome: 'Succeeded' };
 const decide = ({ pods = [], refused, before = [], now = AT, template = 'web-1a', handle = 'h1', isPinning = false, ...given }: Given) => {
-  const workloads = [{ template, pods, refused: refused === undefined ? null : { since: AT - 10_000, because: refused } }];
+  const workloads = [{ template, pods, refused: refused === undefined ? null : { since: AT - 10_000, message: refused } }];
   const progress = { ...atRest, ...given.progress };
   const source = { kind: 'present', revision: given.live ?? 'r1' } as const;
   const { exemptions, remove } = decideExemptions({ before, handle, workloads, isPinning, progress, source, now });

@@ -18,7 +18,7 @@ export type Exemption = {
   readonly verdict: 'Trying' | 'Proved' | 'Cleared';
   /** `Refused`: the API server took no managed pod. `NotStarted`: none started. `NoImage`: the image of the sidecar is not there. */
   readonly cause: 'Refused' | 'NotStarted' | 'NoImage';
-  readonly because: string;
+  readonly message: string;
 };
 
 /** A pod, as far as it tells whether the sidecar or the pin keeps it from its start. */
@@ -47,7 +47,7 @@ export type Starting = {
   readonly template: string;
   readonly pods: readonly Starter[];
   /** Why the API server takes no pod of the workload, and since when. Null where it does, or where neither the sidecar nor the pin can be the cause. */
-  readonly refused: { readonly since: Millis; readonly because: string } | null;
+  readonly refused: { readonly since: Millis; readonly message: string } | null;
 };
 
 export type Exempting = {
@@ -88,8 +88,8 @@ export function decideExemptions({ before, handle, workloads, now, ...known }: K
     const exemption = before.find((it) => it.template === workload.template && it.handle === handle && !isOver(it, now));
     const imageless = workload.pods.find(({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_MS);
     if (exemption?.verdict !== 'Proved' && imageless !== undefined) {
-      const because = `the pod did not start: ${imageless.noImage}`;
-      return keep({ template: workload.template, handle, at: now, verdict: 'Proved', cause: 'NoImage', because }, now + HEARD_MS);
+      const message = `the pod did not start: ${imageless.noImage}`;
+      return keep({ template: workload.template, handle, at: now, verdict: 'Proved', cause: 'NoImage', message }, now + HEARD_MS);
     }
     if (exemption !== undefined) return judge(exemption, workload, now);
     const suspicion = suspicionOf(workload, known, now);
@@ -123,7 +123,7 @@ function suspicionOf(
   { pods, refused }: Starting,
   { isPinning, progress, source }: Pick<Known, 'isPinning' | 'progress' | 'source'>,
   now: Millis,
-): Pick<Exemption, 'cause' | 'because'> | null {
+): Pick<Exemption, 'cause' | 'message'> | null {
   const managed = pods.filter(({ isManaged }) => isManaged);
   const live = source.kind === 'present' ? source.revision : null;
   // A pod without a pin reads the live objects. While others serve, no pod is given an edit that was refused.
@@ -131,12 +131,12 @@ function suspicionOf(
   // The API server may have learnt to refuse pins since others were made. Of the sidecar this is less likely than a quota that is full.
   const mayBeRefused = !isLiveRefused && (isPinning || managed.length === 0);
   if (refused !== null && now >= refused.since + REFUSAL_MS && mayBeRefused)
-    return { cause: 'Refused', because: `the pod was refused: ${refused.because}` };
+    return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // The revision may be why a pod does not start.
   if (progress.candidate !== null || isReturning(progress) || (isPinning && live !== progress.stable)) return null;
   const failed = managed.find(hasFailed);
-  return failed === undefined ? null : { cause: 'NotStarted', because: `the pod did not start: ${failed.trouble}` };
+  return failed === undefined ? null : { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
 }
 
 function judge(exemption: Exemption, { pods }: Starting, now: Millis): Exempting {

@@ -6,7 +6,7 @@ export const TOGETHER_MS: Millis = 60_000;
 /** For so long after an edit, the template that belongs to it may follow. */
 export const FOLLOWS_MS: Millis = 2_000;
 /** As many as status has room for (TEMPLATES_MAX in crds/template.ts). */
-export const MOST_TEMPLATES = 20;
+export const MAX_TEMPLATES = 20;
 /** For so long at most, a controller may take to look at its workload. */
 const CONTROLLER_MS: Millis = 30_000;
 /** The API server tells the age of a template in whole seconds. No event tells every policy that a controller has looked. */
@@ -17,15 +17,15 @@ export function isNewTemplate({ until, changedAt }: Pick<Newest, 'until' | 'chan
   return now < Math.max(until, changedAt + TOGETHER_MS);
 }
 
-/** The template that the workload had when the last pass looked, with its revision. */
+/** The template that the workload had when the last reconcile looked, with its revision. */
 export function lastTemplate({ templates }: Progress, owner: string): Belonging | undefined {
   return templates.find((it) => it.owner === owner && it.isOvertaken !== true);
 }
 
-/** Templates that no pass has looked at yet. */
+/** Templates that no reconcile has looked at yet. */
 export function unknownTemplates({ newest, progress, now }: Pick<Snapshot, 'newest' | 'progress' | 'now'>): readonly Newest[] {
-  // With more workloads than there is room for, each one would push out another, which would then be new again, without an end.
-  const followed = newest.filter((it) => isNewTemplate(it, now)).slice(0, MOST_TEMPLATES);
+  // With more workloads than there is budget for, each one would push out another, which would then be new again, without an end.
+  const followed = newest.filter((it) => isNewTemplate(it, now)).slice(0, MAX_TEMPLATES);
   return followed.filter(({ owner, spec }) => lastTemplate(progress, owner)?.spec !== spec);
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { aPolicy } from '../../test/fleet/index.ts';
 import { observeEdits } from './observe-edits.ts';
 import { beginning, type Progress } from './progress.ts';
-import type { Member, Pin, Situation } from './situation.ts';
+import type { TargetPod, Pin, Situation } from './situation.ts';
 
 const MINUTE = 60_000;
 const EDITED = 10 * MINUTE;
@@ -17,7 +17,7 @@ function pod(
   name: string,
   minute: number,
   { ready = true, ...pin }: Partial<Pin> & { readonly ready?: boolean; readonly lostAt?: number } = {},
-): Member {
+): TargetPod {
   const at = minute * MINUTE;
   const { lostAt, ...rest } = pin;
   const readyAt = ready ? at : null;
@@ -50,7 +50,7 @@ function pod(
   };
 }
 
-function look(before: Progress, revision: string, minute: number, fleet: readonly Member[] = []): Progress {
+function look(before: Progress, revision: string, minute: number, fleet: readonly TargetPod[] = []): Progress {
   const owner = {
     name: 'Deployment web',
     wanted: fleet.length,
@@ -58,8 +58,8 @@ function look(before: Progress, revision: string, minute: number, fleet: readonl
     surge: 1,
     unavailable: 0,
     firstOrdinal: null,
-    released: [],
-    releasedReady: 0,
+    detached: [],
+    detachedReady: 0,
     stuck: null,
   };
   const situation = {
@@ -78,14 +78,14 @@ function look(before: Progress, revision: string, minute: number, fleet: readonl
 }
 
 /** What became of an edit at minute 10. */
-function editSeenBy(fleet: readonly Member[], minute: number) {
+function editSeenBy(fleet: readonly TargetPod[], minute: number) {
   const edited = look(look(beginning, 'r1', 0), 'r2', EDITED / MINUTE);
   const edit = look(edited, 'r2', minute, fleet).edits.at(-1);
-  return [edit?.pods, edit?.ready, edit?.wave, edit?.because];
+  return [edit?.pods, edit?.ready, edit?.wave, edit?.message];
 }
 
 const old = [pod('old-1', 1), pod('old-2', 1), pod('old-3', 1)];
-const config = { cause: 'config', because: 'no such key' } as const;
+const config = { cause: 'config', message: 'no such key' } as const;
 
 test('where no pod started on the edit, nothing is known of it', () => {
   assert.deepEqual(editSeenBy(old, 20), [0, 0, null, null]);
@@ -95,9 +95,9 @@ test('pods that started on it and are Ready speak for it', () => {
   assert.deepEqual(editSeenBy([...old, pod('new', 11)], 20), [1, 1, null, null]);
 });
 
-test('the first pod fails on it, and others are well: the canary would have stopped it', () => {
-  const because = 'new failed on r2: no such key; 3 of 3 pods on stable are well';
-  assert.deepEqual(editSeenBy([...old, pod('new', 11, { ready: false, trouble: config })], 12), [1, 0, 1, because]);
+test('the first pod fails on it, and others are healthy: the canary would have stopped it', () => {
+  const message = 'new failed on r2: no such key; 3 of 3 pods on stable are healthy';
+  assert.deepEqual(editSeenBy([...old, pod('new', 11, { ready: false, trouble: config })], 12), [1, 0, 1, message]);
 });
 
 test('a pod that was well for longer than the first bake would have failed in the second wave', () => {
@@ -106,14 +106,14 @@ test('a pod that was well for longer than the first bake would have failed in th
 });
 
 test('what fails after all bakes no wave would have stopped', () => {
-  const [, , wave, because] = editSeenBy([...old, pod('new', 11, { ready: false, lostAt: 30 })], 40);
+  const [, , wave, message] = editSeenBy([...old, pod('new', 11, { ready: false, lostAt: 30 })], 40);
   assert.equal(wave, null);
-  assert.match(String(because), /it failed after 19m, when all waves had passed$/);
+  assert.match(String(message), /it failed after 19m, when all waves had passed$/);
 });
 
-test('where pods on the content before are ill, too, the edit is not blamed', () => {
-  const ill = [1, 2, 3].map((n) => pod(`old-${n}`, 1, { ready: false, lostAt: 11 }));
-  assert.deepEqual(editSeenBy([...ill, pod('new', 11, { ready: false, lostAt: 12 })], 20), [1, 0, null, null]);
+test('where pods on the content before are unhealthy, too, the edit is not blamed', () => {
+  const unhealthy = [1, 2, 3].map((n) => pod(`old-${n}`, 1, { ready: false, lostAt: 11 }));
+  assert.deepEqual(editSeenBy([...unhealthy, pod('new', 11, { ready: false, lostAt: 12 })], 20), [1, 0, null, null]);
 });
 
 test('records last for 30 days, and the present content for longer', () => {

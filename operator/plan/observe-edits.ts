@@ -5,11 +5,11 @@ import { weighFailures } from './pods/evidence.ts';
 import { reach } from './pods/limits.ts';
 import { isSince } from './pods/state.ts';
 import { beginning, type ObservedEdit } from './progress.ts';
-import type { Member, Millis, Plan, Policy, Progress, Situation, Snapshot } from './situation.ts';
+import type { TargetPod, Millis, Plan, Policy, Progress, Situation, Snapshot } from './situation.ts';
 import { earliest, inWords } from './words.ts';
 
 const KEPT_MS: Millis = 30 * 24 * 3_600_000;
-export const MOST_EDITS = 30;
+export const MAX_EDITS = 30;
 
 /** What pods had before the edit, whatever that was. */
 const BEFORE = 'before';
@@ -21,7 +21,7 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
   const edits = isNews
     ? [
         ...before.edits,
-        { revision: source.revision, at: now, isFirst: present === undefined, pods: 0, ready: 0, wave: null, because: null },
+        { revision: source.revision, at: now, isFirst: present === undefined, pods: 0, ready: 0, wave: null, message: null },
       ]
     : before.edits;
   const last = edits.at(-1);
@@ -30,7 +30,7 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
   return {
     progress: {
       ...before,
-      edits: [...edits.slice(0, -1).filter(({ at }) => at > now - KEPT_MS), ...(judged === null ? [] : [judged.edit])].slice(-MOST_EDITS),
+      edits: [...edits.slice(0, -1).filter(({ at }) => at > now - KEPT_MS), ...(judged === null ? [] : [judged.edit])].slice(-MAX_EDITS),
       phase: 'Healthy',
       reasons: [{ reason: 'Observing' }],
     },
@@ -46,12 +46,12 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
 /** Judged as the canary of a rollout would be: by the pods that started on the edit, beside those that started before it. */
 function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: ObservedEdit; readonly wakeAt: Millis | null } {
   const { revision, at } = edit;
-  const isOn = ({ pin }: Member) => pin?.begunAt != null && isSince(pin.begunAt, at);
+  const isOn = ({ pin }: TargetPod) => pin?.begunAt != null && isSince(pin.begunAt, at);
   const fleet = situation.fleet.map(
-    (member): Member => ({
-      ...member,
+    (pod): TargetPod => ({
+      ...pod,
       managed: true,
-      running: { revision: isOn(member) ? revision : BEFORE, at: member.bornAt, proof: 'Booted' },
+      running: { revision: isOn(pod) ? revision : BEFORE, at: pod.bornAt, proof: 'Booted' },
     }),
   );
   const progress: Progress = { ...beginning, rollout: 1, stable: BEFORE, candidate: revision, startedAt: at };
@@ -59,7 +59,7 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
   const answers = fleet
     .filter(isOn)
     .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))
-    .map((member) => ({ member, answer: answerOf(snapshot, member, revision) }));
+    .map((pod) => ({ pod, answer: answerOf(snapshot, pod, revision) }));
   const isReady = ({ answer }: Answered) => answer.kind === 'applied';
   const counted = {
     ...edit,
@@ -69,29 +69,29 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
   const wakeAt = earliest(answers.map(({ answer }) => (answer.kind === 'awaited' ? answer.until : null)));
   const first = answers.findIndex(({ answer }) => answer.kind === 'failed');
   const failed = answers[first];
-  if (edit.because !== null || failed === undefined) return { edit: counted, wakeAt };
+  if (edit.message !== null || failed === undefined) return { edit: counted, wakeAt };
   const evidence = weighFailures(snapshot, answers);
   switch (evidence.kind) {
     case 'undecided':
       return { edit: counted, wakeAt };
     case 'alone':
-      return { edit: { ...counted, because: 'pods failed on it, and none on the content before is left to compare them with' }, wakeAt };
+      return { edit: { ...counted, message: 'pods failed on it, and none on the content before is left to compare them with' }, wakeAt };
     case 'refuse': {
-      const lastedMs = lastedFor(failed.member, situation.now);
+      const lastedMs = lastedFor(failed.pod, situation.now);
       const wave = waveThatStops(situation.policy, { size: fleet.length, well: answers.slice(0, first).filter(isReady).length, lastedMs });
       const late = wave === null ? `; it failed after ${inWords(lastedMs)}, when all waves had passed` : '';
-      return { edit: { ...counted, wave, because: `${evidence.failure.because}${late}` }, wakeAt };
+      return { edit: { ...counted, wave, message: `${evidence.failure.message}${late}` }, wakeAt };
     }
   }
 }
 
 /** For how long the pod was Ready before it failed. */
-function lastedFor({ pin, unreadySince }: Member, now: Millis): Millis {
+function lastedFor({ pin, unreadySince }: TargetPod, now: Millis): Millis {
   const readyAt = pin?.firstReadyAt ?? null;
   return readyAt === null ? 0 : Math.max(0, (unreadySince ?? now) - readyAt);
 }
 
-/** The first wave, from 1, that reaches beyond the pods that are well and bakes until the failure; null where all would have passed. */
+/** The first wave, from 1, that reaches beyond the pods that are healthy and bakes until the failure; null where all would have passed. */
 function waveThatStops(
   { waves }: Policy,
   seen: { readonly size: number; readonly well: number; readonly lastedMs: Millis },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { aFleet, aPolicy, apply, askedMembers, change, type Fleet, join, refuse } from '../../test/fleet/index.ts';
+import { aFleet, aPolicy, apply, askedPods, change, type Fleet, join, refuse } from '../../test/fleet/index.ts';
 import { isNews } from './pods/state.ts';
 import { plan } from './plan.ts';
 import { allowedUnavailable, reach } from './pods/limits.ts';
@@ -22,7 +22,7 @@ const policy: fc.Arbitrary<Policy> = fc
   })
   .map(({ waves, ...rest }) => aPolicy({ ...rest, waves: [...waves, { upTo: '100%', bakeMs: 30_000, approval: false, spread: null }] }));
 
-/** What happens to a member, or to all: each is harmless in any order. */
+/** What happens to a pod, or to all: each is harmless in any order. */
 const happening = fc.record({
   verb: fc.constantFrom('pass', 'apply', 'refuse', 'unready', 'ready', 'away', 'back', 'restart', 'join', 'edit', 'leader', 'tick'),
   n: fc.integer({ min: 1, max: 8 }),
@@ -39,13 +39,13 @@ const situation: fc.Arbitrary<Situation> = fc
     return fleet.situation();
   });
 
-test('the same situation gives the same plan, in whatever order its members are listed', () => {
+test('the same situation gives the same plan, in whatever order its pods are listed', () => {
   fc.assert(
     fc.property(situation, fc.infiniteStream(fc.nat()), (given, luck) => {
       const shuffled = given.fleet
-        .map((member) => ({ member, rank: luck.next().value ?? 0 }))
+        .map((pod) => ({ pod, rank: luck.next().value ?? 0 }))
         .toSorted((a, b) => a.rank - b.rank)
-        .map(({ member }) => member);
+        .map(({ pod }) => pod);
       assert.deepEqual(plan({ ...given, fleet: shuffled }), plan(given));
       assert.deepEqual(plan({ ...given, fleet: given.fleet.toReversed() }), plan(structuredClone(given)));
     }),
@@ -57,7 +57,7 @@ test('a policy that is paused, or whose source is held, asks nobody new', () => 
     fc.property(situation, fc.boolean(), (given, isPaused) => {
       const held: Situation = isPaused
         ? { ...given, policy: { ...given.policy, paused: true } }
-        : { ...given, source: { kind: 'held', reason: 'SourceMissing', because: 'it is gone' } };
+        : { ...given, source: { kind: 'held', reason: 'SourceMissing', message: 'it is gone' } };
       const { progress } = plan(held);
       assert.deepEqual(newlyAsked(held), []);
       assert.ok(progress.candidate === null || progress.candidate === given.progress?.candidate, 'and starts nothing');
@@ -88,7 +88,7 @@ test('nobody is newly asked beyond the open wave, nor while more than maxUnavail
   );
 });
 
-test('when every member answers, every rollout ends', () => {
+test('when every pod answers, every rollout ends', () => {
   fc.assert(
     fc.property(policy, fc.integer({ min: 1, max: 12 }), fc.boolean(), (given, size, isGood) => {
       const fleet = aFleet(size, given);
@@ -97,13 +97,13 @@ test('when every member answers, every rollout ends', () => {
       fleet.source = { kind: 'present', revision: 'r2' };
       answer(fleet, (revision) => isGood || revision === 'r1');
       assert.equal(fleet.progress?.outcome, isGood ? 'Succeeded' : 'RolledBack');
-      const everywhere = [...fleet.members.values()].map(({ running }) => running?.revision);
+      const everywhere = [...fleet.scriptedPods.values()].map(({ running }) => running?.revision);
       assert.deepEqual([...new Set(everywhere)], [isGood ? 'r2' : 'r1']);
     }),
   );
 });
 
-test('a revision that every member refuses reaches only the canary', () => {
+test('a revision that every pod refuses reaches only the canary', () => {
   fc.assert(
     fc.property(policy, fc.integer({ min: 1, max: 12 }), (given, size) => {
       const fleet = aFleet(size, given);
@@ -116,14 +116,14 @@ test('a revision that every member refuses reaches only the canary', () => {
   );
 });
 
-/** Members to which the candidate is news, by uid. */
+/** Pods to which the candidate is news, by uid. */
 function newlyAsked(given: Situation): readonly string[] {
   const { progress, assignments } = plan(given);
-  const members = new Map(given.fleet.map((member) => [member.uid, member]));
+  const pods = new Map(given.fleet.map((pod) => [pod.uid, pod]));
   return assignments.flatMap((assignment) => {
-    const member = members.get(assignment.uid);
-    const holds = [member?.running?.revision, member?.asked?.revision, member?.refused?.revision].includes(assignment.revision);
-    return member && assignment.revision === progress.candidate && !holds && isNews(member, assignment) ? [member.uid] : [];
+    const pod = pods.get(assignment.uid);
+    const holds = [pod?.running?.revision, pod?.asked?.revision, pod?.refused?.revision].includes(assignment.revision);
+    return pod && assignment.revision === progress.candidate && !holds && isNews(pod, assignment) ? [pod.uid] : [];
   });
 }
 
@@ -131,10 +131,10 @@ function newlyAsked(given: Situation): readonly string[] {
 function answer(fleet: Fleet, takes: (revision: string) => boolean): ReadonlySet<string> {
   const touched = new Set<string>();
   for (let i = 0; i < 80; i++) {
-    for (const { member, revision } of fleet.reconcile().news) if (revision === 'r2') touched.add(member);
-    for (const member of askedMembers(fleet)) {
-      if (takes(member.asked?.revision ?? '')) apply(fleet, member);
-      else refuse(fleet, member, 'unknown key');
+    for (const { pod, revision } of fleet.reconcile().news) if (revision === 'r2') touched.add(pod);
+    for (const pod of askedPods(fleet)) {
+      if (takes(pod.asked?.revision ?? '')) apply(fleet, pod);
+      else refuse(fleet, pod, 'unknown key');
     }
     fleet.now += 30_000;
   }
@@ -143,14 +143,14 @@ function answer(fleet: Fleet, takes: (revision: string) => boolean): ReadonlySet
 
 function happen(fleet: Fleet, { verb, n }: Happening): void {
   const name = `pod-${n}`;
-  const member = askedMembers(fleet).find((it) => it.name === name);
+  const pod = askedPods(fleet).find((it) => it.name === name);
   switch (verb) {
     case 'pass':
       return void fleet.reconcile();
     case 'apply':
-      return member && apply(fleet, member);
+      return pod && apply(fleet, pod);
     case 'refuse':
-      return member && refuse(fleet, member, 'unknown key');
+      return pod && refuse(fleet, pod, 'unknown key');
     case 'unready':
     case 'ready':
       return change(fleet, name, { ready: verb === 'ready' });
@@ -161,7 +161,7 @@ function happen(fleet: Fleet, { verb, n }: Happening): void {
     case 'restart':
       return change(fleet, name, { startedAt: [fleet.now] });
     case 'join':
-      return fleet.members.has(name) ? undefined : join(fleet, name);
+      return fleet.scriptedPods.has(name) ? undefined : join(fleet, name);
     case 'edit':
       fleet.source = { kind: 'present', revision: `r${n}` };
       return;

@@ -1,6 +1,6 @@
 import { assign } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
-import { isNews, nextTryAt, patience } from './pods/state.ts';
+import { isNews, nextTryAt, timeoutMs } from './pods/state.ts';
 import { isReturning } from './progress.ts';
 import { observeEdits } from './observe-edits.ts';
 import { replaceAllLeaving, replaceAllUnpinned } from './replace/all-pods.ts';
@@ -14,7 +14,7 @@ import { rest } from './steps/rest.ts';
 import { awaitReturn, reconsider } from './steps/await-return.ts';
 import { followSources } from './steps/start.ts';
 import { proveReleases } from './steps/prove-release.ts';
-import { hearVerb } from './steps/actions.ts';
+import { acknowledgeAction } from './steps/actions.ts';
 import { warnOfLiveRefusal } from './steps/live-refusal.ts';
 import { rollForward } from './steps/wave.ts';
 import { type View, viewOf } from './view.ts';
@@ -26,7 +26,7 @@ const LOOK_AGAIN_MS: Millis = 30_000;
 
 /**
  * Decides what every pod should run, and when to look again. Pure: the same situation always gives the same plan.
- * A pass opens at most one wave.
+ * A reconcile opens at most one wave.
  */
 export function plan(situation: Situation): Plan {
   return proveReleases(situation, planRollout(situation));
@@ -65,13 +65,13 @@ function planRollout(situation: Situation): Plan {
   return { ...last, progress: warnOfLiveRefusal(situation, last.progress) };
 }
 
-/** Moves the rollout by at most one step: first what a person asked for, then what the sources and templates say, then what the members answered. */
+/** Moves the rollout by at most one step: first what a person asked for, then what the sources and templates say, then what the pods answered. */
 function advance(situation: Situation, view: View): Step & Pick<Plan, 'answer'> {
   const { now, progress: before } = view;
-  const heard = hearVerb(view);
-  if (heard !== before) return { progress: heard, wakeAt: now, answer: null };
+  const acknowledged = acknowledgeAction(view);
+  if (acknowledged !== before) return { progress: acknowledged, wakeAt: now, answer: null };
   const { progress: taken, answer } = takeRequest(view);
-  // A new rollout knows no templates. Without them, this pass would give a release's config to a pod of an older template.
+  // A new rollout knows no templates. Without them, this reconcile would give a release's config to a pod of an older template.
   if (taken.rollout !== before.rollout) return { progress: followTemplates({ ...view, progress: taken }), wakeAt: now, answer };
   if (taken !== before) return { progress: taken, wakeAt: now, answer };
   const followed = followTemplates({ ...view, progress: followSources(view) });
@@ -92,7 +92,7 @@ function move(view: View): Step {
   return rest(view);
 }
 
-/** To remember another template is no step. If status has no room for it, every pass would remember it again, and no pass would get any further. */
+/** To remember another template is no step. If status has no room for it, every reconcile would remember it again, and no reconcile would get any further. */
 function isStep(before: Progress, after: Progress): boolean {
   return Object.entries(after).some(([field, value]) => field !== 'templates' && value !== before[field as keyof Progress]);
 }
@@ -109,19 +109,19 @@ function readAgainAt({ source, now }: View): Millis | null {
   }
 }
 
-/** When a member that refused stable may be asked again. */
+/** When a pod that refused stable may be asked again. */
 function nextRetryAt({ fleet, now, progress }: View): Millis | null {
-  const times = fleet.map((member) => (member.refused?.revision === progress.stable ? nextTryAt(progress, member) : null));
+  const times = fleet.map((pod) => (pod.refused?.revision === progress.stable ? nextTryAt(progress, pod) : null));
   return earliest(times.filter((time) => time !== null && time > now));
 }
 
-/** When a member that was asked has been silent for too long. Nothing else would tell us. */
+/** When a pod that was asked has been silent for too long. Nothing else would tell us. */
 function nextSilenceAt({ fleet, policy, now }: View, assignments: readonly Assignment[]): Millis | null {
   const assigned = new Map(assignments.map((assignment) => [assignment.uid, assignment]));
-  const times = fleet.flatMap((member) => {
-    const assignment = assigned.get(member.uid);
-    if (assignment !== undefined && member.link.kind === 'connected' && isNews(member, assignment)) return [now + patience(policy)];
-    return member.asked === null ? [] : [member.asked.at + patience(policy)];
+  const times = fleet.flatMap((pod) => {
+    const assignment = assigned.get(pod.uid);
+    if (assignment !== undefined && pod.link.kind === 'connected' && isNews(pod, assignment)) return [now + timeoutMs(policy)];
+    return pod.asked === null ? [] : [pod.asked.at + timeoutMs(policy)];
   });
   return earliest(times.filter((time) => time > now));
 }

@@ -1,12 +1,12 @@
 import type { Attempt, Millis, Revision, Uid } from './policy.ts';
 
-export type Member = {
+export type TargetPod = {
   readonly uid: Uid;
   readonly name: string;
   readonly bornAt: Millis;
   /** The pod has our sidecar. Pods without one are counted and named, never waited for. */
   readonly managed: boolean;
-  /** Booting: the app has not started yet. The member does not count in shares. */
+  /** Booting: the app has not started yet. The pod does not count in shares. */
   readonly phase: 'booting' | 'running';
   /** Every app container is ready. Our own sidecar does not count. */
   readonly ready: boolean;
@@ -21,7 +21,7 @@ export type Member = {
   /** The node labels that some wave's `spread` names. No others are read: without `spread` this is empty. */
   readonly topology: Readonly<Record<string, string>>;
   readonly link: Link;
-  /** The revision of the member's files, as the sidecar reported it to this leader. `other`: neither the candidate nor stable. */
+  /** The revision of the pod's files, as the sidecar reported it to this leader. `other`: neither the candidate nor stable. */
   readonly running: Running | null;
   readonly asked: Asked | null;
   readonly refused: Refused | null;
@@ -61,7 +61,7 @@ export type Pin = {
   /** Why the API server refused to have the pod replaced. Null where it did not refuse, or nobody tried. */
   readonly unreplaced: string | null;
   /** Why the pod does not run. `ended`: a container ended. `config`: one cannot start. `outside`: the pod's config cannot be the cause. */
-  readonly trouble: { readonly cause: 'ended' | 'config' | 'outside'; readonly because: string } | null;
+  readonly trouble: { readonly cause: 'ended' | 'config' | 'outside'; readonly message: string } | null;
 };
 
 /** `unreported`: this leader has not heard from the sidecar since it took the Lease. */
@@ -74,17 +74,17 @@ export type Running = {
   readonly proof: 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
 };
 
-/** The assignment that the member has not answered yet. */
+/** The assignment that the pod has not answered yet. */
 export type Asked = { readonly revision: Revision; readonly attempt: Attempt; readonly at: Millis };
 
 export type Refused = {
   readonly revision: Revision;
   readonly attempt: Attempt;
   readonly at: Millis;
-  readonly because: string;
+  readonly message: string;
   /** When this leader asked for that attempt. Absent where an earlier leader did. */
   readonly askedAt?: Millis;
 };
 
-/** A member that is replaced, where others reload. */
-export type Pod = Member & { readonly pin: Pin };
+/** A pod that is replaced, where others reload. */
+export type Pod = TargetPod & { readonly pin: Pin };

@@ -11,15 +11,15 @@ export type Millis = number;
 export type Policy = {
   /** How far each wave reaches, counting the waves before it. */
   readonly waves: readonly Wave[];
-  /** For one try of one member; the operator allows `ANSWER_MS` more for the answer's way. */
+  /** For one try of one pod; the operator allows `ANSWER_MS` more for the answer's way. */
   readonly timeoutMs: Millis;
   /** Tries after the first. */
   readonly retries: number;
   /** How often an app's container may start again between its ack and the end of the bake. */
   readonly restarts: number;
-  /** How many members may be in the middle of a reload, or have stopped being Ready since the rollout began, at the same time. */
+  /** How many pods may be in the middle of a reload, or have stopped being Ready since the rollout began, at the same time. */
   readonly maxUnavailable: Share;
-  /** Members that may fail before the rollout does. */
+  /** Pods that may fail before the rollout does. */
   readonly maxFailures: Share;
   readonly paused: boolean;
   readonly trigger: Trigger;
@@ -43,7 +43,7 @@ export type Trigger = {
   readonly renewalIntervalMs: Millis;
 };
 
-/** `approval`: it opens only when a person has approved it. `spread`: a label of nodes; its values take turns in the order of members. */
+/** `approval`: it opens only when a person has approved it. `spread`: a label of nodes; its values take turns in the order of pods. */
 export type Wave = { readonly upTo: Share; readonly bakeMs: Millis; readonly approval: boolean; readonly spread: string | null };
 
 /** A count of pods, or a share of the fleet. */
@@ -59,7 +59,7 @@ export type Gate =
       readonly failures: number;
       readonly noData: 'Pause' | 'Fail' | 'Pass';
       readonly dryRun: boolean;
-      /** The query names {{control}}: without any member on stable there is nothing to compare with. */
+      /** The query names {{control}}: without any pod on stable there is nothing to compare with. */
       readonly comparesControl: boolean;
     }
   | { readonly kind: 'answers'; readonly name: string; readonly failures: number }

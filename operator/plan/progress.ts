@@ -14,7 +14,7 @@ export type Progress = {
   /** The open wave, from 0. */
   readonly wave: number;
   readonly startedAt: Millis | null;
-  /** When the open wave's last member had applied and was Ready; the operator's clock, recorded once per wave. */
+  /** When the open wave's last pod had applied and was Ready; the operator's clock, recorded once per wave. */
   readonly bakeStartedAt: Millis | null;
   /** Waves that were opened, with their times; the Reload's record is made of it. */
   readonly waves: readonly WaveRecord[];
@@ -23,14 +23,14 @@ export type Progress = {
   readonly startedBy: Start | null;
   /** The last step forward, or the end of the last hold. The deadline counts from here. */
   readonly progressedAt: Millis | null;
-  /** When pods began to be compared by replacing two of them, since none was left on stable. Null where none are. See members/evidence.ts. */
+  /** When pods began to be compared by replacing two of them, since none was left on stable. Null where none are. See pods/evidence.ts. */
   readonly trialStartedAt: Millis | null;
   /** Why a gate failed, where `onFailure: Pause` leaves the decision to a person. */
   readonly failed: Failure | null;
-  /** Failures of members that a person passed over by `promote`. */
+  /** Failures of pods that a person passed over by `promote`. */
   readonly forgiven: number;
-  /** The verbs that were read from the rollout's Reload, one of each at most. */
-  readonly heard: readonly Heard[];
+  /** The actions that were read from the rollout's Reload, one of each at most. */
+  readonly heard: readonly Acknowledged[];
   /** The sources' revision when a person went to another one. It is passed over until the sources change. */
   readonly undone: Revision | null;
   /** Which revision each template's pods run, the newest template first. A template with the candidate came together with it: a release. */
@@ -43,14 +43,14 @@ export type Progress = {
   readonly edits: readonly ObservedEdit[];
   /** The name of the last request that was taken up. It is not taken up again. */
   readonly request: string | null;
-  /** How the last rollout ended; null while it runs, and while its members return to stable. */
+  /** How the last rollout ended; null while it runs, and while its pods return to stable. */
   readonly outcome: Outcome | null;
   readonly phase: 'Healthy' | 'Progressing' | 'Paused' | 'Degraded';
   /** Why this phase, the most important reason first. */
   readonly reasons: readonly Reason[];
 };
 
-/** `isFirst`: no edit, but what the sources said as observing began. `wave`: the one that would have stopped it, from 1. `because`: why pods failed on it. */
+/** `isFirst`: no edit, but what the sources said as observing began. `wave`: the one that would have stopped it, from 1. `message`: why pods failed on it. */
 export type ObservedEdit = {
   readonly revision: Revision;
   readonly at: Millis;
@@ -59,7 +59,7 @@ export type ObservedEdit = {
   readonly pods: number;
   readonly ready: number;
   readonly wave: number | null;
-  readonly because: string | null;
+  readonly message: string | null;
 };
 
 /** The revision belongs to that template. */
@@ -74,7 +74,7 @@ export type Belonging = {
 
 /**
  * `Proving`: the new pods wait for the first one. `Failed`: they wait until the release is undone. `Passed`: none waits. `since`: when that began. `readyAt`: when the
- * first pod was Ready. `revision`: the config of the new pods. `because`: why it failed, or why no pod waited.
+ * first pod was Ready. `revision`: the config of the new pods. `message`: why it failed, or why no pod waited.
  */
 export type ProvenRelease = {
   readonly owner: string;
@@ -84,7 +84,7 @@ export type ProvenRelease = {
   readonly revision: Revision | null;
   readonly since: Millis;
   readonly readyAt: Millis | null;
-  readonly because: string | null;
+  readonly message: string | null;
 };
 
 /** `at`: when pods began to be replaced for that content. Null where it was there when the policy first saw the object. */
@@ -95,7 +95,7 @@ export type Said = { readonly by: string; readonly reason: string | null };
 
 /**
  * `Renewal`: a machine renewed a source, such as a certificate. It needs no window and no approval.
- * `SecondTry`: the first try proved nothing, since pods on stable were ill, too, or the edit may have waited for a renewal.
+ * `SecondTry`: the first try proved nothing, since pods on stable were unhealthy, too, or the edit may have waited for a renewal.
  * `Retry` and `Undo`: a person asked for the rollout, so that it needs no window.
  * `Rollback`: a workload went back to an older template; `by` is the workload, `reason` the template.
  */
@@ -103,26 +103,26 @@ export type Start = { readonly kind: 'Edit' | 'Renewal' | 'SecondTry' } | ({ rea
 
 export type Outcome = 'Succeeded' | 'RolledBack' | 'RollbackFailed' | 'Superseded' | 'Aborted';
 
-/** `members`: how many the wave reached. */
+/** `pods`: how many the wave reached. */
 export type WaveRecord = {
   readonly upTo: Share;
   readonly openedAt: Millis;
   readonly passedAt: Millis | null;
-  readonly members: number;
+  readonly pods: number;
   readonly approvedBy: string | null;
 };
 
-/** A verb, and what came of it. */
-export type Heard = Said & {
+/** An action, and what came of it. */
+export type Acknowledged = Said & {
   readonly verb: 'abort' | 'pause' | 'promote' | 'approve';
   /** Of promote and approve. */
   readonly wave: number | null;
   readonly at: Millis;
-  /** Why the verb was refused; null where it was taken up. A refused verb is not looked at again until it changes. */
+  /** Why the action was refused; null where it was taken up. A refused action is not looked at again until it changes. */
   readonly refused: string | null;
 };
 
-/** The revision failed a gate. No member is assigned it again while its content stays the same. */
+/** The revision failed a gate. No pod is assigned it again while its content stays the same. */
 export type Quarantined = Failure & {
   readonly revision: Revision;
   readonly at: Millis;
@@ -183,12 +183,12 @@ export function openedWaves({ waves, wave }: Progress): number {
   return waves.length === 0 ? 0 : wave + 1;
 }
 
-/** The rollout failed, and its members are still on their way back to stable. */
+/** The rollout failed, and its pods are still on their way back to stable. */
 export function isReturning({ candidate, stable, rollout, outcome }: Progress): boolean {
   return candidate === null && stable !== null && rollout > 0 && outcome === null;
 }
 
-/** The last rollout did not succeed: members go back to stable, or went back since. */
+/** The last rollout did not succeed: pods go back to stable, or went back since. */
 export function isGoingBack({ rollout, candidate, outcome }: Progress): boolean {
   return candidate === null && outcome !== 'Succeeded' && rollout > 0;
 }

@@ -29,7 +29,7 @@ type Entry<Field extends keyof Details> = {
  * add it here.
  */
 const REASONS = {
-  // All is well.
+  // All is healthy.
   UpToDate: reason(['revision'], ({ revision }) => `${revision} is stable, and is what the sources say`),
   Succeeded: reason(['revision'], ({ revision }) => `${revision} passed its last gate`),
   Adopted: reason(['revision'], ({ revision }) => `the sources say ${revision}, and no pod is known to run anything else`),
@@ -47,18 +47,18 @@ const REASONS = {
 
   // It waits for the fleet, or for time to pass.
   AwaitingSources: reason([], () => 'waiting for the sources'),
-  AwaitingReports: reason([], () => 'waiting for the members to report to this leader'),
+  AwaitingReports: reason([], () => 'waiting for the pods to report to this leader'),
   AwaitingMembers: reason(
     ['revision', 'wave', 'waves'],
-    ({ revision, ...wave }) => `waiting for the members of ${sayWave(wave)} to run ${revision}`,
+    ({ revision, ...wave }) => `waiting for the pods of ${sayWave(wave)} to run ${revision}`,
   ),
-  NoMembers: reason([], () => 'waiting for members: there are none'),
+  NoMembers: reason([], () => 'waiting for pods: there are none'),
   Unmanaged: reason([], () => 'none of the pods takes part: kubectl reload doctor, with the name of a pod, says why'),
   NoMemberReady: reason([], () => 'waiting: no pod is both connected and Ready'),
   Baking: reason(
     ['revision', 'wave', 'waves', 'names'],
     ({ revision, names, ...wave }) =>
-      `${sayWave(wave)} bakes: its members run ${revision} and are Ready${names.length > 0 ? `, and these gates have to hold: ${names.join(', ')}` : ''}`,
+      `${sayWave(wave)} bakes: its pods run ${revision} and are Ready${names.length > 0 ? `, and these gates have to hold: ${names.join(', ')}` : ''}`,
   ),
   MemberRestarting: reason(['wave', 'waves', 'text'], ({ text, ...wave }) => `${sayWave(wave)} bakes: ${text}`),
   MembersNotReady: reason(
@@ -92,7 +92,7 @@ const REASONS = {
   ReleaseUnheld: reason(['text'], ({ text }) => `releases: Canary holds no pods: ${text}`),
   AwaitingStablePods: reason(
     ['revision'],
-    ({ revision }) => `${revision} is tried once more when the pods on stable have been well for a while`,
+    ({ revision }) => `${revision} is tried once more when the pods on stable have been healthy for a while`,
   ),
   ComparingPods: reason(
     ['revision', 'text'],
@@ -181,7 +181,7 @@ const REASONS = {
   // The way back to stable.
   SourcesWentBack: reason(['revision'], ({ revision }) => `the sources went back to ${revision}, which is stable`),
   SourcesFailedBefore: reason(['revision'], ({ revision }) => `the sources went on to ${revision}, which failed before`),
-  GoingBack: reason(['revision'], ({ revision }) => `its members go back to ${revision}, which is stable`),
+  GoingBack: reason(['revision'], ({ revision }) => `its pods go back to ${revision}, which is stable`),
   MembersNotBack: reason(['revision', 'text'], ({ revision, text }) => `these are not back on ${revision}: ${text}`),
 
   // Why a revision failed: `text` says what was seen then.
@@ -241,7 +241,7 @@ export function isByPerson(reason: string): boolean {
 }
 
 /** What was seen as a revision failed. A record of the past keeps its words, as an Event does. */
-export type Failure = { readonly reason: FailureCode; readonly because: string };
+export type Failure = { readonly reason: FailureCode; readonly message: string };
 
 /** What holds all that the sources say, until a person mends it. */
 export type SourceFault =
@@ -317,7 +317,7 @@ function sayWave({ wave, waves }: Pick<Details, 'wave' | 'waves'>): string {
   return `wave ${wave} of ${waves}`;
 }
 
-/** Three of them at most: how many there are would tick, and is in `status.members`. */
+/** Three of them at most: how many there are would tick, and is in `status.pods`. */
 function sayNames(names: readonly string[]): string {
   return names.slice(0, 3).join(', ') + (names.length > 3 ? ' and more' : '');
 }

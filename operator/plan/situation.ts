@@ -1,10 +1,21 @@
-import type { Member } from './pod.ts';
+import type { TargetPod } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';
 import type { Progress, Said } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 export type * from './policy.ts';
 export type * from './pod.ts';
-export type { Belonging, Heard, Outcome, Progress, ProvenRelease, Quarantined, Renewed, Said, Start, WaveRecord } from './progress.ts';
+export type {
+  Belonging,
+  Acknowledged,
+  Outcome,
+  Progress,
+  ProvenRelease,
+  Quarantined,
+  Renewed,
+  Said,
+  Start,
+  WaveRecord,
+} from './progress.ts';
 export type { Failure, Reason } from './reasons.ts';
 
 /** Everything that the planner may look at. A plan depends on nothing else. */
@@ -16,21 +27,21 @@ export type Situation = {
    */
   readonly edited: { readonly first: Millis; readonly last: Millis } | null;
   /** Every pod of the selector that has not ended and is not on its way out. */
-  readonly fleet: readonly Member[];
-  /** What the last pass recorded in status. Null for a policy that was never planned. */
+  readonly fleet: readonly TargetPod[];
+  /** What the last reconcile recorded in status. Null for a policy that was never planned. */
   readonly progress: Progress | null;
   /** The number of the newest Reload `<policy>-<n>` that exists, also of a deleted policy of the same name. */
   readonly lastReload?: number;
-  /** When this leader took the Lease. Members need some time to report to it. */
+  /** When this leader took the Lease. Pods need some time to report to it. */
   readonly leaderSince: Millis;
   /** All that the leader before did to pods is in `fleet`. Absent where that is not known: its last steps may be yet to appear. */
   readonly isCaughtUp?: boolean;
   readonly now: Millis;
-  /** The verbs on the Reload of the present rollout. Null where that Reload was not seen yet: then no verb is new, and none was taken back. */
-  readonly verbs: Verbs | null;
+  /** The actions on the Reload of the present rollout. Null where that Reload was not seen yet: then no action is new, and none was taken back. */
+  readonly actions: Actions | null;
   /** Requests for a revision that have no answer yet, oldest first. */
   readonly requests: readonly Request[];
-  /** Why no member may be signalled, in this namespace or in the cluster. Null where nothing is frozen. */
+  /** Why no pod may be signalled, in this namespace or in the cluster. Null where nothing is frozen. */
   readonly freeze: string | null;
   readonly window: Window;
   /** Another policy that reads the same source has the edit first, or refused it. Null where this policy may begin. */
@@ -63,7 +74,7 @@ export type Situation = {
   readonly isPinning?: boolean;
 };
 
-/** The situation beside the progress that a step looks at: the recorded one, or what this pass has made of it so far. */
+/** The situation beside the progress that a step looks at: the recorded one, or what this reconcile has made of it so far. */
 export type Snapshot = Omit<Situation, 'progress'> & { readonly progress: Progress };
 
 /** What a step answers: the next progress, and when the clock alone could change it. */
@@ -82,10 +93,10 @@ export type Owner = {
   readonly unavailable: number;
   /** A StatefulSet makes its pods in the order of their numbers. This is the first one. Null for others. */
   readonly firstOrdinal: number | null;
-  /** Pods that were released from the workload and still serve, oldest first. They are no members any more. */
-  readonly released: readonly Uid[];
-  /** How many of the released pods are Ready. */
-  readonly releasedReady: number;
+  /** Pods that were detached from the workload and still serve, oldest first. The planner does not count them as target pods. */
+  readonly detached: readonly Uid[];
+  /** How many of the detached pods are Ready. */
+  readonly detachedReady: number;
   /** Why the workload cannot make pods, such as a quota. Null where it can. */
   readonly stuck: string | null;
   /** The workload's own template has the sidecar: each new pod comes with one. */
@@ -158,8 +169,8 @@ export type Window =
 /** `left`: how many of its pods may be disrupted now. */
 export type Budget = { readonly name: string; readonly left: number; readonly uids: ReadonlySet<Uid> };
 
-/** What people write on the Reload of the present rollout. A verb stands until it is taken back, and is taken up once. */
-export type Verbs = {
+/** What people write on the Reload of the present rollout. An action stands until it is taken back, and is taken up once. */
+export type Actions = {
   readonly abort: Said | null;
   readonly pause: Said | null;
   /** Opens the waves up to `wave` (the first is 1) without waiting for bakes, gates or approvals. Without `wave`: all waves. */
@@ -213,26 +224,26 @@ export type Holding = {
 
 export type Restarts = {
   /** How many more new pods may start on the candidate. All others start on stable. */
-  readonly places: number;
-  /** Members to replace now. */
+  readonly slots: number;
+  /** Pods to replace now. */
   readonly replace: readonly Replacement[];
   /** Released pods that may be deleted: their successors serve. */
   readonly leave: readonly Uid[];
 };
 
 /** `release`: the successor comes first, then the pod goes. `delete`: the pod does not serve, so no PodDisruptionBudget is asked. */
-export type Replacement = { readonly uid: Uid; readonly member: string; readonly way: 'release' | 'evict' | 'delete' };
+export type Replacement = { readonly uid: Uid; readonly pod: string; readonly way: 'release' | 'evict' | 'delete' };
 
-/** The revision that a member should run. Every pass assigns one to every member that has reported, so a lost message does no harm. */
-export type Assignment = { readonly uid: Uid; readonly member: string; readonly revision: Revision; readonly attempt: Attempt };
+/** The revision that a pod should run. Every reconcile assigns one to every pod that has reported, so a lost message does no harm. */
+export type Assignment = { readonly uid: Uid; readonly pod: string; readonly revision: Revision; readonly attempt: Attempt };
 
 /** The sources' present content. `unknown`: reading failed. That is never a change. */
 export type Source =
   /** `isRenewal`: what a machine renewed, beside the last good edit. */
   | { readonly kind: 'present'; readonly revision: Revision; readonly isRenewal?: boolean }
-  | { readonly kind: 'unknown'; readonly because: string }
+  | { readonly kind: 'unknown'; readonly message: string }
   /** A source is gone, too large, or cannot be stored: nothing new rolls out, and a person must look. */
-  | { readonly kind: 'held'; readonly reason: SourceFault; readonly because: string };
+  | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string };
 
 /** What to measure in one bake. The canary runs the candidate, the control runs stable. Both are in the order of the rollout. */
 export type Measure = {
@@ -256,20 +267,20 @@ export type Measured = {
 export type Measurement =
   /** The answer of a query. No values: the query has no data. */
   | { readonly kind: 'values'; readonly at: Millis; readonly values: readonly number[] }
-  /** Members that were asked over HTTP, and those of them whose answer was wrong. */
+  /** Pods that were asked over HTTP, and those of them whose answer was wrong. */
   | {
       readonly kind: 'answers';
       readonly at: Millis;
       readonly asked: readonly Uid[];
-      readonly wrong: readonly { readonly member: string; readonly because: string }[];
+      readonly wrong: readonly { readonly pod: string; readonly message: string }[];
     }
   | { readonly kind: 'job'; readonly at: Millis; readonly state: 'running' | 'succeeded' | 'failed'; readonly words: string }
   /** Measuring failed: neither pass nor fail. `mistake`: it will fail until a person mends the policy. */
-  | { readonly kind: 'unknown'; readonly at: Millis; readonly because: string; readonly mistake: boolean };
+  | { readonly kind: 'unknown'; readonly at: Millis; readonly message: string; readonly mistake: boolean };
 
 /** How a measured gate stands. `unknown`: measuring failed. `pause`: it will fail until a person does something. */
 export type GateVerdict = {
   readonly gate: string;
   readonly kind: 'pass' | 'wait' | 'fail' | 'unknown' | 'pause';
-  readonly because: string;
+  readonly message: string;
 };

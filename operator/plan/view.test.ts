@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aRestartingFleet } from '../../test/fleet/index.ts';
 import { beginning } from './progress.ts';
-import { fleetInRollout, MOST_MISSING, viewOf } from './view.ts';
+import { fleetInRollout, MAX_MISSING, viewOf } from './view.ts';
 
 test('a Deployment may want millions of pods that its quota forbids: a bounded number stands for them', async () => {
   const fleet = await aRestartingFleet(2);
@@ -11,7 +11,7 @@ test('a Deployment may want millions of pods that its quota forbids: a bounded n
   const [owner] = situation.owners ?? [];
   assert.ok(owner);
   const owners = [owner, { ...owner, name: 'Deployment api' }];
-  assert.equal(fleetInRollout({ ...situation, owners }, fleet.progress ?? beginning).length, 2 + MOST_MISSING);
+  assert.equal(fleetInRollout({ ...situation, owners }, fleet.progress ?? beginning).length, 2 + MAX_MISSING);
 });
 
 test('the fleet is ordered once in a pass, and again for another candidate', () => {

@@ -1,31 +1,31 @@
 import { type Answered, answerOf } from './pods/answer.ts';
-import { orderMembers, reachedMembers, type TemplateRule, templateRule } from './pods/order.ts';
+import { orderPods, reachedPods, type TemplateRule, templateRule } from './pods/order.ts';
 import { type Trial, trialOf } from './pods/evidence.ts';
-import type { Member, Owner, Progress, Situation, Snapshot } from './situation.ts';
+import type { TargetPod, Owner, Progress, Situation, Snapshot } from './situation.ts';
 
 /** What a step looks at: the situation, one progress, and what follows from both. Each of these values is worked out once, here. */
 export type View = Snapshot & {
   /** What a pod's template means for the candidate. */
   readonly ruleFor: TemplateRule;
-  /** All started members in the order of the rollout. Empty without a candidate, as are the next two. */
-  readonly order: readonly Member[];
-  /** The members that the open wave reaches, in that order. */
-  readonly reached: readonly Member[];
-  /** What each of the reached members says of the candidate. */
+  /** All started pods in the order of the rollout. Empty without a candidate, as are the next two. */
+  readonly order: readonly TargetPod[];
+  /** The pods that the open wave reaches, in that order. */
+  readonly reached: readonly TargetPod[];
+  /** What each of the reached pods says of the candidate. */
   readonly answers: readonly Answered[];
   /** Two pods are being compared, since none was left on stable. */
   readonly trial: Trial | null;
 };
 
-/** `before`: an earlier view of the same pass. Its order is used again where nothing can have changed it, since a large fleet takes long to order. */
+/** `before`: an earlier view of the same reconcile. Its order is used again where nothing can have changed it, since a large fleet takes long to order. */
 export function viewOf(situation: Situation, progress: Progress, before?: View): View {
   const snapshot: Snapshot = { ...situation, fleet: fleetInRollout(situation, progress), progress };
   const { candidate } = progress;
   const ruleFor = templateRule(snapshot);
   if (candidate === null) return { ...snapshot, ruleFor, order: [], reached: [], answers: [], trial: null };
-  const order = before !== undefined && hasSameOrder(snapshot, before) ? before.order : orderMembers(snapshot.fleet, progress);
-  const reached = reachedMembers(snapshot, order, ruleFor);
-  const answers = reached.map((member) => ({ member, answer: answerOf(snapshot, member, candidate, ruleFor) }));
+  const order = before !== undefined && hasSameOrder(snapshot, before) ? before.order : orderPods(snapshot.fleet, progress);
+  const reached = reachedPods(snapshot, order, ruleFor);
+  const answers = reached.map((pod) => ({ pod, answer: answerOf(snapshot, pod, candidate, ruleFor) }));
   return { ...snapshot, ruleFor, order, reached, answers, trial: trialOf(snapshot, answers) };
 }
 
@@ -38,45 +38,45 @@ function hasSameOrder({ fleet, progress }: Snapshot, before: View): boolean {
  * The fleet as the rollout sees it, where pods are replaced. A pod runs the revision whose objects it refers to. A pod for which the candidate changes nothing is not
  * part of the rollout. A pod that its owner has yet to make is, because shares are of the wanted pods.
  */
-export function fleetInRollout({ owners, fleet, now }: Situation, progress: Progress): readonly Member[] {
+export function fleetInRollout({ owners, fleet, now }: Situation, progress: Progress): readonly TargetPod[] {
   if (owners === undefined) return fleet;
-  const members = fleet.map((member) => withRevision(member, progress));
-  const affected = members.filter((member) => !isUnaffected(member, progress));
+  const pods = fleet.map((pod) => withRevision(pod, progress));
+  const affected = pods.filter((pod) => !isUnaffected(pod, progress));
   // If the candidate changes nothing for any pod, all pods are on it already.
-  const taking = affected.length > 0 ? affected : members;
-  const ownersOf = (pods: readonly Member[]) => new Set(pods.map(({ pin }) => pin?.owner));
-  const [withTaking, withMembers] = [ownersOf(taking), ownersOf(members)];
-  const takesPart = ({ name }: Owner) => withTaking.has(name) || !withMembers.has(name);
+  const taking = affected.length > 0 ? affected : pods;
+  const ownersOf = (pods: readonly TargetPod[]) => new Set(pods.map(({ pin }) => pin?.owner));
+  const [withTaking, withPods] = [ownersOf(taking), ownersOf(pods)];
+  const takesPart = ({ name }: Owner) => withTaking.has(name) || !withPods.has(name);
   return [...taking, ...missingPods(owners.filter(takesPart), now)];
 }
 
-/** How many pods of the rollout are yet to be made, such as successors of released pods. */
+/** How many pods of the rollout are yet to be made, such as successors of detached pods. */
 export function countMissing({ owners, fleet }: Situation | Snapshot): number {
   return owners === undefined ? 0 : fleet.filter(({ pin }) => pin === undefined).length;
 }
 
-function withRevision(member: Member, { candidate, stable }: Progress): Member {
-  const { pin, bornAt } = member;
-  if (pin === undefined) return member;
+function withRevision(pod: TargetPod, { candidate, stable }: Progress): TargetPod {
+  const { pin, bornAt } = pod;
+  if (pin === undefined) return pod;
   const { on } = pin;
   // A pod without a pin started on what was there before: a wave replaces it like the others.
   const known = [candidate, stable].find((revision) => revision !== null && on?.includes(revision));
   const revision = on === null ? stable : (known ?? on[0] ?? 'other');
-  return { ...member, running: { revision, at: bornAt, proof: 'Booted' } };
+  return { ...pod, running: { revision, at: bornAt, proof: 'Booted' } };
 }
 
-function isUnaffected({ pin }: Member, { candidate, stable }: Progress): boolean {
+function isUnaffected({ pin }: TargetPod, { candidate, stable }: Progress): boolean {
   return candidate !== null && stable !== null && pin?.on?.includes(candidate) === true && pin.on.includes(stable);
 }
 
-/** A workload may want two billion pods, and its quota allow none. This many stand for all of them: as many as a fleet has members. */
-export const MOST_MISSING = 10_000;
+/** A workload may want two billion pods, and its quota allow none. This many stand for all of them: as many as a fleet has pods. */
+export const MAX_MISSING = 10_000;
 
-/** Members that stand for pods which are yet to be made. They count in shares, and are asked nothing. */
-function missingPods(owners: readonly Owner[], now: number): readonly Member[] {
-  const missing: Member[] = [];
+/** Pods that stand for pods which are yet to be made. They count in shares, and are asked nothing. */
+function missingPods(owners: readonly Owner[], now: number): readonly TargetPod[] {
+  const missing: TargetPod[] = [];
   for (const owner of owners)
-    for (let i = 1; i <= owner.missing && missing.length < MOST_MISSING; i++) {
+    for (let i = 1; i <= owner.missing && missing.length < MAX_MISSING; i++) {
       const name = `${owner.name} ${i}`;
       missing.push({
         uid: name,

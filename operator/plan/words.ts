@@ -1,7 +1,7 @@
 import type { Failure, GateVerdict, Millis, Policy, Reason, Revision, Said, Start } from './situation.ts';
 
-/** The reason between the opening of a wave and its bake. It has no times and no counts of members: these would change status on every pass. */
-export function awaitingMembers(revision: Revision, wave: number, policy: Policy): Reason {
+/** The reason between the opening of a wave and its bake. It has no times and no counts of pods: these would change status on every reconcile. */
+export function awaitingPods(revision: Revision, wave: number, policy: Policy): Reason {
   return { reason: 'AwaitingMembers', revision, ...countWave(wave, policy) };
 }
 
@@ -16,14 +16,14 @@ export function countWave(wave: number, { waves }: Policy): { readonly wave: num
   return { wave: wave + 1, waves: Math.max(waves.length, wave + 1) };
 }
 
-/** One failure for several members: its code is that of the member that is named first. */
+/** One failure for several pods: its code is that of the pod that is named first. */
 export function joinFailures(failures: readonly Failure[]): Failure {
-  const [first] = failures.toSorted((a, b) => (a.because < b.because ? -1 : 1));
-  return { reason: first?.reason ?? 'GateFailed', because: sentence(failures.map(({ because }) => because)) };
+  const [first] = failures.toSorted((a, b) => (a.message < b.message ? -1 : 1));
+  return { reason: first?.reason ?? 'GateFailed', message: sentence(failures.map(({ message }) => message)) };
 }
 
-export function sayVerdict({ gate, because }: GateVerdict): string {
-  return `gate ${gate}: ${because}`;
+export function sayVerdict({ gate, message }: GateVerdict): string {
+  return `gate ${gate}: ${message}`;
 }
 
 /** Why the rollout was begun, and by whom. */

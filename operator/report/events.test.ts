@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { beginning } from '../plan/progress.ts';
-import type { Heard, Progress } from '../plan/situation.ts';
+import type { Acknowledged, Progress } from '../plan/situation.ts';
 import { tellLeftOut, transitionsOf } from './events.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
@@ -10,11 +10,11 @@ const rolling: Progress = { ...beginning, rollout: 1, stable: 'r1', candidate: '
 const failed: Progress = {
   ...rolling,
   candidate: null,
-  quarantined: [{ revision: 'r2', at: 5, reason: 'MemberRefused', because: 'no', rollout: 1 }],
+  quarantined: [{ revision: 'r2', at: 5, reason: 'MemberRefused', message: 'no', rollout: 1 }],
   reasons: [{ reason: 'MemberRefused', revision: 'r2', text: 'web-1 refused r2: no' }],
 };
 
-const heard = (verb: Heard['verb'], refused: string | null = null): Heard => ({
+const acknowledged = (verb: Acknowledged['verb'], refused: string | null = null): Acknowledged => ({
   verb,
   by: 'alice',
   reason: 'late',
@@ -22,14 +22,14 @@ const heard = (verb: Heard['verb'], refused: string | null = null): Heard => ({
   at: 9,
   refused,
 });
-const saying = (progress: Progress, verb: Heard['verb'], refused: string | null = null): Progress => ({
+const saying = (progress: Progress, action: Acknowledged['verb'], refused: string | null = null): Progress => ({
   ...progress,
-  heard: [heard(verb, refused)],
+  heard: [acknowledged(action, refused)],
 });
 const opened = (waves: number): Progress => ({
   ...rolling,
   wave: waves - 1,
-  waves: Array.from({ length: waves }, () => ({ upTo: 1, openedAt: 1, passedAt: null, members: 1, approvedBy: null })),
+  waves: Array.from({ length: waves }, () => ({ upTo: 1, openedAt: 1, passedAt: null, pods: 1, approvedBy: null })),
 });
 const held: Progress = { ...rolling, phase: 'Paused', reasons: [{ reason: 'RolloutPaused', by: 'alice', text: '' }] };
 
@@ -42,11 +42,11 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
   [rolling, failed, 'MemberRefused', 'the candidate is in quarantine'],
   [
     rolling,
-    { ...rolling, failed: { reason: 'GateFailed', because: 'no' }, phase: 'Paused' },
+    { ...rolling, failed: { reason: 'GateFailed', message: 'no' }, phase: 'Paused' },
     'GateFailed',
     'it failed, and waits for a person',
   ],
-  [failed, { ...failed, outcome: 'RolledBack' }, 'RolledBack', 'its members are back'],
+  [failed, { ...failed, outcome: 'RolledBack' }, 'RolledBack', 'its pods are back'],
   [rolling, { ...rolling, candidate: null }, 'CalledBack', 'the sources went back'],
   [rolling, { ...rolling, candidate: null, stable: 'r2', outcome: 'Succeeded' }, 'RolloutSucceeded', 'the last gate was passed'],
   [rolling, saying(failed, 'abort'), 'Aborted', 'a person ended it, and that it goes to nobody any more needs no second word'],
@@ -58,7 +58,7 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
   [saying(held, 'pause'), rolling, 'Resumed', 'a pause was taken back'],
   [saying(rolling, 'approve'), rolling, 'TakenBack', 'an approval was taken back in time'],
   [held, { ...held, reasons: [{ reason: 'Frozen', text: 'the cluster is frozen' }] }, null, 'it is held by something else by now'],
-  [rolling, saying(rolling, 'approve', 'wave 2 is open already'), 'VerbRefused', 'a verb makes no sense'],
+  [rolling, saying(rolling, 'approve', 'wave 2 is open already'), 'VerbRefused', 'an action makes no sense'],
   [saying(rolling, 'approve'), saying(rolling, 'approve'), null, 'what was heard is heard once'],
   [rolling, { ...rolling, bakeStartedAt: 7 }, null, 'a bake is in status, and no event'],
   [rolling, rolling, null, 'nothing became different'],
@@ -68,7 +68,7 @@ for (const [before, after, reason, why] of cases) {
   test(`${reason ?? 'no event'}: ${why}`, () => assert.deepEqual(reasons(transitionsOf(before, after)), reason === null ? [] : [reason]));
 }
 
-test('a wish is told of when it is answered: why it is refused, or what came of it', () => {
+test('a request is told of when it is answered: why it is refused, or what came of it', () => {
   const refused = { reload: 'web-undo-x', refused: 'r9 is not kept' };
   const [event] = transitionsOf(rolling, rolling, refused);
   assert.deepEqual(event, { type: 'Warning', reason: 'RequestRefused', message: 'Reload web-undo-x is refused: r9 is not kept' });
@@ -101,13 +101,13 @@ const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { ht
 const HOUR = 3_600_000;
 
 /** As the webhook let it in. */
-const odd = (name: string, because: string) =>
+const odd = (name: string, message: string) =>
   stripPod({
     metadata: {
       uid: name,
       name,
       namespace: 'shop',
-      annotations: { 'fleetreload.dev/left-out': `other: no\n${policy.metadata.name}: ${because}` },
+      annotations: { 'fleetreload.dev/left-out': `other: no\n${policy.metadata.name}: ${message}` },
     },
     status: { phase: 'Running' },
   } as unknown as RawPod);
@@ -122,9 +122,9 @@ function aLeader() {
       told.push(`${reason}: ${message}`);
     },
   };
-  const world = { kube, now: () => clock.now, recall: { saidLeftOut: new Map() }, lead: { transitions: () => 1 } };
+  const context = { kube, now: () => clock.now, cache: { saidLeftOut: new Map() }, lead: { transitions: () => 1 } };
   const pass = (...pods: readonly ReturnType<typeof odd>[]) =>
-    tellLeftOut(policy, pods, world as unknown as Parameters<typeof tellLeftOut>[2]);
+    tellLeftOut(policy, pods, context as unknown as Parameters<typeof tellLeftOut>[2]);
   return { clock, told, pass, away: (yes: boolean) => (isAway = yes) };
 }
 

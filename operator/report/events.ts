@@ -1,17 +1,17 @@
 import { beginning } from '../plan/progress.ts';
 import { emit, type Event } from '../../lib/kube/emit-event.ts';
-import type { Heard, Millis, Plan, Progress } from '../plan/situation.ts';
+import type { Acknowledged, Millis, Plan, Progress } from '../plan/situation.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
 import { saidBy, sayStart } from '../plan/words.ts';
-import { sayWish } from '../observe/actions-and-requests.ts';
+import { sayRequest } from '../observe/actions-and-requests.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { isMember, whyWithoutSidecar } from '../observe/selected-pods.ts';
+import { isTargetPod, whyWithoutSidecar } from '../observe/selected-pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { World } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 
 /**
- * What became different, in words for events and the log: one a pass at most, of what matters most; and so one a wave and two more in a rollout
+ * What became different, in words for events and the log: one a reconcile at most, of what matters most; and so one a wave and two more in a rollout
  * that nobody holds or speaks to. `changedBy`: who edited the sources to the candidate, as the Reload says it.
  */
 export function transitionsOf(
@@ -26,8 +26,8 @@ export function transitionsOf(
   return event === null ? [] : [event];
 }
 
-/** Verbs that this pass was the first to hear. */
-export function newlyHeard(before: Progress | null, after: Progress): readonly Heard[] {
+/** Actions that this reconcile was the first to hear. */
+export function newlyAcknowledged(before: Progress | null, after: Progress): readonly Acknowledged[] {
   const known = before?.rollout === after.rollout ? before.heard : [];
   return after.heard.filter(({ verb, at }) => !known.some((it) => it.verb === verb && it.at === at));
 }
@@ -53,9 +53,9 @@ function rolloutEvent(before: Progress, after: Progress, changedBy: string | nul
 /** A person said something. A pause is told of when it holds. */
 function spokenEvent(before: Progress, after: Progress, answer: Plan['answer']): Event | null {
   if (answer !== null && answer.refused !== null)
-    return warning('RequestRefused', `${sayWish(answer.reload)} is refused: ${answer.refused}`);
-  const [heard] = newlyHeard(before, after);
-  if (heard !== undefined) return heardEvent(after, heard);
+    return warning('RequestRefused', `${sayRequest(answer.reload)} is refused: ${answer.refused}`);
+  const [acknowledged] = newlyAcknowledged(before, after);
+  if (acknowledged !== undefined) return heardEvent(after, acknowledged);
   const gone =
     before.rollout === after.rollout
       ? before.heard.find(({ verb }) => verb !== 'pause' && !after.heard.some((it) => it.verb === verb))
@@ -66,22 +66,25 @@ function spokenEvent(before: Progress, after: Progress, answer: Plan['answer']):
       `rollout ${after.rollout}: ${saidBy(gone.wave === null ? gone.verb : `${gone.verb} wave ${gone.wave}`, gone)} is taken back`,
     );
   if (answer === null || before.request === answer.reload) return null;
-  return normal('RequestTaken', `${sayWish(answer.reload)} is taken up: ${sayWhat(before, after)}`);
+  return normal('RequestTaken', `${sayRequest(answer.reload)} is taken up: ${sayWhat(before, after)}`);
 }
 
-function heardEvent({ rollout, phase }: Progress, heard: Heard): Event | null {
-  const { verb, wave, refused } = heard;
+function heardEvent({ rollout, phase }: Progress, acknowledged: Acknowledged): Event | null {
+  const { verb, wave, refused } = acknowledged;
   const what = wave === null ? verb : `${verb} wave ${wave}`;
-  if (refused !== null) return warning('VerbRefused', `rollout ${rollout}: ${saidBy(what, heard)} is refused: ${refused}`);
+  if (refused !== null) return warning('VerbRefused', `rollout ${rollout}: ${saidBy(what, acknowledged)} is refused: ${refused}`);
   switch (verb) {
     case 'abort':
-      return warning('Aborted', `rollout ${rollout}: ${saidBy('aborted', heard)}`);
+      return warning('Aborted', `rollout ${rollout}: ${saidBy('aborted', acknowledged)}`);
     case 'approve':
-      return normal('Approved', `rollout ${rollout}: ${saidBy(`wave ${wave} approved`, heard)}`);
+      return normal('Approved', `rollout ${rollout}: ${saidBy(`wave ${wave} approved`, acknowledged)}`);
     case 'promote':
-      return normal('Promoted', `rollout ${rollout}: ${saidBy(wave === null ? 'promoted fully' : `promoted to wave ${wave}`, heard)}`);
+      return normal(
+        'Promoted',
+        `rollout ${rollout}: ${saidBy(wave === null ? 'promoted fully' : `promoted to wave ${wave}`, acknowledged)}`,
+      );
     case 'pause':
-      return phase === 'Paused' ? normal('Paused', `rollout ${rollout}: ${saidBy('paused', heard)}`) : null;
+      return phase === 'Paused' ? normal('Paused', `rollout ${rollout}: ${saidBy('paused', acknowledged)}`) : null;
   }
 }
 
@@ -94,13 +97,13 @@ function failedEvent(before: Progress, after: Progress): Event | null {
   const hasStopped = (progress: Progress) => progress.reasons.some(({ reason }) => reason === 'ReleaseStopped');
   if (hasStopped(after) && !hasStopped(before)) return warning('ReleaseStopped', sayReasons(after.reasons));
   const { rollout, candidate, stable, reasons, quarantined, failed } = after;
-  const because = sayReasons(reasons);
+  const message = sayReasons(reasons);
   const known = before.quarantined;
   const failing = quarantined.findLast(({ revision, at }) => !known.some((it) => it.revision === revision && it.at === at));
-  if (failing !== undefined) return warning(failing.reason, `rollout ${rollout}: ${failing.revision} goes to nobody any more: ${because}`);
-  if (failed !== null && before.failed === null) return warning(failed.reason, `rollout ${rollout}: ${because}`);
-  if (before.candidate !== null && candidate === null) return normal('CalledBack', `rollout ${rollout}: ${because}`);
-  if (stable !== null && before.stable === null) return normal('Adopted', because);
+  if (failing !== undefined) return warning(failing.reason, `rollout ${rollout}: ${failing.revision} goes to nobody any more: ${message}`);
+  if (failed !== null && before.failed === null) return warning(failed.reason, `rollout ${rollout}: ${message}`);
+  if (before.candidate !== null && candidate === null) return normal('CalledBack', `rollout ${rollout}: ${message}`);
+  if (stable !== null && before.stable === null) return normal('Adopted', message);
   return null;
 }
 
@@ -113,18 +116,18 @@ function holdEvent(before: Progress, after: Progress): Event | null {
 }
 
 function ended({ rollout, stable, reasons }: Progress, outcome: NonNullable<Progress['outcome']>): Event {
-  const because = sayReasons(reasons);
+  const message = sayReasons(reasons);
   switch (outcome) {
     case 'Succeeded':
-      return normal('RolloutSucceeded', `rollout ${rollout}: ${because}`);
+      return normal('RolloutSucceeded', `rollout ${rollout}: ${message}`);
     case 'RolledBack':
-      return warning('RolledBack', `rollout ${rollout}: all asked members are back on ${stable}: ${because}`);
+      return warning('RolledBack', `rollout ${rollout}: all asked pods are back on ${stable}: ${message}`);
     case 'RollbackFailed':
-      return warning('RollbackFailed', `rollout ${rollout}: ${because}`);
+      return warning('RollbackFailed', `rollout ${rollout}: ${message}`);
     case 'Aborted':
-      return warning('RolloutAborted', `rollout ${rollout} is over: ${because}`);
+      return warning('RolloutAborted', `rollout ${rollout} is over: ${message}`);
     case 'Superseded':
-      return normal('Superseded', `rollout ${rollout}: ${because}`);
+      return normal('Superseded', `rollout ${rollout}: ${message}`);
   }
 }
 
@@ -139,26 +142,26 @@ function warning(reason: string, message: string): Event {
 /** As long as an Event is kept. */
 const SAID_FOR_MS: Millis = 3_600_000;
 /** Of one policy in that time: reasons quote what people name, and may be as many as those like. */
-const MOST_SAID = 10;
+const MAX_SAID = 10;
 
-type Telling = Pick<World, 'kube' | 'now'> & {
-  readonly recall: Pick<World['recall'], 'saidLeftOut'>;
-  readonly lead: Pick<World['lead'], 'transitions'>;
+type Telling = Pick<Context, 'kube' | 'now'> & {
+  readonly cache: Pick<Context['cache'], 'saidLeftOut'>;
+  readonly lead: Pick<Context['lead'], 'transitions'>;
 };
 
 /**
  * An Event on the policy for each reason why pods have no sidecar, and not for each pod: a ReplicaSet makes its pods again and again. The webhook wrote
  * the reason on the pod.
  */
-export async function tellLeftOut(policy: ReloadPolicy, pods: readonly Pod[], { kube, now, recall, lead }: Telling): Promise<void> {
+export async function tellLeftOut(policy: ReloadPolicy, pods: readonly Pod[], { kube, now, cache, lead }: Telling): Promise<void> {
   const { uid } = policy.metadata;
-  const said = new Map([...(recall.saidLeftOut.get(uid) ?? [])].filter(([, at]) => now() < at + SAID_FOR_MS));
+  const said = new Map([...(cache.saidLeftOut.get(uid) ?? [])].filter(([, at]) => now() < at + SAID_FOR_MS));
   for (const pod of pods) {
-    const because = isMember(pod) ? whyWithoutSidecar(policy, pod) : null;
-    if (because === null || said.has(because) || said.size >= MOST_SAID) continue;
-    const message = `pod ${pod.name} runs without the sidecar: ${because}`;
+    const reason = isTargetPod(pod) ? whyWithoutSidecar(policy, pod) : null;
+    if (reason === null || said.has(reason) || said.size >= MAX_SAID) continue;
+    const message = `pod ${pod.name} runs without the sidecar: ${reason}`;
     await emit(kube, policy, { type: 'Warning', reason: 'InjectionRefused', message }, now(), `epoch-${lead.transitions()}`);
-    said.set(because, now());
-    recall.saidLeftOut.set(uid, said);
+    said.set(reason, now());
+    cache.saidLeftOut.set(uid, said);
   }
 }

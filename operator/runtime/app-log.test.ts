@@ -4,14 +4,14 @@ import { test } from 'node:test';
 import type { Query } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Member } from '../plan/situation.ts';
-import { openRecall } from './leader-cache.ts';
-import type { World } from './context.ts';
-import { openWords, withAppLogs } from './app-log.ts';
+import type { TargetPod } from '../plan/situation.ts';
+import { createLeaderCache } from './leader-cache.ts';
+import type { Context } from './context.ts';
+import { createWords, withAppLogs } from './app-log.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 
 const NOW = 100_000;
-const REFUSED = { revision: 'r2', attempt: '2.1', at: NOW - 500, because: 'nginx kept its workers' };
+const REFUSED = { revision: 'r2', attempt: '2.1', at: NOW - 500, message: 'nginx kept its workers' };
 const LOG = `10.0.0.9 - - "GET /error-free HTTP/1.1" 200
 2026/12/19 18:04:11 [emerg] 23#23: unknown directive "worker_conections" in /etc/nginx/nginx.conf:3
 2026/12/19 18:04:12 [emerg] 23#23: another one`;
@@ -27,7 +27,7 @@ const forbids = (): string => {
   throw new KubeError('pods/log is forbidden', { status: 403, reason: 'Forbidden' });
 };
 
-for (const [spec, log, because, why] of [
+for (const [spec, log, message, why] of [
   [{ handle: signal, sources: configMap }, allows, QUOTED, 'the first line of trouble, without its time'],
   [{ handle: { fileWatch: {} }, sources: configMap }, allows, QUOTED, 'who watches its files answers nothing either'],
   [
@@ -39,12 +39,12 @@ for (const [spec, log, because, why] of [
   [{ handle: signal, sources: configMap }, forbids, NAMED, 'the operator has no right to logs'],
   [{ handle: signal, sources: configMap }, () => 'GET / 200', NAMED, 'nothing there tells of trouble'],
   [{ handle: signal, sources: [{ secret: { name: 'cert' } }] }, allows, NAMED, 'an app may repeat its Secret'],
-  [{ handle: { http: { port: 80, path: '/' } }, sources: configMap }, allows, REFUSED.because, 'the app has answered for itself'],
+  [{ handle: { http: { port: 80, path: '/' } }, sources: configMap }, allows, REFUSED.message, 'the app has answered for itself'],
 ] as const)
   test(`what a refusal says of the app's log: ${why}`, async () => {
     const { looks, becauses } = aCluster(spec, log);
     await looks();
-    assert.deepEqual(becauses(), [because]);
+    assert.deepEqual(becauses(), [message]);
   });
 
 test('an app that ended on its edit wrote why before its container started again', async () => {
@@ -60,7 +60,7 @@ test('a log is read once for each try, from when the app was asked', async () =>
   assert.deepEqual(asked, [{ container: 'nginx', sinceSeconds: 5, limitBytes: 65_536, previous: false }]);
 });
 
-test('of a thousand members that refuse, few are asked for their logs, or compared with all policies', async () => {
+test('of a thousand pods that refuse, few are asked for their logs, or compared with all policies', async () => {
   const { looks, asked, compared, becauses } = aCluster({ handle: signal, sources: configMap }, allows, { count: 1_000 });
   await looks();
   assert.deepEqual([asked.length, compared()], [3, 3]);
@@ -68,7 +68,7 @@ test('of a thousand members that refuse, few are asked for their logs, or compar
 });
 
 test('a log is not read where another policy of the same pod gives it a Secret, and is where that one selects other pods', async () => {
-  for (const [app, because] of [
+  for (const [app, message] of [
     ['web', NAMED],
     ['db', QUOTED],
   ]) {
@@ -77,7 +77,7 @@ test('a log is not read where another policy of the same pod gives it a Secret, 
     };
     const { looks, becauses } = aCluster({ handle: signal, sources: configMap }, allows, { others: [certificate] });
     await looks();
-    assert.deepEqual(becauses(), [because]);
+    assert.deepEqual(becauses(), [message]);
   }
 });
 
@@ -107,7 +107,7 @@ function aCluster(
 ) {
   const names = Array.from({ length: count }, (_, i) => `web-${i + 1}`);
   const fleet = names.map(
-    (name) => ({ uid: name, name, refused: { ...REFUSED, ...(askedAt !== null && { askedAt }) } }) as unknown as Member,
+    (name) => ({ uid: name, name, refused: { ...REFUSED, ...(askedAt !== null && { askedAt }) } }) as unknown as TargetPod,
   );
   const pods = new Map(names.map((name) => [name, { labels: { app: 'web' }, containers: [{ name: 'nginx' }], refersTo }]));
   const policy = { metadata: { uid: 'p', namespace: 'shop', name: 'web' }, spec: { targets: WEB, ...spec } };
@@ -115,7 +115,7 @@ function aCluster(
   let comparisons = 0;
   let seen = { policy, pods, situation: { fleet } } as unknown as Observed;
   const observed = seen;
-  const world = {
+  const context = {
     kube: {
       watch: async (_: string, { query: { watch: _watch, ...query } }: { readonly query: Query }) => {
         asked.push(query);
@@ -128,12 +128,12 @@ function aCluster(
         return [policy, ...others].map((each) => ({ kind: 'policy', policy: each }));
       },
     },
-    recall: openRecall(),
+    cache: createLeaderCache(),
     now: () => NOW,
-  } as unknown as World;
+  } as unknown as Context;
   return {
-    looks: async () => void (seen = await withAppLogs(observed, world)),
-    becauses: () => seen.situation.fleet.map(({ refused }) => refused?.because),
+    looks: async () => void (seen = await withAppLogs(observed, context)),
+    becauses: () => seen.situation.fleet.map(({ refused }) => refused?.message),
     asked,
     compared: () => comparisons,
   };
@@ -141,12 +141,12 @@ function aCluster(
 
 const policy = (source: object) => ({ spec: { sources: [source] } }) as unknown as ReloadPolicy;
 
-test('a member is quoted where every policy that selects it lets it, and not where none is known', () => {
+test('a pod is quoted where every policy that selects it lets it, and not where none is known', () => {
   const said = (...of: readonly ReloadPolicy[]) => saidBy({}, ...of);
   const saidBy = (pod: object, ...of: readonly ReloadPolicy[]) => {
     const policies = { get: (key: string) => ({ kind: 'policy', policy: of[Number(key)] }), list: () => of };
     const watches = { podAt: () => pod, policiesOf: () => of.map((_, i) => String(i)), policies };
-    return openWords(watches as unknown as Parameters<typeof openWords>[0], { now: () => 0 })('u', 'POST :80/ answered 500: hunter2');
+    return createWords(watches as unknown as Parameters<typeof createWords>[0], { now: () => 0 })('u', 'POST :80/ answered 500: hunter2');
   };
   const [plain, secret] = [policy({ configMap: { name: 'web' } }), policy({ secret: { name: 'db' } })];
   assert.equal(said(plain), 'POST :80/ answered 500: hunter2');
@@ -158,7 +158,7 @@ test('in a flood of refusals among a thousand policies, only the first hundred a
   const entry = { kind: 'policy', policy: policy({ configMap: { name: 'web' } }) };
   const policies = { get: () => entry, list: () => Array(1_000).fill(entry) };
   const watches = { podAt: (namespace: string) => ({ namespace }), policiesOf: () => ['web'], policies };
-  const wordsOf = openWords(watches as unknown as Parameters<typeof openWords>[0], { now: () => 0 });
+  const wordsOf = createWords(watches as unknown as Parameters<typeof createWords>[0], { now: () => 0 });
   const isQuoted = (namespace: string) => wordsOf(namespace, 'POST :80/ answered 500: why').endsWith('why');
   assert.equal(Array<string>(500).fill('flood').filter(isQuoted).length, 100);
   assert.ok(isQuoted('shop'));

@@ -5,19 +5,19 @@ import type { Kube, Query } from '../../lib/kube/client.ts';
 import { hasSecret } from '../../lib/kube/references.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { openBuckets } from '../../lib/limits/rate-limits.ts';
+import { createBuckets } from '../../lib/limits/rate-limits.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Member, Millis } from '../plan/situation.ts';
-import type { World } from './context.ts';
+import type { TargetPod, Millis } from '../plan/situation.ts';
+import type { Context } from './context.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Watches } from './watches/watches.ts';
 
-/** Of many members that refuse an edit, these are asked. The others wrote the same. */
-const MOST_READ = 3;
-const MOST_BYTES = 64 * 1024;
+/** Of many pods that refuse an edit, these are asked. The others wrote the same. */
+const MAX_READ = 3;
+const MAX_BYTES = 64 * 1024;
 const LONGEST_LINE = 200;
-const PATIENCE_MS = 2000;
+const TIMEOUT_MS = 2000;
 const TROUBLE = /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
 /** A path may have such a word in it. */
 const REQUEST = /"[A-Z]+ \S+ HTTP\//;
@@ -27,44 +27,44 @@ const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}[A-Za-z]`
 const TIME = /^[-\d/:.,+TZ ]+ /;
 
 /**
- * Members that refused an edit, with what their apps wrote since they were asked: an app that is told by a signal, or by its files, answers nothing, and says in its
+ * Pods that refused an edit, with what their apps wrote since they were asked: an app that is told by a signal, or by its files, answers nothing, and says in its
  * log alone what it dislikes. Where the log may not be read or quoted, the reason names the command that shows it.
  */
-export async function withAppLogs(observed: Observed, world: Pick<World, 'kube' | 'policies' | 'recall' | 'now'>): Promise<Observed> {
+export async function withAppLogs(observed: Observed, context: Pick<Context, 'kube' | 'policies' | 'cache' | 'now'>): Promise<Observed> {
   const { policy, situation } = observed;
   const { uid } = policy.metadata;
   const refusing = handleKindIn(policy.spec.handle)?.kind.answers ? [] : situation.fleet.filter(({ refused }) => refused !== null);
   if (refusing.length === 0) {
-    world.recall.appLogs.delete(uid);
+    context.cache.appLogs.delete(uid);
     return observed;
   }
-  const before = world.recall.appLogs.get(uid);
-  let mayRead = MOST_READ;
+  const before = context.cache.appLogs.get(uid);
+  let mayRead = MAX_READ;
   const words = await Promise.all(
-    refusing.map(async (member) => {
-      const key = keyOf(member);
-      return [key, before?.get(key) ?? (await wordsFor(member, observed, mayRead-- > 0, world))] as const;
+    refusing.map(async (pod) => {
+      const key = keyOf(pod);
+      return [key, before?.get(key) ?? (await wordsFor(pod, observed, mayRead-- > 0, context))] as const;
     }),
   );
   const known = new Map(words);
   // Read once for each try: the reason stays the same from pass to pass.
-  world.recall.appLogs.set(uid, known);
-  const fleet = situation.fleet.map((member) => {
-    const more = member.refused && known.get(keyOf(member));
-    return more ? { ...member, refused: { ...member.refused, because: `${member.refused.because}; ${more}` } } : member;
+  context.cache.appLogs.set(uid, known);
+  const fleet = situation.fleet.map((pod) => {
+    const more = pod.refused && known.get(keyOf(pod));
+    return more ? { ...pod, refused: { ...pod.refused, message: `${pod.refused.message}; ${more}` } } : pod;
   });
   return { ...observed, situation: { ...situation, fleet } };
 }
 
-function keyOf({ uid, refused }: Member): string {
+function keyOf({ uid, refused }: TargetPod): string {
   return `${uid} ${refused?.revision} ${refused?.attempt}`;
 }
 
 async function wordsFor(
-  { uid, name, refused }: Member,
+  { uid, name, refused }: TargetPod,
   { policy, pods }: Observed,
   mayRead: boolean,
-  { kube, policies, now }: Pick<World, 'kube' | 'policies' | 'now'>,
+  { kube, policies, now }: Pick<Context, 'kube' | 'policies' | 'now'>,
 ): Promise<string> {
   const pod = pods.get(uid);
   const container = targetOf(policy.spec.handle)?.container ?? pod?.containers[0]?.name ?? '';
@@ -86,7 +86,7 @@ function givesNoSecret(entry: PolicyEntry, labels: Pod['labels']): boolean {
 /** The first line that tells of trouble. An app that ended on its edit wrote it before its container started again. */
 async function troubleIn(kube: Pick<Kube, 'watch'>, path: string, container: string, agoMs: Millis): Promise<string | null> {
   // By the node's own clock.
-  const query = { container, sinceSeconds: Math.ceil(agoMs / 1000) + 1, limitBytes: MOST_BYTES };
+  const query = { container, sinceSeconds: Math.ceil(agoMs / 1000) + 1, limitBytes: MAX_BYTES };
   for (const previous of [false, true]) {
     // Without the right, without such a container, or too late: nobody waits for a word.
     const text = await logOf(kube, path, { ...query, previous }).catch(() => '');
@@ -98,7 +98,7 @@ async function troubleIn(kube: Pick<Kube, 'watch'>, path: string, container: str
 
 /** A log is a stream of lines, as a watch is. Some apps colour it, as Traefik does. */
 async function logOf(kube: Pick<Kube, 'watch'>, path: string, query: Query): Promise<string> {
-  const log = await kube.watch(path, { query: { ...query, watch: undefined }, signal: AbortSignal.timeout(PATIENCE_MS) });
+  const log = await kube.watch(path, { query: { ...query, watch: undefined }, signal: AbortSignal.timeout(TIMEOUT_MS) });
   return (await textOf(log)).replaceAll(COLOUR, '');
 }
 
@@ -106,21 +106,21 @@ async function logOf(kube: Pick<Kube, 'watch'>, path: string, query: Query): Pro
 const COMPARED = { perSecond: 20_000, burst: 100_000 };
 
 /**
- * What may be repeated of a member's reason. Where no policy is known for it, nobody knows whether it has a Secret.
+ * What may be repeated of a pod's reason. Where no policy is known for it, nobody knows whether it has a Secret.
  * In a flood of refusals the policies are not looked at, and the app is not quoted.
  */
-export function openWords(
+export function createWords(
   { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,
   clock: Pick<Clock, 'now'>,
-): (address: string, because: string) => string {
-  const mayCompare = openBuckets(COMPARED, clock);
+): (address: string, message: string) => string {
+  const mayCompare = createBuckets(COMPARED, clock);
   const isQuoted = (pod: Pod) => {
     if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length)) return false;
     const its = policiesOf(pod).map((key) => policies.get(key));
     return its.length > 0 && its.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy));
   };
-  return (address, because) => {
+  return (address, message) => {
     const pod = podAt(address);
-    return pod !== undefined && isQuoted(pod) ? because : withoutQuotes(because);
+    return pod !== undefined && isQuoted(pod) ? message : withoutQuotes(message);
   };
 }

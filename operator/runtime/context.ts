@@ -17,15 +17,15 @@ import type { SourceReader } from '../../lib/sources/read.ts';
 import type { Revisions } from '../../lib/sources/revisions.ts';
 import type { Stables } from '../../lib/sources/stable.ts';
 import type { WebhookPods } from './leader/webhook-pods.ts';
-import type { Recall } from './leader-cache.ts';
+import type { LeaderCache } from './leader-cache.ts';
 import type { Discovery } from '../observe/discover.ts';
-import type { Places } from '../webhook/slots/slots.ts';
+import type { Slots } from '../webhook/slots/slots.ts';
 import type { Traces } from '../report/traces/exporter.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Rights, Sees } from '../observe/rights.ts';
 
-/** All that a pass may touch. Made once in main.ts. */
-export type World = {
+/** All that a reconcile may touch. Made once in main.ts. */
+export type Context = {
   readonly kube: Kube;
   /** The operator's own: a freeze of it is one of the cluster. */
   readonly namespace: string;
@@ -45,7 +45,7 @@ export type World = {
   /** From which workloads of a namespace make, or made, their pods. */
   readonly templatesOf: (namespace: string) => readonly Template[];
   /** What new pods start with. */
-  readonly places: Places;
+  readonly slots: Slots;
   /** Of policies that name no sources. */
   readonly discovery: Discovery;
   /** Pods of that namespace take part without a label of their own. */
@@ -56,7 +56,7 @@ export type World = {
   readonly link: Pick<Link, 'report' | 'assign' | 'withdraw'>;
   readonly sources: Pick<SourceReader, 'read'>;
   readonly revisions: Revisions & Stables;
-  readonly recall: Recall;
+  readonly cache: LeaderCache;
   /** Names of those who are told of rollouts. */
   readonly receivers: readonly string[];
   readonly publishCa: (namespace: string) => Promise<void>;

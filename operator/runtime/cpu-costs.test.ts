@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { beginning } from '../plan/progress.ts';
 import type { Progress } from '../plan/situation.ts';
-import { openCpuCosts } from './cpu-costs.ts';
+import { createCpuCosts } from './cpu-costs.ts';
 
 const AT_REST: Progress = { ...beginning, rollout: 1, stable: 'r1', outcome: 'Succeeded' };
 
 /** Passes over one policy, which take so much CPU each: for how long the policy waits after each. */
 function waitsAfter(passes: readonly (readonly [cpuMs: number, progress: Progress])[]): readonly number[] {
   let cpu = 0;
-  const costs = openCpuCosts(() => cpu);
+  const costs = createCpuCosts(() => cpu);
   return passes.map(([ms, progress]) => {
     costs.count('web', () => (cpu += ms));
     costs.settle('web', progress);
@@ -28,7 +28,7 @@ test('a policy waits for ten minutes at most, and for ten seconds while an edit 
   assert.deepEqual([last(AT_REST), last(inRollout)], [600_000, 10_000]);
 });
 
-test('members that have to go back to stable never wait', () => {
+test('pods that have to go back to stable never wait', () => {
   const goingBack: Progress = { ...AT_REST, rollout: 2, outcome: null };
   assert.deepEqual(waitsAfter([...Array.from({ length: 5 }, () => [300, AT_REST] as const), [300, goingBack]]).at(-1), 0);
 });

@@ -1,23 +1,23 @@
 import { isReturning } from '../plan/progress.ts';
 import type { Millis, Progress } from '../plan/situation.ts';
 
-/** A pass that needs more CPU is costly: meanwhile no other namespace has its pass, and no sidecar is answered. */
+/** A reconcile that needs more CPU is costly: meanwhile no other namespace has its reconcile, and no sidecar is answered. */
 const COSTLY_MS: Millis = 200;
 /** So many costly passes in a row, and the policy is set aside. */
 const IN_A_ROW = 3;
 const FIRST_MS: Millis = 5_000;
 /** For edits, a late look does no harm. */
 const LONGEST_MS: Millis = 600_000;
-/** A canary may be ill, and then has to go back. */
+/** A canary may be unhealthy, and then has to go back. */
 const LONGEST_IN_ROLLOUT_MS: Millis = 10_000;
 
 /** The CPU that passes take, by the policy's uid. */
 export type CpuCosts = {
-  /** Runs a part of a pass, and counts its CPU. */
+  /** Runs a part of a reconcile, and counts its CPU. */
   readonly count: <T>(uid: string, run: () => T) => T;
-  /** The pass has decided. Answers whether the policy is set aside: it is looked at less and less often. */
+  /** The reconcile has decided. Answers whether the policy is set aside: it is looked at less and less often. */
   readonly settle: (uid: string, progress: Progress) => boolean;
-  /** How long the policy waits for its next pass. */
+  /** How long the policy waits for its next reconcile. */
   readonly awayMs: (uid: string) => Millis;
   readonly delete: (uid: string) => void;
 };
@@ -25,7 +25,7 @@ export type CpuCosts = {
 type Cost = { readonly ms: Millis; readonly times: number; readonly awayMs: Millis };
 const NOTHING: Cost = { ms: 0, times: 0, awayMs: 0 };
 
-export function openCpuCosts(cpuMs: () => Millis = threadCpuMs): CpuCosts {
+export function createCpuCosts(cpuMs: () => Millis = threadCpuMs): CpuCosts {
   const costs = new Map<string, Cost>();
   const costOf = (uid: string) => costs.get(uid) ?? NOTHING;
   return {
@@ -51,7 +51,7 @@ export function openCpuCosts(cpuMs: () => Millis = threadCpuMs): CpuCosts {
   };
 }
 
-/** Members that go back to stable never wait. */
+/** Pods that go back to stable never wait. */
 function longestFor(progress: Progress): Millis {
   if (isReturning(progress)) return 0;
   return progress.candidate === null ? LONGEST_MS : LONGEST_IN_ROLLOUT_MS;

@@ -18,12 +18,12 @@ import { stripWorkload } from '../../lib/kube/workloads.ts';
 import type { Selector } from '../../lib/kube/selector.ts';
 import { budgetsOver } from '../observe/selected-pods.ts';
 import { conflictOf } from '../observe/conflict.ts';
-import { MOST_CONDITIONS, MOST_SPEC_BYTES, type PolicyEntry, readPolicy } from '../../lib/policy/read-policy.ts';
-import { lastReloadOf, MOST_RELOADS, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
+import { MAX_CONDITIONS, MAX_SPEC_BYTES, type PolicyEntry, readPolicy } from '../../lib/policy/read-policy.ts';
+import { lastReloadOf, MAX_RELOADS, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { sourceReader } from '../../lib/sources/read.ts';
-import { MOST_KEYS } from '../../lib/sources/source-kinds.ts';
-import { openTurns } from './leader/loop.ts';
+import { MAX_KEYS } from '../../lib/sources/source-kinds.ts';
+import { createTurns } from './leader/loop.ts';
 
 const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
 const many = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
@@ -41,13 +41,13 @@ const LARGE_SELECTOR: Selector = {
 test('a policy with the template of a Job as long as an object may be is kept without it, and says so', () => {
   const job = { template: { spec: { containers: [{ name: 'a', args: ['x'.repeat(1_400_000)] }] } } };
   const entry = readPolicy(raw({ ...SPEC, gates: { job } }));
-  assert.ok(entry.kind === 'policy' && JSON.stringify(entry).length < MOST_SPEC_BYTES);
+  assert.ok(entry.kind === 'policy' && JSON.stringify(entry).length < MAX_SPEC_BYTES);
   assert.match(entry.refused ?? '', /^spec has 14\d{5} characters, and at most 65536 are served: shorten it/);
 });
 
 test('a policy with the largest selector that its definition allows selects nobody, and says so', () => {
   const entry = readPolicy(raw({ ...SPEC, targets: { selector: LARGE_SELECTOR } }));
-  assert.match((entry.kind === 'policy' && entry.refused) || '', new RegExp(`has 1040 labels and values, and at most ${MOST_CONDITIONS}`));
+  assert.match((entry.kind === 'policy' && entry.refused) || '', new RegExp(`has 1040 labels and values, and at most ${MAX_CONDITIONS}`));
 });
 
 test('to read a policy compiles none of its expressions', (t) => {
@@ -63,7 +63,7 @@ test('the policies of a namespace share their memory: a thousand usual ones fit,
   const refusals = (count: number, spec: object) => {
     const kept: PolicyEntry[] = [];
     while (kept.length < count) kept.push(readPolicy(raw(spec), undefined, () => kept));
-    return kept.flatMap((entry) => (entry.kind === 'policy' ? (entry.refused ?? []) : entry.because));
+    return kept.flatMap((entry) => (entry.kind === 'policy' ? (entry.refused ?? []) : entry.message));
   };
   assert.deepEqual(refusals(1_000, ReloadPolicySpec.parse(SPEC)), []);
   const refused = refusals(100, {
@@ -130,10 +130,10 @@ test('a ConfigMap with 150,000 keys holds its policy, and few of them are read',
   const reader = sourceReader({ get: async () => ({ metadata, data }) as never }, () => '1', Buffer.alloc(32));
   const reading = await reader.read('shop/web', [{ kind: 'ConfigMap', name: 'web', keys: null, optional: false }]);
   assert.equal(
-    reading.kind === 'held' && reading.because,
-    `ConfigMap web has more than ${MOST_KEYS} keys, the limit for all sources of a policy together: remove keys`,
+    reading.kind === 'held' && reading.message,
+    `ConfigMap web has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`,
   );
-  assert.equal(buffers.mock.callCount(), MOST_KEYS + 1);
+  assert.equal(buffers.mock.callCount(), MAX_KEYS + 1);
   buffers.mock.restore();
 });
 
@@ -142,7 +142,7 @@ test('among 200,000 Reloads the highest number is found', () => {
   assert.equal(lastReloadOf(aPolicy({}), reloads, null), 200_000);
 });
 
-test('of 200,000 Reloads of a policy, a pass looks at the records of the last rollouts and at the oldest wishes', () => {
+test('of 200,000 Reloads of a policy, a pass looks at the records of the last rollouts and at the oldest requests', () => {
   const reload = (name: string, minute: number) => {
     const creationTimestamp = new Date(minute * 60_000).toISOString();
     return { metadata: { ...metadata, name, creationTimestamp }, spec: { policy: 'web' } } as Reload;
@@ -151,8 +151,8 @@ test('of 200,000 Reloads of a policy, a pass looks at the records of the last ro
   const reloads = many(100_000, (i) => [reload(`web-${i + 1}`, i), reload(`web-undo-${i}`, -i)]).flat();
   const seen = reloadsOf(aPolicy({ rollout: 50_000 }), reloads);
   const records = seen.map(rolloutOf).filter((rollout) => rollout !== null);
-  assert.deepEqual([records[0], records.length, seen.length], [50_000, MOST_RELOADS, 2 * MOST_RELOADS]);
-  assert.equal(seen[MOST_RELOADS]?.metadata.name, 'web-undo-99999');
+  assert.deepEqual([records[0], records.length, seen.length], [50_000, MAX_RELOADS, 2 * MAX_RELOADS]);
+  assert.equal(seen[MAX_RELOADS]?.metadata.name, 'web-undo-99999');
 });
 
 test('of a megabyte that an app or Prometheus answers, only what is shown is looked at', () => {
@@ -209,7 +209,7 @@ test('a policy is compared with a thousand others in turns: whoever else waits g
   const mine = { ...aPolicy({}), metadata: { ...metadata, uid: 'mine', name: 'z' } };
   let [clock, turns] = [0, 0];
   // Each look at the clock finds it a millisecond later.
-  const turn = openTurns(
+  const turn = createTurns(
     () => clock++,
     async () => void turns++,
   );

@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { openRecall } from './leader-cache.ts';
+import { createLeaderCache } from './leader-cache.ts';
 
 const policy = (resourceVersion: string) => ({ metadata: { uid: 'u', resourceVersion } }) as ReloadPolicy;
 
 test('until the watch tells of it, a pass goes on from what was written', () => {
-  const recall = openRecall();
-  recall.wrote(policy('1000'), 0);
-  assert.equal(recall.newest(policy('999')).metadata.resourceVersion, '1000');
-  assert.equal(recall.newest(policy('1000')).metadata.resourceVersion, '1000');
-  assert.equal(recall.newest(policy('1001')).metadata.resourceVersion, '1001');
+  const cache = createLeaderCache();
+  cache.wrote(policy('1000'), 0);
+  assert.equal(cache.newest(policy('999')).metadata.resourceVersion, '1000');
+  assert.equal(cache.newest(policy('1000')).metadata.resourceVersion, '1000');
+  assert.equal(cache.newest(policy('1001')).metadata.resourceVersion, '1001');
 });
 
 test('the sources that a pass found are not taken for some that the user names', () => {
-  const recall = openRecall();
+  const cache = createLeaderCache();
   const withSources = (resourceVersion: string, sources: readonly object[]) =>
     ({ ...policy(resourceVersion), spec: { sources } }) as unknown as ReloadPolicy;
-  recall.wrote(withSources('1000', [{ configMap: { name: 'web' } }]), 0);
-  assert.deepEqual(recall.newest(withSources('999', [])).spec.sources, []);
+  cache.wrote(withSources('1000', [{ configMap: { name: 'web' } }]), 0);
+  assert.deepEqual(cache.newest(withSources('999', [])).spec.sources, []);
 });

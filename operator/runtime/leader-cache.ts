@@ -1,21 +1,21 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
-import { type Made, openMade } from '../../lib/kube/cache.ts';
+import { type Made, createMade } from '../../lib/kube/cache.ts';
 import type { Burst } from '../observe/edits.ts';
 import type { Changes } from '../observe/edits.ts';
 import type { KnownWindows } from '../../lib/policy/windows.ts';
 import type { Millis } from '../plan/situation.ts';
-import { type CpuCosts, openCpuCosts } from './cpu-costs.ts';
+import { type CpuCosts, createCpuCosts } from './cpu-costs.ts';
 import type { TurnedPods } from '../report/history/reload-status.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Replaced } from '../report/traces/pod-spans.ts';
 import type { Stage } from '../report/traces/rollout-spans.ts';
 
 /**
- * What a leader keeps between passes and could lose: contents of the revisions that are alive, and the policy as it wrote it last, since
+ * What a leader keeps between reconciles and could lose: contents of the revisions that are alive, and the policy as it wrote it last, since
  * the watch may still tell of the one before.
  */
-export type Recall = {
+export type LeaderCache = {
   readonly content: (policyUid: string, revision: string) => RevisionContent | undefined;
   readonly contentsOf: (policyUid: string) => readonly RevisionContent[];
   /** Of all policies. */
@@ -30,7 +30,7 @@ export type Recall = {
   readonly bootable: (policyUid: string) => string | undefined;
   readonly madeBootable: (policyUid: string, revision: string) => void;
   /** Of Reloads: what the watch may not tell of yet. */
-  readonly reloads: ReloadsRecall;
+  readonly reloads: ReloadsCache;
   /** By the policy's uid: edits that no rollout was begun for yet. */
   readonly bursts: Map<string, Burst>;
   /** By the policy's uid: how often its sources changed. */
@@ -39,7 +39,7 @@ export type Recall = {
   readonly windows: Map<string, KnownWindows>;
   /** By the policy's uid: why its pods could not boot on stable when it was tried last. */
   readonly unbootable: Map<string, string>;
-  /** By the policy's uid, and a member's try: what the reason for its refusal says of its log. */
+  /** By the policy's uid, and a pod's try: what the reason for its refusal says of its log. */
   readonly appLogs: Map<string, ReadonlyMap<string, string>>;
   /** By the policy's uid, and a pod's: why the API server did not let the pod be replaced when it was tried last. */
   readonly unreplaced: Map<string, ReadonlyMap<string, string>>;
@@ -58,17 +58,17 @@ export type Recall = {
   readonly forget: (policyUid: string) => void;
 };
 
-/** By source and digest: the policy whose pass is about to begin with that edit. */
+/** By source and digest: the policy whose reconcile is about to begin with that edit. */
 export type Turns = Map<string, { readonly uid: string; readonly until: Millis }>;
 
-type ReloadsRecall = {
+type ReloadsCache = {
   /** By `namespace/name`. */
   readonly made: Made;
   /** By uid: the status that was written. */
   readonly told: Map<string, ReloadStatus>;
 };
 
-export function openRecall(): Recall {
+export function createLeaderCache(): LeaderCache {
   const contents = new Map<string, ReadonlyMap<string, RevisionContent>>();
   const written = new Map<string, ReloadPolicy>();
   const times = new Map<string, Millis>();
@@ -84,7 +84,7 @@ export function openRecall(): Recall {
     turnedPods: new Map<string, TurnedPods>(),
     stages: new Map<string, Stage | null>(),
     replaced: new Map<string, Replaced | null>(),
-    cpuCosts: openCpuCosts(),
+    cpuCosts: createCpuCosts(),
   };
   return {
     content: (uid, revision) => contents.get(uid)?.get(revision),
@@ -95,7 +95,7 @@ export function openRecall(): Recall {
       const own = written.get(watched.metadata.uid);
       if (own === undefined) return watched;
       // Comparable since Kubernetes 1.35: for objects of one kind, a larger number is newer.
-      // What was written has the sources that the pass found, where the user names none: the next pass looks for them anew.
+      // What was written has the sources that the reconcile found, where the user names none: the next reconcile looks for them anew.
       if (BigInt(watched.metadata.resourceVersion) < BigInt(own.metadata.resourceVersion)) return { ...own, spec: watched.spec };
       written.delete(watched.metadata.uid);
       return watched;
@@ -107,7 +107,7 @@ export function openRecall(): Recall {
     wroteAt: (uid) => times.get(uid) ?? null,
     bootable: (uid) => boots.get(uid),
     madeBootable: (uid, revision) => void boots.set(uid, revision),
-    reloads: { made: openMade(), told: new Map() },
+    reloads: { made: createMade(), told: new Map() },
     ...byPolicy,
     turns: new Map(),
     forget: (uid) => {

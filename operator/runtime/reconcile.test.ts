@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import jsonPatch from 'fast-json-patch';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { openRecall } from './leader-cache.ts';
+import { createLeaderCache } from './leader-cache.ts';
 import { reconcile } from './reconcile.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../observe/rights.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
-import { openLoop, openTurns } from './leader/loop.ts';
-import type { World } from './context.ts';
+import { createLoop, createTurns } from './leader/loop.ts';
+import type { Context } from './context.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
 const [r1, r2] = [contentOf('one'), contentOf('two')];
@@ -19,7 +19,7 @@ const kept = (content: RevisionContent) => ({
   sources: content.sources.map(({ kind, name, digest }) => ({ kind, name, digest: digest ?? '' })),
 });
 
-/** Its sources say again what is stable, and it has no members: its rollout goes back with the next pass, and ends with the one after. */
+/** Its sources say again what is stable, and it has no pods: its rollout goes back with the next reconcile, and ends with the one after. */
 const ENDING = ReloadPolicy.parse({
   apiVersion: 'fleetreload.dev/v1alpha1',
   kind: 'ReloadPolicy',
@@ -71,7 +71,7 @@ test('of a policy that was deleted meanwhile nothing is counted: nobody would ta
   assert.deepEqual(counted, []);
 });
 
-test('what another operator’s key named is not looked for: the policy begins anew, above the epoch that members have seen', async () => {
+test('what another operator’s key named is not looked for: the policy begins anew, above the epoch that pods have seen', async () => {
   const revisions = [{ name: 'f'.repeat(16), sources: [{ kind: 'ConfigMap' as const, name: 'web', digest: 'f'.repeat(16) }] }];
   const status = {
     ...ENDING.status,
@@ -83,9 +83,9 @@ test('what another operator’s key named is not looked for: the policy begins a
   };
   const { pass, status: recorded, raised } = open({ ...ENDING, status });
   await pass();
-  const { phase, stableRevision, because, digestKey } = recorded() ?? {};
+  const { phase, stableRevision, message, digestKey } = recorded() ?? {};
   assert.deepEqual([phase, stableRevision, digestKey, raised], ['Healthy', r1.name, '01234567', [7]]);
-  assert.match(String(because), /^the sources say /);
+  assert.match(String(message), /^the sources say /);
 });
 
 test('a policy that comes back after it has left begins anew: what was kept for it is deleted', async () => {
@@ -94,15 +94,15 @@ test('a policy that comes back after it has left begins anew: what was kept for 
   const status = { phase: 'Paused' as const, stableRevision: 'f'.repeat(16), revisions, reasons, digestKey: '01234567', epoch: 7 };
   const { pass, status: recorded, raised } = open({ ...ENDING, status });
   await pass();
-  const { phase, stableRevision, because } = recorded() ?? {};
-  assert.deepEqual([phase, stableRevision, raised], ['Healthy', r1.name, [7]], because);
+  const { phase, stableRevision, message } = recorded() ?? {};
+  assert.deepEqual([phase, stableRevision, raised], ['Healthy', r1.name, [7]], message);
 });
 
 test('pods that refer to more objects than a policy may have as sources hold it, in a status that the API server takes', async () => {
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
   const found = Array.from({ length: 65 }, (_, i) => ({ kind: 'ConfigMap', name: `app-${i}`, keys: null, optional: false }));
   const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
-    places: { expected: () => new Set(), offer() {} },
+    slots: { expected: () => new Set(), offer() {} },
     discovery: { sourcesFor: async () => found },
     isLabelled: () => true,
   });
@@ -116,7 +116,7 @@ test('among a quarter of a million references no sources are looked for, and the
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
   const pods = aFleet(1_000, 1).map((pod, i) => ({ ...pod, refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`) }));
   const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
-    places: { expected: () => new Set(), offer() {} },
+    slots: { expected: () => new Set(), offer() {} },
     discovery: { sourcesFor: () => assert.fail('sources were looked for') },
     pods: { list: () => pods },
     workloadOf: () => undefined,
@@ -140,7 +140,7 @@ for (const [what, more] of [
         [1, 2].map((number) => ({ name: `web-${i}-${number}`, owner, labels, number, spec: `v${number}`, isBack: false, since: NOW })),
       );
       const { pass } = open(policy, {
-        places: { offer() {}, hold() {} },
+        slots: { offer() {}, hold() {} },
         pods: { list: () => pods },
         workloadOf: (_: string, owner: string) => ({ ...workload, owner }),
         templatesOf: () => templates,
@@ -150,7 +150,7 @@ for (const [what, more] of [
     assert.ok(steps < 500 * pods.length, `${steps} steps`);
   });
 
-/** Ready pods of so many StatefulSets. Each has a place, so that the policy counts it as its own. */
+/** Ready pods of so many StatefulSets. Each has a slot, so that the policy counts it as its own. */
 function aFleet(pods: number, workloads: number): readonly Pod[] {
   return Array.from({ length: pods }, (_, i) => {
     const labels = { app: 'web', 'fleetreload.dev/inject': 'true' };
@@ -159,7 +159,7 @@ function aFleet(pods: number, workloads: number): readonly Pod[] {
       ...pod,
       owner: `StatefulSet web-${i % workloads}`,
       templateHash: `web-${i}-1`,
-      place: `${i}`,
+      slot: `${i}`,
       readySince: 1,
       refersTo: ['ConfigMap/web'],
     };
@@ -185,14 +185,14 @@ async function countSteps(run: () => Promise<void>): Promise<number> {
 test('preflight is told to forget its edit while the policy only observes', async () => {
   const edits: unknown[] = [];
   const checks = { verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }) };
-  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), { checks, places: { offer() {} } }).pass();
+  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), { checks, slots: { offer() {} } }).pass();
   assert.deepEqual(edits, [null]);
 });
 
 test('a policy that is deleted during its pass is forgotten again when the pass ends', async () => {
-  const { world, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { passed() {}, waited() {}, queue() {} } });
+  const { context, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { passed() {}, waited() {}, queue() {} } });
   const forgotten = Promise.withResolvers<readonly string[]>();
-  const loop = openLoop(world, (...policy) => forgotten.resolve(policy));
+  const loop = createLoop(context, (...policy) => forgotten.resolve(policy));
   loop.touch('shop/web');
   assert.deepEqual(await forgotten.promise, ['shop/web', 'u']);
   await loop.stop();
@@ -226,7 +226,7 @@ test("in the operator's own namespace no pod takes part in restarts, and the sta
     namespace,
     pods: { list: () => [pod] },
     workloadOf: () => ({ namespace, owner, wanted: 1, surge: 1, unavailable: 0, firstOrdinal: 0, stuck: null }),
-    places: { expected: () => new Set(), offer() {} },
+    slots: { expected: () => new Set(), offer() {} },
     isLabelled: () => true,
   });
   await pass();
@@ -251,7 +251,7 @@ test('a policy that only observes writes nothing but its status, and says what a
       pods: { list: () => pods },
       sources: { read: async () => ({ ...said, revision: content }) },
       workloadOf: () => ({ namespace: 'shop', owner: 'Deployment web', wanted: 2, surge: 1, unavailable: 0, firstOrdinal: 0, stuck: null }),
-      places: { expected: () => new Set(), offer: forbidden },
+      slots: { expected: () => new Set(), offer: forbidden },
       publishCa: forbidden,
     },
     { store: forbidden, writeStable: forbidden, isStableWritten: () => false },
@@ -259,14 +259,14 @@ test('a policy that only observes writes nothing but its status, and says what a
   await pass();
   content = r2;
   await pass();
-  pods.push(pod('new', NOW, { trouble: { cause: 'config', because: 'no such key', words: null } }));
+  pods.push(pod('new', NOW, { trouble: { cause: 'config', message: 'no such key', words: null } }));
   await pass();
   assert.deepEqual([status()?.phase, status()?.reasons?.[0]?.reason, events], ['Healthy', 'Observing', []]);
-  const because = `new failed on ${r2.name}: no such key; 1 of 1 pods on stable are well`;
+  const message = `new failed on ${r2.name}: no such key; 1 of 1 pods on stable are healthy`;
   const at = '2026-02-01T00:00:00.000Z';
   assert.deepEqual(status()?.edits, [
     { revision: r1.name, at, first: true, pods: 0, ready: 0 },
-    { revision: r2.name, at, pods: 1, ready: 0, wave: 1, because },
+    { revision: r2.name, at, pods: 1, ready: 0, wave: 1, message },
   ]);
 });
 
@@ -300,7 +300,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     create: async (_: string, { reason }: { readonly reason: string }) => void events.push(reason),
     patch,
   };
-  const world = {
+  const context = {
     kube,
     namespace: 'fleet-reload-system',
     rights: ALL_RIGHTS,
@@ -328,14 +328,14 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
       writeStable: async () => null,
       ...revisions,
     },
-    recall: openRecall(),
+    cache: createLeaderCache(),
     receivers: [],
     traces: { add() {} },
     publishCa: async () => {},
     metrics: { stands() {}, heard() {}, rolledOut: (_: string, name: string, outcome: string) => void counted.push(`${name} ${outcome}`) },
     log: { debug() {}, info() {}, warn() {}, error() {} },
     now: () => NOW,
-    turns: openTurns,
+    turns: createTurns,
     scales: { workloadFor: async () => null },
     isLabelled: () => false,
     refusals: { completed: async (workload: unknown) => workload },
@@ -349,14 +349,14 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     ...more,
   };
   return {
-    world: world as unknown as World,
+    context: context as unknown as Context,
     counted,
     events,
     raised,
     status: () => policy?.status,
     pass: (on: { readonly recorded?: () => void } = {}) => {
       recorded = on.recorded ?? (() => {});
-      return reconcile('shop/web', world as unknown as World);
+      return reconcile('shop/web', context as unknown as Context);
     },
     refuse: (yes: boolean) => (refusing = yes),
     forget: () => (policy = undefined),

@@ -13,7 +13,7 @@ import { withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
-import { newlyHeard, tellLeftOut, transitionsOf } from '../report/events.ts';
+import { newlyAcknowledged, tellLeftOut, transitionsOf } from '../report/events.ts';
 import { exemptionsOf, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
@@ -23,75 +23,79 @@ import type { RevisionContent, SourceContent } from '../../lib/sources/content.t
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
 import { noteReplaced } from '../report/traces/pod-spans.ts';
 import { rolloutSpans, stageOf } from '../report/traces/rollout-spans.ts';
-import type { World } from './context.ts';
+import type { Context } from './context.ts';
 
-/** Kept objects stay while a pod that is ending refers to them. The next pass looks again after this time. */
+/** Kept objects stay while a pod that is ending refers to them. The next reconcile looks again after this time. */
 const FORGET_AGAIN_MS: Millis = 2_000;
 
-/** One pass over one policy: observe, plan, record, publish. Answers when to look again. */
-export async function reconcile(key: string, world: World): Promise<Millis | null> {
-  const seen = await observe(key, world);
+/** One reconcile over one policy: observe, plan, record, publish. Answers when to look again. */
+export async function reconcile(key: string, context: Context): Promise<Millis | null> {
+  const seen = await observe(key, context);
   if (seen === null) return null;
-  const observed = await withAppLogs(seen, world);
-  const planned = withCpuCost(observed, await planAndKeep(observed, world), world);
+  const observed = await withAppLogs(seen, context);
+  const planned = withCpuCost(observed, await planAndKeep(observed, context), context);
   const hasLeft = isLeft(planned);
-  const exempting = world.recall.cpuCosts.count(observed.policy.metadata.uid, () => exemptionsOf(observed, planned, world));
+  const exempting = context.cache.cpuCosts.count(observed.policy.metadata.uid, () => exemptionsOf(observed, planned, context));
 
-  // This process may have been frozen since the pass began. If another replica took the Lease, the next step is for that one.
-  if (!world.lead.holds()) return null;
+  // This process may have been frozen since the reconcile began. If another replica took the Lease, the next step is for that one.
+  if (!context.lead.holds()) return null;
   const isNews = !isLeft(observed.situation);
-  if (hasLeft && isNews && !(await forgetKept(observed.policy, world))) return observed.situation.now + FORGET_AGAIN_MS;
+  if (hasLeft && isNews && !(await forgetKept(observed.policy, context))) return observed.situation.now + FORGET_AGAIN_MS;
   // Before the record: a new pod gets its sidecar when the status says that the policy was looked at, and the sidecar trusts the operator by the CA.
   const isObserving = observed.situation.isObserving === true;
-  if (!hasLeft && !isObserving) await world.publishCa(observed.policy.metadata.namespace);
+  if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace);
   // Record comes before publish: a crash between them repeats an assignment, and never forgets a wave.
-  const { policy, lookAgainAt } = await record(observed, planned, exempting.exemptions, world);
-  if (!world.lead.holds()) return null;
-  // Before pods get places: a new pod waits for this answer, too.
-  const holdAgainAt = await holdPods(observed, planned.holding, world);
-  const tryAgainAt = isObserving ? null : await assign(observed, planned, world);
-  if (!world.lead.holds()) return null;
-  world.gates.keep(policy, planned.measure);
+  const { policy, lookAgainAt } = await record(observed, planned, exempting.exemptions, context);
+  if (!context.lead.holds()) return null;
+  // Before pods get slots: a new pod waits for this answer, too.
+  const holdAgainAt = await holdPods(observed, planned.holding, context);
+  const tryAgainAt = isObserving ? null : await assign(observed, planned, context);
+  if (!context.lead.holds()) return null;
+  context.gates.keep(policy, planned.measure);
   // If the policy was deleted meanwhile, nothing would remove its metrics again.
-  if (world.policies.get(key) !== undefined) updateMetrics(observed, planned, world);
-  trace(observed, planned, world);
-  // Events come before the steps that may fail: the next pass repeats those steps, and does not see this change any more.
-  await reportChange(observed, planned, world);
+  if (context.policies.get(key) !== undefined) updateMetrics(observed, planned, context);
+  trace(observed, planned, context);
+  // Events come before the steps that may fail: the next reconcile repeats those steps, and does not see this change any more.
+  await reportChange(observed, planned, context);
   // After a policy has left, nothing is kept for it.
   if (hasLeft) return null;
 
-  await removeFailed(observed, exempting, world);
-  await keepHistory(observed, policy, planned, world);
-  if (!isObserving) await makeBootable(observed, planned.progress, world);
-  await tellLeftOut(observed.policy, observed.selected, world);
+  await removeFailed(observed, exempting, context);
+  await keepHistory(observed, policy, planned, context);
+  if (!isObserving) await makeBootable(observed, planned.progress, context);
+  await tellLeftOut(observed.policy, observed.selected, context);
   return earliest([planned.wakeAt, lookAgainAt, holdAgainAt, tryAgainAt, exempting.wakeAt]);
 }
 
-function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, recall }: World): void {
+function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, cache }: Context): void {
   if (traces === null) return;
   const { uid } = policy.metadata;
-  const stage = recall.stages.get(uid) ?? null;
-  const replaced = recall.replaced.get(uid) ?? null;
+  const stage = cache.stages.get(uid) ?? null;
+  const replaced = cache.replaced.get(uid) ?? null;
   traces.add(rolloutSpans({ policy: policy.metadata, situation, after: planned.progress, stage, replaced, pods }));
-  recall.stages.set(uid, stageOf(planned.progress, stage, situation.now));
-  recall.replaced.set(uid, noteReplaced(replaced, planned, situation));
+  cache.stages.set(uid, stageOf(planned.progress, stage, situation.now));
+  cache.replaced.set(uid, noteReplaced(replaced, planned, situation));
 }
 
-/** Brings members the revision that they are assigned: sidecars are told, or pods are replaced. Answers when to try again, if the API server refused it. */
-async function assign(observed: Observed, planned: Plan, world: World): Promise<Millis | null> {
+/** Brings pods the revision that they are assigned: sidecars are told, or pods are replaced. Answers when to try again, if the API server refused it. */
+async function assign(observed: Observed, planned: Plan, context: Context): Promise<Millis | null> {
   const { policy, situation } = observed;
   const { progress, restarts } = planned;
   if (policy.spec.handle.restartOn === undefined || situation.isLeaving === true) {
-    if (restarts !== null) return await restart(observed, planned, restarts, world);
-    await publish(observed, planned, world);
+    if (restarts !== null) return await restart(observed, planned, restarts, context);
+    await publish(observed, planned, context);
     return null;
   }
-  // Whether an edit replaces pods is known only for revisions that this pass has observed. The next pass, which comes at once, knows the new one.
+  // Whether an edit replaces pods is known only for revisions that this reconcile has observed. The next reconcile, which comes at once, knows the new one.
   const { stable = null, candidate = null } = situation.progress ?? {};
   if (progress.stable !== stable || progress.candidate !== candidate) return null;
-  if (restarts === null) offer(observed, planned, 0, world);
-  const tryAgainAt = restarts === null ? null : await restart(observed, planned, restarts, world);
-  await publish(observed, { progress, assignments: restarts === null ? planned.assignments : bootAssignments(situation, progress) }, world);
+  if (restarts === null) offer(observed, planned, 0, context);
+  const tryAgainAt = restarts === null ? null : await restart(observed, planned, restarts, context);
+  await publish(
+    observed,
+    { progress, assignments: restarts === null ? planned.assignments : bootAssignments(situation, progress) },
+    context,
+  );
   return tryAgainAt;
 }
 
@@ -100,32 +104,32 @@ function isLeft({ progress }: { readonly progress: Progress | null }): boolean {
 }
 
 /**
- * Plans, and keeps stable and the candidate as objects: a revision exists as objects before a member runs it. An edit that cannot be kept is held. Of a burst
+ * Plans, and keeps stable and the candidate as objects: a revision exists as objects before a pod runs it. An edit that cannot be kept is held. Of a burst
  * of edits, only the one that begins a rollout is kept.
  */
-async function planAndKeep({ policy, contents, situation }: Observed, { revisions, recall }: World): Promise<Plan> {
-  const planned = recall.cpuCosts.count(policy.metadata.uid, () => plan(situation));
+async function planAndKeep({ policy, contents, situation }: Observed, { revisions, cache }: Context): Promise<Plan> {
+  const planned = cache.cpuCosts.count(policy.metadata.uid, () => plan(situation));
   if (isLeft(planned)) return planned;
   const { stable, candidate } = planned.progress;
   for (const content of contents) {
     if (content.name !== stable && content.name !== candidate) continue;
-    const because = await revisions.store(policy.metadata.namespace, content);
-    if (because !== null) return plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', because } });
+    const message = await revisions.store(policy.metadata.namespace, content);
+    if (message !== null) return plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', message } });
   }
   return planned;
 }
 
 /** If the passes over a policy take too much CPU, it is set aside, and its status says so. */
-function withCpuCost({ policy }: Observed, planned: Plan, { recall }: World): Plan {
+function withCpuCost({ policy }: Observed, planned: Plan, { cache }: Context): Plan {
   const { progress } = planned;
-  const isSetAside = recall.cpuCosts.settle(policy.metadata.uid, progress);
+  const isSetAside = cache.cpuCosts.settle(policy.metadata.uid, progress);
   const others = progress.reasons.filter(({ reason }) => reason !== 'PolicyTooCostly');
   if (!isSetAside && others.length === progress.reasons.length) return planned;
   return { ...planned, progress: { ...progress, reasons: isSetAside ? [...others, { reason: 'PolicyTooCostly' }] : others } };
 }
 
-/** Called right after the record: the next pass does not see this change any more, and so would not count it. */
-function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics }: World): void {
+/** Called right after the record: the next reconcile does not see this change any more, and so would not count it. */
+function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics }: Context): void {
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { progress } = planned;
@@ -133,19 +137,19 @@ function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics
   if (before !== null && before.candidate !== null && progress.rollout > before.rollout) metrics.rolledOut(namespace, name, 'Superseded');
   if (progress.outcome !== null && before?.outcome === null && before.rollout === progress.rollout)
     metrics.rolledOut(namespace, name, progress.outcome);
-  for (const heard of newlyHeard(before, progress)) metrics.heard(namespace, name, heard);
+  for (const heard of newlyAcknowledged(before, progress)) metrics.heard(namespace, name, heard);
 }
 
-/** Writes what changed in this pass to the log, and as Events. */
+/** Writes what changed in this reconcile to the log, and as Events. */
 async function reportChange(
   { policy, reading, situation }: Observed,
   { progress, answer }: Plan,
-  { kube, log, now, lead }: World,
+  { kube, log, now, lead }: Context,
 ): Promise<void> {
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { rollout, candidate, stable, reasons } = progress;
-  const fields = { namespace, policy: name, rollout, candidate, stable, reason: codeOf(reasons), because: sayReasons(reasons) };
+  const fields = { namespace, policy: name, rollout, candidate, stable, reason: codeOf(reasons), message: sayReasons(reasons) };
   const events = transitionsOf(before, progress, answer, editorOfRevision(reading, candidate));
   // A new reason to wait is no Event, and an engineer looks for it in the log.
   if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons)) log.info(fields, 'the reason changed');
@@ -156,19 +160,19 @@ async function reportChange(
 }
 
 /** Writes `<source>-stable`, on which pods start while no operator answers. */
-async function makeBootable({ policy, contents, reading }: Observed, { stable }: Progress, world: World): Promise<void> {
-  const { revisions, recall, log } = world;
+async function makeBootable({ policy, contents, reading }: Observed, { stable }: Progress, context: Context): Promise<void> {
+  const { revisions, cache, log } = context;
   const { uid, namespace, name } = policy.metadata;
   const revision = contents.find((it) => it.name === stable);
   const content = revision && { ...revision, sources: [...revision.sources, ...gainedSince(revision, policy, reading)] };
-  const owner = ownerOf(policy, world);
-  if (content === undefined || (recall.bootable(uid) === content.name && revisions.isStableWritten(owner, content))) return;
-  const because = await revisions.writeStable(owner, content);
-  // The next pass tries a refused write again. The log has each reason once.
-  if (because === null) recall.madeBootable(uid, content.name);
-  else if (recall.unbootable.get(uid) !== because) log.error({ namespace, policy: name, stable, because }, 'pods cannot boot on stable');
-  if (because === null) recall.unbootable.delete(uid);
-  else recall.unbootable.set(uid, because);
+  const owner = ownerOf(policy, context);
+  if (content === undefined || (cache.bootable(uid) === content.name && revisions.isStableWritten(owner, content))) return;
+  const message = await revisions.writeStable(owner, content);
+  // The next reconcile tries a refused write again. The log has each reason once.
+  if (message === null) cache.madeBootable(uid, content.name);
+  else if (cache.unbootable.get(uid) !== message) log.error({ namespace, policy: name, stable, message }, 'pods cannot boot on stable');
+  if (message === null) cache.unbootable.delete(uid);
+  else cache.unbootable.set(uid, message);
 }
 
 /** Sources that the policy names and the revision lacks. An empty object takes their names, so that nobody else can make it. */

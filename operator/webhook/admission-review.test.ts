@@ -9,7 +9,7 @@ test('the namespace is that of the request: a pod that a controller makes does n
   assert.deepEqual(askedIn(aReview()), { uid: 'review-1', namespace: 'shop', dryRun: false, pod: aPod });
 });
 
-const malformed: [body: string, says: string, because: string][] = [
+const malformed: [body: string, says: string, message: string][] = [
   ['', 'the body', 'nothing was sent'],
   ['{"apiVersion":', 'the body', 'it is cut off'],
   ['[]', 'the body', 'a list'],
@@ -24,8 +24,8 @@ const malformed: [body: string, says: string, because: string][] = [
   [aReview({ object: { metadata: {}, spec: { containers: 'all' } } }), 'request.object.spec.containers', 'a pod of another shape'],
 ];
 
-for (const [body, says, because] of malformed) {
-  test(`a review is not understood: ${because}`, () => {
+for (const [body, says, message] of malformed) {
+  test(`a review is not understood: ${message}`, () => {
     const asked = askedIn(body);
     assert.ok(typeof asked === 'string', 'it was understood');
     assert.ok(asked.startsWith(`no review of a new pod: ${says}`), asked);
@@ -53,7 +53,7 @@ test('a long warning is cut, and the pod is let in', () => {
   assert.equal(warnings?.[0]?.length, 1024);
 });
 
-const cases: [before: object, after: object, patch: readonly Operation[], because: string][] = [
+const cases: [before: object, after: object, patch: readonly Operation[], message: string][] = [
   [{ a: 1 }, { a: 1 }, [], 'nothing is said of what is equal'],
   [{ a: 1 }, { a: 1, b: undefined }, [], 'a key without a value is not there'],
   [{}, { 'a/b~c': 1 }, [{ op: 'add', path: '/a~1b~0c', value: 1 }], 'slash and tilde of a key are escaped'],
@@ -81,8 +81,8 @@ const cases: [before: object, after: object, patch: readonly Operation[], becaus
   [{ v: [] }, { v: {} }, [{ op: 'replace', path: '/v', value: {} }], 'a list is no object'],
 ];
 
-for (const [before, after, patch, because] of cases) {
-  test(`${JSON.stringify(before)} to ${JSON.stringify(after)}: ${because}`, () => assert.deepEqual(patchOf(before, after), patch));
+for (const [before, after, patch, message] of cases) {
+  test(`${JSON.stringify(before)} to ${JSON.stringify(after)}: ${message}`, () => assert.deepEqual(patchOf(before, after), patch));
 }
 
 test('the patch of any two values makes the one into the other', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { turnedClock } from '../link/testing/turned-clock.ts';
-import { claimants, openPatience } from './find-policies.ts';
+import { claimants, createPatience } from './find-policies.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 
@@ -132,7 +132,7 @@ test('where no policy comes, the first pod of a Deployment is let in after three
 
 test('the pods of one namespace leave room for the pods of others to wait', async () => {
   const clock = turnedClock();
-  const wait = openPatience(clock);
+  const wait = createPatience(clock);
   const over: string[] = [];
   for (const [i, namespace] of [...Array<string>(100).fill('flood'), 'shop'].entries())
     void wait(namespace, `${i}`, clock.now() + 3_000, () => false).then(() => over.push(namespace));

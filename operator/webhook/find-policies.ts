@@ -1,7 +1,7 @@
 import { copyOf } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pods.ts';
-import { openBucket, openExpiring } from '../../lib/limits/rate-limits.ts';
+import { createBucket, createExpiring } from '../../lib/limits/rate-limits.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { claimsOf, isReplacing } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
@@ -23,7 +23,7 @@ const LISTS = { perSecond: 10, burst: 50 };
 /** The watch almost always brings a new policy within this time. */
 const MOMENT_MS = 300;
 /** The API server waits 5 s for the webhook. After this wait there must be time to ask the leader. */
-const PATIENCE_MS = 3_000;
+const TIMEOUT_MS = 3_000;
 /** A policy counts as new for so long. Its creationTimestamp has whole seconds. */
 const NEW_MS = 3_000;
 
@@ -32,12 +32,12 @@ const NEW_MS = 3_000;
  *
  * Helm creates a chart's policy after its Deployment. So a pod may have to wait up to 3 s, for two things:
  * - its policy: without it, the pod would never get a sidecar;
- * - the operator's first pass over the policy. It puts the CA into the namespace, without which the sidecar could not connect for a minute, and finds out how
+ * - the operator's first reconcile over the policy. It puts the CA into the namespace, without which the sidecar could not connect for a minute, and finds out how
  *   much room the sources need.
  */
 export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
-  const mayList = openBucket(LISTS, clock);
-  const wait = openPatience(clock);
+  const mayList = createBucket(LISTS, clock);
+  const wait = createPatience(clock);
   const moment = () => new Promise<void>((resolve) => clock.after(MOMENT_MS, resolve));
   const listed = oneAtATime(async (namespace) => {
     const found = mayList() ? await list(namespace) : null;
@@ -48,7 +48,7 @@ export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
   const isNew = ({ metadata }: ReloadPolicy) => clock.now() - Date.parse(metadata.creationTimestamp ?? '') < NEW_MS;
   return async (namespace, pod, isHurried = false) => {
     if (isHurried) return known(namespace);
-    const end = clock.now() + PATIENCE_MS;
+    const end = clock.now() + TIMEOUT_MS;
     const selecting = (policies: readonly ReloadPolicy[]) => claimsOf(pod.metadata?.labels ?? {}, policies);
     let policies = known(namespace);
     if (selecting(policies).length === 0) policies = await listed(namespace);
@@ -72,7 +72,7 @@ export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
   };
 }
 
-/** The operator has not made its first pass over the policy. */
+/** The operator has not made its first reconcile over the policy. */
 function isUnseen({ status }: ReloadPolicy): boolean {
   return status?.observedGeneration === 0;
 }
@@ -121,16 +121,16 @@ export type Patience = (namespace: string, whose: string, end: number, holds: ()
 
 const STEP_MS = 50;
 /** Each wait keeps a connection of the API server's busy, and other reviews need some, too. */
-const MOST_AT_ONCE = { ofAll: 64, ofNamespace: 32 };
+const MAX_AT_ONCE = { ofAll: 64, ofNamespace: 32 };
 const IN_VAIN = { most: 10_000, forMs: 3_600_000 };
 /** A namespace and a name. Whoever reaches the webhook may send longer ones, which nobody has. */
 const LONGEST = 512;
 
-export function openPatience(clock: Pick<Clock, 'now' | 'after'>): Patience {
-  const inVain = openExpiring<true>(IN_VAIN.most, clock.now);
+export function createPatience(clock: Pick<Clock, 'now' | 'after'>): Patience {
+  const inVain = createExpiring<true>(IN_VAIN.most, clock.now);
   const waiting: string[] = [];
   const isFull = (namespace: string) =>
-    waiting.length >= MOST_AT_ONCE.ofAll || waiting.filter((it) => it === namespace).length >= MOST_AT_ONCE.ofNamespace;
+    waiting.length >= MAX_AT_ONCE.ofAll || waiting.filter((it) => it === namespace).length >= MAX_AT_ONCE.ofNamespace;
   return async (namespace, whose, end, holds) => {
     const key = `${namespace}/${whose}`;
     if (holds() || isFull(namespace) || key.length > LONGEST || inVain.get(key)) return;

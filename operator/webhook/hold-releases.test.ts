@@ -5,7 +5,7 @@ import { turnedClock } from '../link/testing/turned-clock.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
-import { freeWhileNobodyLeads, openHolding } from './hold-releases.ts';
+import { freeWhileNobodyLeads, createHolding } from './hold-releases.ts';
 
 const isLed = () => false;
 const failed = { owner: 'Deployment web', template: 'web-bad1', spec: 'v2', state: 'Failed', since: '2026-12-22T09:00:00.000Z' } as const;
@@ -18,14 +18,14 @@ function aPod(template: string, kind = 'ReplicaSet', nodeName?: string): Pod {
 }
 
 test('a new pod waits where the leader says so; if it does not answer, where the status says so', async () => {
-  const leads = openHolding(async () => true, isLed);
-  const away = openHolding(async () => 'away', isLed);
+  const leads = createHolding(async () => true, isLed);
+  const away = createHolding(async () => 'away', isLed);
   assert.equal(await leads(aPod('web-new1'), [canary]), true);
   assert.equal(await away(aPod('web-new1'), [canary]), false);
   assert.equal(await away(aPod('web-bad1'), [canary]), true);
   const proving: ReloadPolicy = { ...canary, status: { releases: [{ ...failed, state: 'Proving' }] } };
   assert.equal(await away(aPod('web-bad1'), [proving]), true);
-  const alone = openHolding(
+  const alone = createHolding(
     async () => 'away',
     () => true,
   );
@@ -33,7 +33,7 @@ test('a new pod waits where the leader says so; if it does not answer, where the
 });
 
 test('no pod waits without releases: Canary, of a DaemonSet, or where its template names the node', async () => {
-  const holds = openHolding(async () => true, isLed);
+  const holds = createHolding(async () => true, isLed);
   assert.equal(await holds(aPod('web-new1'), [aPolicy({})]), false);
   assert.equal(await holds(aPod('web-new1'), [aPolicy({ releases: 'None' })]), false);
   assert.equal(await holds(aPod('web-new1'), [aPolicy({ releases: 'Canary', mode: 'Observe' })]), false);

@@ -14,7 +14,7 @@ import type { AskHold } from './slots/ask-slot.ts';
  * Whether a new pod has to wait for the first one of its release. The leader knows. If it does not answer, pods wait of which the status says so. If nobody leads, these
  * are only pods of a release that failed.
  */
-export function openHolding(
+export function createHolding(
   askHold: AskHold,
   nobodyLeads: () => boolean,
 ): (pod: Pod, policies: readonly ReloadPolicy[], isHurried?: boolean) => Promise<boolean> {
@@ -84,7 +84,7 @@ export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: Fr
 
   function look(): void {
     void lookOnce()
-      .catch((error: unknown) => log.warn({ because: String(error) }, NOT_FREED))
+      .catch((error: unknown) => log.warn({ message: String(error) }, NOT_FREED))
       .then(() => {
         if (!isStopped) cancel = clock.after(EVERY_MS, look);
       });
@@ -107,7 +107,7 @@ export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: Fr
       // A refusal in one namespace does not stop the others.
       await kube.remove(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {}, { query: { labelSelector } }).then(
         () => log.info({ namespace }, 'the operator has no leader: new pods no longer wait for the first pod of their release'),
-        (error: unknown) => log.warn({ namespace, because: String(error) }, NOT_FREED),
+        (error: unknown) => log.warn({ namespace, message: String(error) }, NOT_FREED),
       );
     }
   }

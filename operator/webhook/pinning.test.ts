@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import type { PlaceQuestion } from './slots/slot-question.ts';
-import { openPinning } from './pinning.ts';
+import type { SlotQuestion } from './slots/slot-question.ts';
+import { createPinning } from './pinning.ts';
 
 const policy = aPolicy({ sources: [{ configMap: { name: 'web', keys: ['a', 'b'] } }], handle: { restart: {} } });
 const ref = (key: string) => ({ env: [{ name: 'LEVEL', valueFrom: { configMapKeyRef: { name: 'web', key } } }] });
@@ -13,9 +13,9 @@ const ONLY = 'and the policy takes only a, b of it';
 
 const sourcesOf = (digest: string) => [{ kind: 'ConfigMap', name: 'web', digest } as const];
 /** As the leader answers. */
-const R2 = { place: '0b5a4c9e-58a3-4f0e-9c1d-3b8f3f1c2a11', revision: 'r2', sources: sourcesOf('bbbbbbbbbbbbbbbb') };
+const R2 = { slot: '0b5a4c9e-58a3-4f0e-9c1d-3b8f3f1c2a11', revision: 'r2', sources: sourcesOf('bbbbbbbbbbbbbbbb') };
 
-for (const [what, container, volumes, because] of [
+for (const [what, container, volumes, message] of [
   ['a variable of a key that is kept', ref('a'), [], null],
   ['files of keys that are kept', {}, shows('a', 'b'), null],
   [
@@ -37,34 +37,34 @@ for (const [what, container, volumes, because] of [
     `volume conf shows the key c of ConfigMap web, ${ONLY}: name these in the volume's items, or let the policy take more keys`,
   ],
 ] as const)
-  test(`a source with keys is kept with these alone: a pod with ${what} is ${because === null ? 'pinned' : 'refused'}`, async () => {
+  test(`a source with keys is kept with these alone: a pod with ${what} is ${message === null ? 'pinned' : 'refused'}`, async () => {
     const pod: Pod = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'app', ...container }], volumes } };
-    const pin = openPinning({ askPlace: async () => R2, newPlace: () => 'p-1' });
+    const pin = createPinning({ askSlot: async () => R2, newSlot: () => 'p-1' });
     const pinning = await pin({ policy, pod, dryRun: false });
-    assert.equal(pinning.kind, because === null ? 'pinned' : 'refused');
-    if (pinning.kind === 'refused') assert.equal(pinning.because, because);
+    assert.equal(pinning.kind, message === null ? 'pinned' : 'refused');
+    if (pinning.kind === 'refused') assert.equal(pinning.message, message);
   });
 
 const its: Pod = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'app', ...ref('a') }] } };
 const status = { stableRevision: 'r1', revisions: [{ name: 'r1', sources: sourcesOf('aaaaaaaaaaaaaaaa') }] };
 
 test('a new pod starts on what the leader says, and on stable while the leader is away', async () => {
-  for (const [answer, revision, place] of [
-    [R2, 'r2', R2.place],
+  for (const [answer, revision, slot] of [
+    [R2, 'r2', R2.slot],
     ['away', 'r1', 'p-1'],
   ] as const) {
-    const pin = openPinning({ askPlace: async () => answer, newPlace: () => 'p-1' });
+    const pin = createPinning({ askSlot: async () => answer, newSlot: () => 'p-1' });
     const pinning = await pin({ policy: { ...policy, status }, pod: its, dryRun: false });
     assert.deepEqual(pinning.kind === 'pinned' && pinning.pod.metadata?.annotations, {
       'fleetreload.dev/revision': revision,
-      'fleetreload.dev/place': place,
+      'fleetreload.dev/place': slot,
     });
   }
 });
 
 test('what a stranger writes on a pod makes the question no longer', async () => {
-  const asked: PlaceQuestion[] = [];
-  const askPlace = async (question: PlaceQuestion) => {
+  const asked: SlotQuestion[] = [];
+  const askSlot = async (question: SlotQuestion) => {
     asked.push(question);
     return R2;
   };
@@ -82,8 +82,8 @@ test('what a stranger writes on a pod makes the question no longer', async () =>
     },
   };
   const finding = aPolicy({ sources: [], handle: { restart: {} } });
-  await openPinning({ askPlace, newPlace: () => 'p-1' })({ policy: finding, pod, dryRun: false });
-  assert.deepEqual([asked[0]?.place, asked[0]?.template, asked[0]?.refersTo.length], [null, null, 64]);
+  await createPinning({ askSlot, newSlot: () => 'p-1' })({ policy: finding, pod, dryRun: false });
+  assert.deepEqual([asked[0]?.slot, asked[0]?.template, asked[0]?.refersTo.length], [null, null, 64]);
   assert.ok(JSON.stringify(asked).length < 2_000);
 });
 
@@ -93,15 +93,15 @@ test('pods of a template that was refused with a pin come without one, and say w
     handle: 'h1',
     at: '2026-11-24T22:41:07Z',
     cause: 'Refused',
-    because: 'the pod was refused: forbidden',
+    message: 'the pod was refused: forbidden',
   };
   const pinningOf = async (name: string, verdict: 'Trying' | 'Cleared') => {
     const pod: Pod = { ...its, metadata: { ...its.metadata, ownerReferences: [{ kind: 'ReplicaSet', name, controller: true }] } };
-    const pin = openPinning({ askPlace: async () => R2, newPlace: () => 'p-1' });
+    const pin = createPinning({ askSlot: async () => R2, newSlot: () => 'p-1' });
     return await pin({ policy: { ...policy, status: { exemptions: [{ ...exemption, verdict }] } } as typeof policy, pod, dryRun: false });
   };
   const refused = await pinningOf('web-1a', 'Trying');
-  assert.match(refused.kind === 'refused' ? refused.because : refused.kind, /^with the pin the pod was refused: forbidden/);
+  assert.match(refused.kind === 'refused' ? refused.message : refused.kind, /^with the pin the pod was refused: forbidden/);
   assert.equal((await pinningOf('web-1a', 'Cleared')).kind, 'pinned');
   assert.equal((await pinningOf('web-2b', 'Trying')).kind, 'pinned');
 });

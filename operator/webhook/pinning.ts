@@ -1,30 +1,30 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
-import { PLACE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { referencesIn, type Referring } from '../../lib/kube/references.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
 import { exemptedBy } from '../../lib/inject/exempted.ts';
 import { pinned, type Pinned, unkeptIn } from '../../lib/inject/pin.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
-import type { AskPlace } from './slots/ask-slot.ts';
-import { MOST_REFERENCES, PlaceQuestion } from './slots/slot-question.ts';
+import type { AskSlot } from './slots/ask-slot.ts';
+import { MAX_REFERENCES, SlotQuestion } from './slots/slot-question.ts';
 
 export type PinningOptions = {
-  readonly askPlace: AskPlace;
+  readonly askSlot: AskSlot;
   /** For a pod that starts on stable since the leader is away. */
-  readonly newPlace: () => string;
+  readonly newSlot: () => string;
 };
 
 export type Pinning =
   | { readonly kind: 'pinned'; readonly pod: Pod }
   /** The pinned pod would not start, or would lack files. */
-  | { readonly kind: 'refused'; readonly because: string }
-  | { readonly kind: 'none'; readonly because: string };
+  | { readonly kind: 'refused'; readonly message: string }
+  | { readonly kind: 'none'; readonly message: string };
 
 export type Asking = { readonly policy: ReloadPolicy; readonly pod: Pod; readonly dryRun: boolean; readonly isHurried?: boolean };
 
 /** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the pod gets stable. */
-export function openPinning({ askPlace, newPlace }: PinningOptions): (asking: Asking) => Promise<Pinning> {
+export function createPinning({ askSlot, newSlot }: PinningOptions): (asking: Asking) => Promise<Pinning> {
   return async ({ policy, pod, dryRun, isHurried = false }) => {
     const { restartOn } = policy.spec.handle;
     const isPinned = ({ kind, name, live }: Source) =>
@@ -32,37 +32,37 @@ export function openPinning({ askPlace, newPlace }: PinningOptions): (asking: As
     const unkept = restartOn?.variables === false ? null : unkeptIn(pod, sourcesOf(policy.spec.sources).filter(isPinned));
     // Where a pod has a sidecar, too, the sidecar is left out, and with it the pin.
     const refused = unkept ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
-    if (refused !== null) return { kind: 'refused', because: refused };
-    const answer = await askPlace(
+    if (refused !== null) return { kind: 'refused', message: refused };
+    const answer = await askSlot(
       { ...questionFor(policy, pod, dryRun), ...(isHurried && { isHurried }) },
       policy.status?.candidateRevision !== undefined && !dryRun,
     );
-    const given = answer === 'away' ? stableOf(policy, newPlace) : answer;
-    if (given === null) return { kind: 'none', because: `policy ${policy.metadata.name} has no stable revision yet` };
+    const given = answer === 'away' ? stableOf(policy, newSlot) : answer;
+    if (given === null) return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
     const sidecar = restartOn && { policy: policy.metadata.name, variables: restartOn.variables };
     const result = pinned(pod, { ...given, ...(sidecar && { sidecar }) });
-    return result === null ? { kind: 'none', because: 'the pod reads no source of its policy' } : { kind: 'pinned', pod: result };
+    return result === null ? { kind: 'none', message: 'the pod reads no source of its policy' } : { kind: 'pinned', pod: result };
   };
 }
 
 /** What is too long to be a name in Kubernetes is left out: the API server refuses such a pod later. */
-function questionFor({ metadata, spec }: ReloadPolicy, pod: Pod, isTrial: boolean): PlaceQuestion {
-  const { place, template, refersTo } = PlaceQuestion.shape;
-  const itsPlace = place.safeParse(pod.metadata?.annotations?.[PLACE_ANNOTATION] ?? null);
+function questionFor({ metadata, spec }: ReloadPolicy, pod: Pod, isTrial: boolean): SlotQuestion {
+  const { slot, template, refersTo } = SlotQuestion.shape;
+  const itsSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
   const itsTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
   // Where the policy names its sources, nobody has to look for them in the pod.
   const references = spec.sources.length > 0 ? [] : referencesIn(pod.spec as Referring);
   return {
     policy: metadata.uid,
-    place: itsPlace.data ?? null,
+    slot: itsSlot.data ?? null,
     template: itsTemplate.data ?? null,
-    refersTo: references.filter((ref) => refersTo.element.safeParse(ref).success).slice(0, MOST_REFERENCES),
+    refersTo: references.filter((ref) => refersTo.element.safeParse(ref).success).slice(0, MAX_REFERENCES),
     isTrial,
   };
 }
 
 /** The stable revision in the policy's status. */
-function stableOf({ status }: ReloadPolicy, newPlace: () => string): Pinned | null {
+function stableOf({ status }: ReloadPolicy, newSlot: () => string): Pinned | null {
   const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
-  return stable === undefined ? null : { revision: stable.name, sources: stable.sources, place: newPlace(), renewed: status?.renewed };
+  return stable === undefined ? null : { revision: stable.name, sources: stable.sources, slot: newSlot(), renewed: status?.renewed };
 }

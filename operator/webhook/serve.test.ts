@@ -25,7 +25,7 @@ test('reviews are answered over TLS, all on one connection as the API server kee
   agent.destroy();
 });
 
-const asked: [what: Parameters<Awaited<ReturnType<typeof aWebhook>>['ask']>, status: number, because: string][] = [
+const asked: [what: Parameters<Awaited<ReturnType<typeof aWebhook>>['ask']>, status: number, message: string][] = [
   [['', { path: '/' }], 404, 'another path'],
   [['', { method: 'GET' }], 405, 'no review'],
   [['{', {}], 400, 'malformed'],
@@ -33,8 +33,8 @@ const asked: [what: Parameters<Awaited<ReturnType<typeof aWebhook>>['ask']>, sta
   [[`[${'{},'.repeat(100_000)}{}]`, {}], 413, 'a short text with more values than any pod has'],
 ];
 
-for (const [what, status, because] of asked) {
-  test(`${status}: ${because}; the connection ends, and the next review is answered`, async () => {
+for (const [what, status, message] of asked) {
+  test(`${status}: ${message}; the connection ends, and the next review is answered`, async () => {
     const { ask } = await aWebhook();
     assert.partialDeepStrictEqual(await ask(...what), { status, close: true });
     assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });

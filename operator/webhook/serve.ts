@@ -2,10 +2,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { openWeighing } from '../../lib/kube/json-weight.ts';
+import { createWeighing } from '../../lib/kube/json-weight.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { type Limits, openFront } from '../../lib/http/listener.ts';
+import { type Limits, createListener } from '../../lib/http/listener.ts';
 import type { Answer } from './webhook.ts';
 
 export type ServeOptions = {
@@ -14,7 +14,7 @@ export type ServeOptions = {
   readonly serving: Serving;
   /** CAs in PEM. The API server must show a certificate of one of them. Null: everybody who reaches the port is answered. */
   readonly clientCa: string | null;
-  /** `isHurried`: the review must not wait for a policy or for a pass of the leader. */
+  /** `isHurried`: the review must not wait for a policy or for a reconcile of the leader. */
   readonly answer: (body: string, isHurried: boolean) => Promise<Answer> | Answer;
   /** Why reviews cannot be answered yet; null where they can. */
   readonly unready: () => string | null;
@@ -72,25 +72,25 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
   // The server does not listen itself, and only this event starts its timers.
   server.emit('listening');
   const kept = keeper(KEPT);
-  const front = await openFront({ port, limits: WEBHOOK_LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
+  const listener = await createListener({ port, limits: WEBHOOK_LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
   return {
-    port: front.port,
+    port: listener.port,
     serve: (next) => server.setSecureContext({ ...tls, ...next }),
     close: async () => {
       isEnding = true;
       await new Promise<void>((resolve) => clock.after(LINGER_MS, resolve));
       server.close();
-      await front.close();
+      await listener.close();
     },
   };
 
   async function respond(request: IncomingMessage): Promise<{ readonly status: number; readonly body: string }> {
     if (request.url?.replace(/\?.*/, '') !== PATH) return { status: 404, body: `there is ${PATH}\n` };
     if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
-    const because = unready();
-    if (because !== null) return { status: 503, body: because };
+    const message = unready();
+    if (message !== null) return { status: 503, body: message };
     return await whileHeld(request, async (body) =>
-      body.kind === 'whole' ? await answer(body.text, body.isHurried) : { status: body.status, body: body.because },
+      body.kind === 'whole' ? await answer(body.text, body.isHurried) : { status: body.status, body: body.message },
     );
   }
 
@@ -101,7 +101,7 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
     { status, body }: { readonly status: number; readonly body: string },
   ) {
     const isKept = status === 200 && !isEnding && kept(socket);
-    if (isKept) response.once('finish', () => front.entered(socket));
+    if (isKept) response.once('finish', () => listener.entered(socket));
     const close = isKept ? {} : { connection: 'close' };
     response.writeHead(status, { 'content-type': status === 200 ? 'application/json' : 'text/plain', ...close }).end(body);
   }
@@ -122,12 +122,12 @@ function keeper({ most, fromOne }: typeof KEPT): (socket: Socket) => boolean {
 
 export type Body =
   | { readonly kind: 'whole'; readonly text: string; readonly isHurried: boolean }
-  | { readonly kind: 'refused'; readonly status: 413 | 503; readonly because: string };
+  | { readonly kind: 'refused'; readonly status: 413 | 503; readonly message: string };
 
 /** By `weighJson`. The API server accepts objects of up to 3 MiB, and a pod with 3,000 variables weighs about 1 MiB. */
-const MOST = 4 << 20;
+const MAX = 4 << 20;
 /** Of all that are being read or answered: whoever reaches the port may send some, and an answer may wait for the leader. */
-const MOST_HELD = 16 << 20;
+const MAX_HELD = 16 << 20;
 
 type Held = { readonly isRead: boolean; readonly size: number };
 
@@ -135,7 +135,7 @@ type Held = { readonly isRead: boolean; readonly size: number };
  * Reads bodies that are bounded, each and together, until each is answered. Where all are too much, the one that has been coming for longest is cut off; where
  * none is coming, the new one is. Reviews that wait get only half of the room: else four of them could keep all others out.
  */
-export function bodies(most = MOST, mostHeld = MOST_HELD) {
+export function bodies(max = MAX, maxHeld = MAX_HELD) {
   /** The oldest first. */
   const held = new Map<IncomingMessage, Held>();
   const heldBytes = () => [...held.values()].reduce((sum, { size }) => sum + size, 0);
@@ -151,22 +151,22 @@ export function bodies(most = MOST, mostHeld = MOST_HELD) {
 
   async function read(request: IncomingMessage): Promise<Body> {
     const chunks: Buffer[] = [];
-    const weigh = openWeighing();
+    const weigh = createWeighing();
     let size = 0;
     for await (const chunk of request as AsyncIterable<Buffer>) {
       size = weigh(chunk);
-      if (size > most) return { kind: 'refused', status: 413, because: `a review may take at most ${most} bytes of memory` };
+      if (size > max) return { kind: 'refused', status: 413, message: `a review may take at most ${max} bytes of memory` };
       held.set(request, { isRead: false, size });
       // An API server sends all at once, within a few ms: whoever is slow makes room for it.
-      while (heldBytes() > mostHeld) {
+      while (heldBytes() > maxHeld) {
         const [slowest] = [...held].find(([, { isRead }]) => !isRead) ?? [request];
         held.delete(slowest);
-        if (slowest === request) return { kind: 'refused', status: 503, because: 'too many reviews at once' };
+        if (slowest === request) return { kind: 'refused', status: 503, message: 'too many reviews at once' };
         slowest.destroy();
       }
       chunks.push(chunk);
     }
     held.set(request, { isRead: true, size });
-    return { kind: 'whole', text: Buffer.concat(chunks).toString('utf8'), isHurried: heldBytes() > mostHeld / 2 };
+    return { kind: 'whole', text: Buffer.concat(chunks).toString('utf8'), isHurried: heldBytes() > maxHeld / 2 };
   }
 }

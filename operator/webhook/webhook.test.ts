@@ -5,7 +5,7 @@ import type { Pinning } from './pinning.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { aPod, aReview, answerIn } from '../../lib/inject/testing/a-review.ts';
-import { openWebhook } from './webhook.ts';
+import { createWebhook } from './webhook.ts';
 
 const injected = { ...aPod, spec: { ...aPod.spec, shareProcessNamespace: true } };
 
@@ -32,7 +32,7 @@ test('a pod that is injected already is asked about once more where another webh
 });
 
 test('a pod that is refused is let in as it is, with a warning, and a line in the log', async () => {
-  const { answer, results, logged } = aWebhook({ kind: 'refused', policy: 'web', because: 'container nginx mounts by subPath' });
+  const { answer, results, logged } = aWebhook({ kind: 'refused', policy: 'web', message: 'container nginx mounts by subPath' });
   const { allowed, patch, warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata: { name: 'web-1' } } }))).body);
   assert.equal(allowed, true);
   const marked = { 'fleetreload.dev/left-out': 'web: container nginx mounts by subPath' };
@@ -43,7 +43,7 @@ test('a pod that is refused is let in as it is, with a warning, and a line in th
 });
 
 test('a pod that asks for injection and that no policy selects: its maker is told', async () => {
-  const { answer, results } = aWebhook({ kind: 'none', because: 'no ReloadPolicy selects the pod' });
+  const { answer, results } = aWebhook({ kind: 'none', message: 'no ReloadPolicy selects the pod' });
   assert.deepEqual(answerIn((await answer(aReview())).body).warnings, [
     'fleet-reload leaves this pod as it is: no ReloadPolicy selects the pod',
   ]);
@@ -51,13 +51,13 @@ test('a pod that asks for injection and that no policy selects: its maker is tol
 });
 
 test('policies of other namespaces are not asked', async () => {
-  const { answer, asked } = aWebhook({ kind: 'none', because: 'nobody' });
+  const { answer, asked } = aWebhook({ kind: 'none', message: 'nobody' });
   await answer(aReview({ namespace: 'garden' }));
   assert.deepEqual(asked, ['garden']);
 });
 
 test('what is no review of a new pod is a bad request', async () => {
-  const { answer, results } = aWebhook({ kind: 'none', because: 'nobody' });
+  const { answer, results } = aWebhook({ kind: 'none', message: 'nobody' });
   assert.deepEqual(await answer('{'), { status: 400, body: 'no review of a new pod: the body' });
   assert.deepEqual(results, ['malformed']);
 });
@@ -72,26 +72,26 @@ test('a fault of ours is an HTTP status, so that failurePolicy decides; it is lo
 });
 
 test('what a pod and its containers are called steers no terminal', async () => {
-  const { answer, logged } = aWebhook({ kind: 'refused', policy: 'web', because: 'container a\u001b[2Jb\nc is odd' });
+  const { answer, logged } = aWebhook({ kind: 'refused', policy: 'web', message: 'container a\u001b[2Jb\nc is odd' });
   const { warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata: { name: 'p\u001b[31m' } } }))).body);
   assert.deepEqual(warnings, ['fleet-reload leaves this pod as it is: container a\\u{1b}[2Jb\\u{a}c is odd']);
-  assert.partialDeepStrictEqual(logged, [{ pod: 'p\\u{1b}[31m', because: 'container a\\u{1b}[2Jb\\u{a}c is odd' }]);
+  assert.partialDeepStrictEqual(logged, [{ pod: 'p\\u{1b}[31m', message: 'container a\\u{1b}[2Jb\\u{a}c is odd' }]);
 });
 
 test('a pod that cannot be pinned is let in as it is, and is marked with the reason', async () => {
-  const because = 'container app takes its variable A from the key c of ConfigMap web';
-  const { answer, results } = aWebhook({ kind: 'none', because: 'nobody' }, { kind: 'refused', because });
+  const message = 'container app takes its variable A from the key c of ConfigMap web';
+  const { answer, results } = aWebhook({ kind: 'none', message: 'nobody' }, { kind: 'refused', message });
   const metadata = {
     labels: { app: 'web', 'controller-revision-hash': 'web-1' },
     ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', controller: true }],
   };
   const { patch, warnings } = answerIn((await answer(aReview({ object: { ...aPod, metadata } }))).body);
-  assert.deepEqual(patch, [{ op: 'add', path: '/metadata/annotations', value: { 'fleetreload.dev/unpinnable': because } }]);
-  assert.deepEqual([warnings, results], [[`fleet-reload leaves this pod as it is: ${because}`], ['refused']]);
+  assert.deepEqual(patch, [{ op: 'add', path: '/metadata/annotations', value: { 'fleetreload.dev/unpinnable': message } }]);
+  assert.deepEqual([warnings, results], [[`fleet-reload leaves this pod as it is: ${message}`], ['refused']]);
 });
 
 test('a pod that nobody makes again is never pinned: it would stay on that config for ever', async () => {
-  const { answer, results } = aWebhook({ kind: 'none', because: 'nobody' }, { kind: 'refused', because: 'it would have been pinned' });
+  const { answer, results } = aWebhook({ kind: 'none', message: 'nobody' }, { kind: 'refused', message: 'it would have been pinned' });
   const metadata = {
     labels: { app: 'web' },
     ownerReferences: [{ apiVersion: 'agones.dev/v1', kind: 'GameServer', name: 'match-1', controller: true }],
@@ -101,7 +101,7 @@ test('a pod that nobody makes again is never pinned: it would stay on that confi
 });
 
 test('a pod that has to wait for the first one of its release gets a gate and a label, beside its own', async () => {
-  const { answer } = aWebhook({ kind: 'none', because: 'none' }, undefined, true);
+  const { answer } = aWebhook({ kind: 'none', message: 'none' }, undefined, true);
   const object = { ...aPod, spec: { ...aPod.spec, schedulingGates: [{ name: 'example.com/quota' }] } };
   const { patch } = answerIn((await answer(aReview({ object }))).body);
   assert.deepEqual(patch, [
@@ -116,10 +116,10 @@ function aWebhook(injection: Injection | (() => never), pinning?: Pinning, isHel
   const asked: string[] = [];
   const logged: { readonly level: string }[] = [];
   const log = (level: string) => (fields: object) => void logged.push({ level, ...fields });
-  const answer = openWebhook({
+  const answer = createWebhook({
     inject: (_pod: Pod) => [typeof injection === 'function' ? injection() : injection],
     holds: async () => isHeld,
-    pin: async () => pinning ?? { kind: 'none', because: 'no pod restarts here' },
+    pin: async () => pinning ?? { kind: 'none', message: 'no pod restarts here' },
     policiesFor: async (namespace) => {
       asked.push(namespace);
       const handle = pinning ? { restart: {} } : { signal: { process: 'nginx' } };

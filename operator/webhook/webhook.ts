@@ -35,7 +35,7 @@ export type Result = 'injected' | 'pinned' | 'unchanged' | 'refused' | 'none' | 
 export type Answer = { readonly status: 200 | 400 | 500; readonly body: string };
 
 /** Answers a review, with a patch of the pod, or with the reason why it stays as it is. */
-export function openWebhook(options: WebhookOptions): (body: string, isHurried?: boolean) => Promise<Answer> {
+export function createWebhook(options: WebhookOptions): (body: string, isHurried?: boolean) => Promise<Answer> {
   const { log, onAnswer, now } = options;
   return async (body, isHurried = false) => {
     const since = now();
@@ -52,7 +52,7 @@ type Verdict = { readonly answer: Answer; readonly result: Result; readonly leve
 async function verdictOn(body: string, isHurried: boolean, options: WebhookOptions): Promise<Verdict> {
   const asked = askedIn(body);
   if (typeof asked === 'string')
-    return { answer: { status: 400, body: asked }, result: 'malformed', level: 'warn', fields: { because: asked } };
+    return { answer: { status: 400, body: asked }, result: 'malformed', level: 'warn', fields: { message: asked } };
   const { namespace, dryRun } = asked;
   const pod = nameOf(asked);
   const fields = { namespace, pod, ...(dryRun && { dryRun }) };
@@ -88,8 +88,8 @@ async function injected(
   const steps = [...(replacing && pinning ? [pinnedBy(replacing, pinning)] : []), ...injections.filter(isOfPolicy).map(injectedBy)];
   const refused = steps.filter(({ result }) => result === 'refused');
   const done = steps.find(({ result }) => result === 'pinned' || result === 'injected');
-  const none = steps.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.because) : []));
-  const left = [...none, ...steps.flatMap(({ because }) => because ?? [])];
+  const none = steps.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
+  const left = [...none, ...steps.flatMap(({ message }) => message ?? [])];
   const made = marked(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refused);
   const pod = isHeld ? heldPod(made) : made;
   const patch = patchOf(asked.pod, pod);
@@ -102,7 +102,7 @@ async function injected(
       ...(steps.length > 0 && { policy: steps.map(({ policy }) => policy).join(', ') }),
       ...(pinning?.kind === 'pinned' && { revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION] }),
       ...(isHeld && { waits: true }),
-      ...(left.length > 0 && { because: left.join('; ') }),
+      ...(left.length > 0 && { message: left.join('; ') }),
     },
   };
 
@@ -119,12 +119,12 @@ type Step = {
   /** The policy reloads the pod by a sidecar. Else it pins the pod. */
   readonly reloads: boolean;
   readonly result: 'injected' | 'pinned' | 'refused' | 'none';
-  readonly because?: string;
+  readonly message?: string;
 };
 
 function pinnedBy({ metadata: { name: policy } }: ReloadPolicy, pinning: Pinning): Step {
   const step = { policy, reloads: false, result: pinning.kind };
-  return pinning.kind === 'pinned' ? step : { ...step, because: cut(escaped(pinning.because), LONGEST_REASON) };
+  return pinning.kind === 'pinned' ? step : { ...step, message: cut(escaped(pinning.message), LONGEST_REASON) };
 }
 
 type OfPolicy = Exclude<Injection, { kind: 'none' }>;
@@ -135,21 +135,21 @@ function isOfPolicy(injection: Injection): injection is OfPolicy {
 
 function injectedBy(injection: OfPolicy): Step {
   const step = { policy: injection.policy, reloads: true, result: injection.kind };
-  return injection.kind === 'injected' ? step : { ...step, because: cut(escaped(injection.because), LONGEST_REASON) };
+  return injection.kind === 'injected' ? step : { ...step, message: cut(escaped(injection.message), LONGEST_REASON) };
 }
 
 /** Warnings about a pod that gets a sidecar or a pin. */
 function besides(refused: readonly Step[], asked: Pod, pod: Pod): string | null {
   const isSwitchedOn = asked.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
-  const without = refused.map(({ policy, because }) => `fleet-reload leaves policy ${policy} out of this pod: ${because}`);
+  const without = refused.map(({ policy, message }) => `fleet-reload leaves policy ${policy} out of this pod: ${message}`);
   return [...without, ...(isSwitchedOn ? [SHARED_PROCESSES] : [])].join('; ') || null;
 }
 
 /** Writes the reasons to annotations of the pod, from where they reach the status of each policy. */
 function marked(pod: Pod, refused: readonly Step[]): Pod {
   if (refused.length === 0) return pod;
-  const unpinnable = refused.find(({ reloads }) => !reloads)?.because;
-  const leftOut = refused.flatMap(({ policy, reloads, because }) => (reloads ? `${policy}: ${because}` : [])).join('\n');
+  const unpinnable = refused.find(({ reloads }) => !reloads)?.message;
+  const leftOut = refused.flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : [])).join('\n');
   const annotations = {
     ...pod.metadata?.annotations,
     ...(unpinnable !== undefined && { [UNPINNABLE_ANNOTATION]: unpinnable }),

@@ -1,35 +1,35 @@
 import { ack } from './end-try.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
 import { toKeep } from './swap-tells.ts';
-import { enter, type Member, type Next, stay } from '../state/work.ts';
+import { enter, type TargetPod, type Next, stay } from '../state/work.ts';
 
-/** What an idle member does about an assignment: repeat its answer, adopt what runs, or try. */
-export function begin(member: Member, assign: Assign, now: number): Next {
-  const { journal } = member;
+/** What an idle pod does about an assignment: repeat its answer, adopt what runs, or try. */
+export function begin(pod: TargetPod, assign: Assign, now: number): Next {
+  const { journal } = pod;
   const { good, refused, unsure } = journal;
   if (refused !== null && isSameTry(refused, assign)) {
     const outcome = { kind: 'refused', because: refused.because, agoMs: now - refused.at } as const;
-    return { member, effects: [ack(journal, assign, outcome, refused.firedAt)] };
+    return { pod, effects: [ack(journal, assign, outcome, refused.firedAt)] };
   }
-  if (good !== null && good.content === assign.content && !unsure) return adopt(member, assign, now);
+  if (good !== null && good.content === assign.content && !unsure) return adopt(pod, assign, now);
   if (journal.fired.includes(`${assign.content} ${assign.attempt}`)) {
     const because = `attempt ${assign.attempt} of revision ${assign.revision} was made before, and it is not what runs: ask with a new attempt`;
-    return { member, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
+    return { pod, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
   }
-  return enter(member, { step: 'stage', assign }, now);
+  return enter(pod, { step: 'stage', assign }, now);
 }
 
 /** The files are these already: nothing is fired. Those of the bootstrap volume get their name. */
-function adopt(member: Member, assign: Assign, now: number): Next {
-  const { good } = member.journal;
-  if (good === null) return stay(member);
+function adopt(pod: TargetPod, assign: Assign, now: number): Next {
+  const { good } = pod.journal;
+  if (good === null) return stay(pod);
   const { handle: _before, ...bare } = good;
   const kept = { ...bare, ...toKeep(assign) };
   const named = good.revision === null ? { ...kept, revision: assign.revision, proof: 'Adopted' as const } : kept;
-  const journal = { ...member.journal, good: named };
+  const journal = { ...pod.journal, good: named };
   const { firedAt, tookMs } = named.attempt === assign.attempt ? named : { firedAt: null, tookMs: null };
   const outcome = { kind: 'applied', proof: named.proof, agoMs: Math.max(0, now - named.at) } as const;
-  return { member: { ...member, journal }, effects: [ack(journal, assign, outcome, firedAt, tookMs)] };
+  return { pod: { ...pod, journal }, effects: [ack(journal, assign, outcome, firedAt, tookMs)] };
 }
 
 type Tried = Pick<Assign, 'content' | 'attempt'>;

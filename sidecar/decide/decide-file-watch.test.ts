@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { aRunningMember, assigned } from '../test/fleet-of-one.ts';
+import { aRunningPod, assigned } from '../test/fleet-of-one.ts';
 import { finishUntil, outcomes, refuse } from '../test/ending.ts';
 
 describe('an app that watches its files', () => {
-  const watching = (behaviour?: Parameters<typeof aRunningMember>[0]) => aRunningMember(behaviour, true);
+  const watching = (behaviour?: Parameters<typeof aRunningPod>[0]) => aRunningPod(behaviour, true);
   const keepsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');
 
   test('is told by the swap, and by nothing else', () => {

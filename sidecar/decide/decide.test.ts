@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Result } from '../state/work.ts';
 import { hello } from '../link/hello.ts';
-import { aRunningMember, assigned, fleetOfOne, type FleetOfOne } from '../test/fleet-of-one.ts';
+import { aRunningPod, assigned, fleetOfOne, type FleetOfOne } from '../test/fleet-of-one.ts';
 import { finishUntil, outcomes, refuse } from '../test/ending.ts';
 
 const noVerify = { handle: { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null, verify: null } } as const;
 
-describe('a member that is given an assignment', () => {
+describe('a pod that is given an assignment', () => {
   test('stages, looks for the app, swaps, fires, verifies, and acks Confirmed', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     fleet.settle();
     assert.deepEqual(fleet.done, ['stage', 'receive', 'look', 'swap', 'fire', 'verify']);
@@ -19,7 +19,7 @@ describe('a member that is given an assignment', () => {
   });
 
   test('says Delivered, never Confirmed, where there is no verify', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1', noVerify));
     fleet.settle();
     assert.deepEqual(outcomes(fleet), ['r2 applied Delivered']);
@@ -49,7 +49,7 @@ describe('a member that is given an assignment', () => {
   });
 
   test('asks for no file when it goes back to the revision before', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     fleet.settle();
     fleet.done.length = 0;
@@ -59,7 +59,7 @@ describe('a member that is given an assignment', () => {
   });
 
   test('acks what runs already without an effect, and with the proof that it had', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r1', '9.1'));
     assert.deepEqual([outcomes(fleet), fleet.pending(), fleet.done], [['r1 applied Booted'], null, []]);
   });
@@ -74,7 +74,7 @@ describe('a member that is given an assignment', () => {
   });
 
   test('answers the same attempt again without an effect, refused or applied', () => {
-    const fleet = aRunningMember((content) => (content === 'bad' ? 'keeps' : 'takes'));
+    const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
     for (const content of ['bad', 'bad', 'r2', 'r2']) {
       fleet.post(assigned(content, '2.1'));
       fleet.settle();
@@ -89,7 +89,7 @@ describe('a member that is given an assignment', () => {
   });
 
   test('refuses an attempt that it made before, rather than make it twice', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     for (const content of ['r2', 'r3', 'r2']) {
       fleet.post(assigned(content, '2.1'));
       fleet.settle();
@@ -102,7 +102,7 @@ describe('a member that is given an assignment', () => {
   });
 
   test('refuses a lower epoch, and remembers the highest through a restart', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r1', '1.1', { epoch: [5, 1] }));
     fleet.crash();
     fleet.acks.length = 0;
@@ -128,7 +128,7 @@ describe('a refusal', () => {
     ['verify', refuse('kept its workers', true), 'kept its workers; back on r1', ['bad 2.1', 'r1 after bad 2.1']],
   ] as const) {
     test(`at ${at} (${result.kind === 'failed' && result.told ? 'told' : 'untold'}) leaves the last good in place${fires.length > 0 ? ', and tells the app once' : ''}`, () => {
-      const fleet = aRunningMember((content) => (content === 'bad' ? 'keeps' : 'takes'));
+      const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
       fleet.post(assigned('bad', '2.1'));
       finishUntil(fleet, at);
       fleet.finish(result);
@@ -141,11 +141,11 @@ describe('a refusal', () => {
   }
 
   test('whose way back is not proved says so, and lets the last good be fired for again', () => {
-    const fleet = aRunningMember((content) => (content === 'bad' ? 'gone' : 'takes'));
+    const fleet = aRunningPod((content) => (content === 'bad' ? 'gone' : 'takes'));
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
     assert.deepEqual(outcomes(fleet), ['bad refused it was gone; going back to r1 failed: no process']);
-    // Nothing is said to run, so that the operator asks for r1 and does not take the member for back on it.
+    // Nothing is said to run, so that the operator asks for r1 and does not take the pod for back on it.
     assert.equal(fleet.acks.at(-1)?.running, null);
     assert.equal(hello(fleet.journal(), 0, null).running, null);
     fleet.restartApp();
@@ -156,7 +156,7 @@ describe('a refusal', () => {
   });
 
   test('of the last good itself is not answered with telling it once more', () => {
-    const fleet = aRunningMember((content) => (content === 'bad' ? 'gone' : 'takes'));
+    const fleet = aRunningPod((content) => (content === 'bad' ? 'gone' : 'takes'));
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
     fleet.restartApp();
@@ -167,7 +167,7 @@ describe('a refusal', () => {
   });
 
   test('is remembered through a restart, until another try has ended', () => {
-    const fleet = aRunningMember((content) => (content === 'bad' ? 'keeps' : 'takes'));
+    const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
     fleet.crash();
@@ -190,7 +190,7 @@ describe('a newer assignment', () => {
     ['verify', ['r2 2.1', 'r3 3.1']],
   ] as const) {
     test(`at ${at} ends that step, and is gone to without a second effect of the old one`, () => {
-      const fleet = aRunningMember();
+      const fleet = aRunningPod();
       fleet.post(assigned('r2', '2.1'));
       finishUntil(fleet, at);
       fleet.post(assigned('r3', '3.1'));
@@ -201,7 +201,7 @@ describe('a newer assignment', () => {
   }
 
   test('that goes back while nothing was fired yet swaps back and fires nothing', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'swap');
     fleet.post(assigned('r1', '2.r1'));
@@ -211,7 +211,7 @@ describe('a newer assignment', () => {
   });
 
   test('that goes back after the signal fires for the last good', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'verify');
     fleet.post(assigned('r1', '2.r1'));
@@ -221,7 +221,7 @@ describe('a newer assignment', () => {
   });
 
   test('of the same attempt only brings a newer epoch for the ack', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'fire');
     fleet.post(assigned('r2', '2.1', { epoch: [9, 9] }));
@@ -235,7 +235,7 @@ describe('a newer assignment', () => {
 });
 
 test('a lost link drops what was being received, and the assignment starts anew', () => {
-  const fleet = aRunningMember();
+  const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'receive');
   fleet.post({ kind: 'linkLost' });
@@ -262,7 +262,7 @@ describe('killed and started again', () => {
     ['verify', 'before', 'r2 applied Confirmed', ['r2 2.1']],
   ] as const) {
     test(`${when} ${at}: ${outcome ?? 'as if it had not been asked'}`, () => {
-      const fleet = aRunningMember();
+      const fleet = aRunningPod();
       fleet.post(assigned('r2', '2.1'));
       finishUntil(fleet, at);
       fleet.crash(when);
@@ -282,7 +282,7 @@ describe('killed and started again', () => {
     ],
   ] as const) {
     test(`on its way back, it swaps back again, and ${title}`, () => {
-      const fleet = aRunningMember((content) => (content === 'bad' ? 'keeps' : 'takes'));
+      const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
       fleet.post(assigned('bad', '2.1', more));
       finishUntil(fleet, 'fire');
       fleet.finish(refuse('it said no', true));
@@ -296,7 +296,7 @@ describe('killed and started again', () => {
   }
 
   test('with files in place and no app to be found, it puts the last good back', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'swap');
     fleet.crash('after');
@@ -308,7 +308,7 @@ describe('killed and started again', () => {
 });
 
 test('an app that started by itself on files that were never fired for is told of the last good', () => {
-  const fleet = aRunningMember();
+  const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'swap');
   fleet.crash('after');
@@ -319,9 +319,9 @@ test('an app that started by itself on files that were never fired for is told o
 });
 
 test('work that was abandoned ends unheard', () => {
-  const fleet = aRunningMember();
+  const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
-  const { ticket } = fleet.member();
+  const { ticket } = fleet.pod();
   fleet.post(assigned('r3', '3.1'));
   fleet.post({ kind: 'done', ticket, result: refuse('too late') });
   fleet.settle();
@@ -330,7 +330,7 @@ test('work that was abandoned ends unheard', () => {
 
 describe('a journal that cannot be written', () => {
   test('is a refusal before anything was done', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     const lost = assigned('r2', '2.1');
     fleet.post({ kind: 'unwritable', because: 'ENOSPC: no space left on device', lost });
     assert.deepEqual(outcomes(fleet), ['r2 refused the sidecar could not write its journal: ENOSPC: no space left on device']);
@@ -338,7 +338,7 @@ describe('a journal that cannot be written', () => {
   });
 
   test('before the intent to fire leaves the app untold', () => {
-    const fleet = aRunningMember();
+    const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'swap');
     fleet.finishUnwritten();
@@ -348,7 +348,7 @@ describe('a journal that cannot be written', () => {
 });
 
 test('a hello in the middle of a try says so, until it is left', () => {
-  const fleet = aRunningMember();
+  const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'verify');
   assert.deepEqual(hello(fleet.journal(), 0, null).trying, { content: 'r2', revision: 'r2', attempt: '2.1' });
@@ -357,7 +357,7 @@ test('a hello in the middle of a try says so, until it is left', () => {
 });
 
 test('killed on its way back before the app was told, it does not say that the app runs the last good', () => {
-  const fleet = aRunningMember();
+  const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'fire');
   fleet.finish(refuse('it was gone'));

@@ -3,7 +3,7 @@ import { begin, isSameTry } from './begin-try.ts';
 import { isUntouched, type Journal, type Placed } from '../state/journal.ts';
 import { ack } from './end-try.ts';
 import type { Assign, Epoch } from '../../lib/protocol/protocol.ts';
-import { type Member, type Next, type Result, stay } from '../state/work.ts';
+import { type TargetPod, type Next, type Result, stay } from '../state/work.ts';
 
 /** What happened. `now` of `step` is the machine's monotonic clock in ms. */
 export type Event =
@@ -19,26 +19,24 @@ export type Event =
   | { readonly kind: 'unwritable'; readonly because: string; readonly lost: Event };
 
 /**
- * The member's one decision: what to do about an event. The caller writes the new journal to the disk before it does the effects.
+ * The pod's one decision: what to do about an event. The caller writes the new journal to the disk before it does the effects.
  * stage → receive → look → swap → fire → verify → ack; a refusal after the swap goes back to the last good and tells the app once.
  */
-export function step(member: Member, event: Event, now: number): Next {
+export function step(pod: TargetPod, event: Event, now: number): Next {
   switch (event.kind) {
     case 'assign':
-      return assigned(member, event.assign, now);
+      return assigned(pod, event.assign, now);
     case 'done':
-      return event.ticket === member.ticket && member.journal.try !== null
-        ? ended(member, member.journal.try, event.result, now)
-        : stay(member);
+      return event.ticket === pod.ticket && pod.journal.try !== null ? ended(pod, pod.journal.try, event.result, now) : stay(pod);
     case 'linkLost':
       // The operator sends the assignment again; until then there is nobody to receive from.
-      return member.journal.try?.step === 'receive' ? dropped(member, null, now) : stay(member);
+      return pod.journal.try?.step === 'receive' ? dropped(pod, null, now) : stay(pod);
     case 'started':
-      return stay({ ...member, journal: { ...member.journal, booted: true } });
+      return stay({ ...pod, journal: { ...pod.journal, booted: true } });
     case 'bootstrapped':
-      return stay(bootstrapped(member, event.placed, now));
+      return stay(bootstrapped(pod, event.placed, now));
     case 'unwritable':
-      return unwritable(member, event.because, event.lost, now);
+      return unwritable(pod, event.because, event.lost, now);
   }
 }
 
@@ -47,13 +45,13 @@ export function mayStart({ good, booted, try: t }: Journal): boolean {
   return good !== null && (booted || t === null || isUntouched(t));
 }
 
-function assigned(member: Member, assign: Assign, now: number): Next {
-  const { epoch, try: t } = member.journal;
+function assigned(pod: TargetPod, assign: Assign, now: number): Next {
+  const { epoch, try: t } = pod.journal;
   if (epoch !== null && isLower(assign.epoch, epoch)) {
     const because = `epoch ${assign.epoch.join('.')} is lower than ${epoch.join('.')}, which this pod has seen: the assignment is from a former leader`;
-    return { member, effects: [ack(member.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })] };
+    return { pod, effects: [ack(pod.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })] };
   }
-  const seen: Member = { ...member, next: null, journal: { ...member.journal, epoch: assign.epoch } };
+  const seen: TargetPod = { ...pod, next: null, journal: { ...pod.journal, epoch: assign.epoch } };
   if (t === null) return begin(seen, assign, now);
   if (isUntouched(t)) return dropped(seen, assign, now);
   if (t.step !== 'leave' && isSameTry(t.assign, assign)) {
@@ -69,24 +67,23 @@ function isLower(a: Epoch, b: Epoch): boolean {
 }
 
 /** Leaves a try that touched nothing, and goes to the next assignment. */
-function dropped(member: Member, next: Assign | null, now: number): Next {
-  const idle: Member = { ...member, ticket: member.ticket + 1, journal: { ...member.journal, try: null } };
+function dropped(pod: TargetPod, next: Assign | null, now: number): Next {
+  const idle: TargetPod = { ...pod, ticket: pod.ticket + 1, journal: { ...pod.journal, try: null } };
   const after = next === null ? stay(idle) : begin(idle, next, now);
   return { ...after, effects: [{ do: 'abandon' }, ...after.effects] };
 }
 
-function bootstrapped(member: Member, placed: Placed, now: number): Member {
-  const { journal } = member;
-  if (journal.good !== null || journal.try !== null) return member;
+function bootstrapped(pod: TargetPod, placed: Placed, now: number): TargetPod {
+  const { journal } = pod;
+  if (journal.good !== null || journal.try !== null) return pod;
   const good = { ...placed, proof: 'Booted', at: now, attempt: null, firedAt: null, tookMs: null } as const;
-  return { ...member, journal: { ...journal, good, unsure: journal.booted } };
+  return { ...pod, journal: { ...journal, good, unsure: journal.booted } };
 }
 
-function unwritable(member: Member, because: string, lost: Event, now: number): Next {
+function unwritable(pod: TargetPod, because: string, lost: Event, now: number): Next {
   const sentence = `the sidecar could not write its journal: ${because}`;
-  if (lost.kind === 'assign')
-    return { member, effects: [ack(member.journal, lost.assign, { kind: 'refused', because: sentence, agoMs: 0 })] };
-  const t = member.journal.try;
-  if (lost.kind !== 'done' || lost.ticket !== member.ticket || t === null) return stay(member);
-  return failed(member, t, sentence, lost.result.kind === 'fired' || (lost.result.kind === 'failed' && lost.result.told), now);
+  if (lost.kind === 'assign') return { pod, effects: [ack(pod.journal, lost.assign, { kind: 'refused', because: sentence, agoMs: 0 })] };
+  const t = pod.journal.try;
+  if (lost.kind !== 'done' || lost.ticket !== pod.ticket || t === null) return stay(pod);
+  return failed(pod, t, sentence, lost.result.kind === 'fired' || (lost.result.kind === 'failed' && lost.result.told), now);
 }

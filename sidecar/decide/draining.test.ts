@@ -5,7 +5,7 @@ import { findTarget } from '../handles/signal/target.ts';
 import { lookAtWorkers } from '../handles/verify-workers.ts';
 import { EMPTY_JOURNAL, type Seen } from '../state/journal.ts';
 import { addProcess, aProc } from '../test/proc.ts';
-import type { Member } from '../state/work.ts';
+import type { TargetPod } from '../state/work.ts';
 
 for (const [who, title] of [
   ['nginx, which renames its workers', 'nginx: worker process is shutting down'],
@@ -15,12 +15,12 @@ for (const [who, title] of [
     const proc = aProc(t, [{ pid: 7, comm: 'app' }]);
     const worker = (pid: number, cmdline = 'worker') => addProcess(proc, { pid, comm: 'app', parent: 7, cmdline });
     const verdict = (before: Seen) => lookAtWorkers(before, 'SIGHUP', 3000, proc).kind;
-    let member: Member = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
+    let pod: TargetPod = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
     let serving = [10, 11, 12];
     serving.forEach((pid) => worker(pid));
     for (const next of [[20, 21], [30], [40, 41]]) {
       const found = findTarget({ signal: 'SIGHUP', process: 'app', container: null }, null, proc, 1);
-      const before = servingIn(member.journal, found.kind === 'seen' ? found.before : null);
+      const before = servingIn(pod.journal, found.kind === 'seen' ? found.before : null);
       assert.ok(before);
       assert.deepEqual(
         before.workers.map(({ pid }) => pid),
@@ -31,7 +31,7 @@ for (const [who, title] of [
       for (const pid of serving) worker(pid, title);
       next.forEach((pid) => worker(pid));
       assert.equal(verdict(before), 'proved');
-      member = replaced(member, before);
+      pod = replaced(pod, before);
       serving = next;
     }
   });

@@ -1,5 +1,5 @@
 import type { Journal, Process, Seen } from '../state/journal.ts';
-import type { Member } from '../state/work.ts';
+import type { TargetPod } from '../state/work.ts';
 
 /*
  * A worker that was told to quit stays until its last connection ends, which may take days. Of all masters alike only this is known: who worked before a
@@ -18,7 +18,7 @@ export function servingIn({ draining }: Journal, found: Seen | null): Seen | nul
 }
 
 /** The reload is proved. */
-export function replaced(member: Member, before: Seen | null): Member {
-  if (before === null) return member;
-  return { ...member, journal: { ...member.journal, draining: [...before.workers, ...(before.draining ?? [])] } };
+export function replaced(pod: TargetPod, before: Seen | null): TargetPod {
+  if (before === null) return pod;
+  return { ...pod, journal: { ...pod.journal, draining: [...before.workers, ...(before.draining ?? [])] } };
 }

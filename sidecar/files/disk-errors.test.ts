@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { describe, test, type TestContext } from 'node:test';
 import { inVolume } from './disk-errors.ts';
-import { openFolders } from './volume-folders.ts';
+import { createFolders } from './volume-folders.ts';
 import type { Ack } from '../../lib/protocol/protocol.ts';
 import { areInPlace, swap } from './swap.ts';
 import { type Mount, mountAt, NO_MOUNTS } from '../test/mount.ts';
@@ -86,7 +86,7 @@ describe('a swap over two volumes leaves both as they were, and is made whole wh
       const small = volume('secrets/tls');
       const mount = mountAt(small, 'size=64k,nr_inodes=40');
       try {
-        const folders = openFolders(root, volumesByHand(mounts, new Set()));
+        const folders = createFolders(root, volumesByHand(mounts, new Set()));
         const shown = () =>
           ['configmaps/web', 'secrets/tls'].flatMap((source) => fs.readdirSync(at(source)).filter((name) => !name.startsWith('many')));
         const one = put(folders, 'r1', { 'configmaps/web': { a: '1' }, 'secrets/tls': { b: '1' } });

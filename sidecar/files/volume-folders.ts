@@ -27,7 +27,7 @@ export function isTimestamped(name: string): boolean {
 }
 
 /** Holds the folder of each volume open. The sidecar mounts it at `volumes/NAME` below `root`. */
-export function openFolders(root: string, volumes: readonly Volume[]): Folders {
+export function createFolders(root: string, volumes: readonly Volume[]): Folders {
   return new Map(volumes.map((volume) => [volume.name, { ...volume, ...openVolume(volume.name, root) }]));
 }
 

@@ -11,7 +11,7 @@ import path from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { Handle, tellHandle } from '../../crds/handles/handle.ts';
 import { testCa } from '../test/certificate.ts';
-import { kindOf, readHandle, type World } from './index.ts';
+import { kindOf, readHandle, type Context } from './index.ts';
 
 const SECRETS = {
   'secrets/prometheus-login/username': 'demo\n',
@@ -104,8 +104,8 @@ async function reload(t: TestContext, spec: object, more: Readonly<Record<string
     fs.writeFileSync(path.join(logins, file), text);
   }
   const told = readHandle(tellHandle(Handle.parse({ http: { path: '/-/reload', ...spec } })), null);
-  const world = { logins, quote: (text: string) => text, wallClock: () => 7 } as World;
-  const fired = await kindOf(told).fire(told, null, 30_000, new AbortController().signal, world);
+  const context = { logins, quote: (text: string) => text, wallClock: () => 7 } as Context;
+  const fired = await kindOf(told).fire(told, null, 30_000, new AbortController().signal, context);
   return fired.kind === 'fired' ? 'fired' : fired.because;
 }
 

@@ -7,7 +7,7 @@ import type { HandleRunner } from './kind.ts';
 import { model } from './model/model.ts';
 import { signal } from './signal/signal.ts';
 
-export type { World } from './kind.ts';
+export type { Context } from './kind.ts';
 
 /** A runner for each kind of handle. CONTRIBUTING.md shows how to add one. */
 const RUNNERS = {

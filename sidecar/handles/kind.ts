@@ -5,7 +5,7 @@ import type { Quote } from '../log/quote.ts';
 import type { Result } from '../state/work.ts';
 
 /** What handles and proofs need of the machine. */
-export type World = {
+export type Context = {
   /** `/proc` of the pod. */
   readonly proc: string;
   /** The sidecar's own pid. */
@@ -45,16 +45,16 @@ export type HandleRunner<Told extends object> = {
   readonly look: (
     handle: WithVerify<Told>,
     containerId: string | null,
-    world: World,
+    context: Context,
     timeoutMs: number,
     signal: AbortSignal,
   ) => Found | Promise<Found>;
-  readonly fire: (handle: Told, before: Seen | null, timeoutMs: number, signal: AbortSignal, world: World) => Fired | Promise<Fired>;
+  readonly fire: (handle: Told, before: Seen | null, timeoutMs: number, signal: AbortSignal, context: Context) => Fired | Promise<Fired>;
   /**
    * For an app that forgets what it was told when it starts again. Asked every few seconds while nothing else is under way: brings the app to what its files
    * say, and answers with what it did, if anything. `sinceMs`: how long these files have been in place.
    */
-  readonly keep?: (handle: Told, sinceMs: number, world: World, signal: AbortSignal) => Promise<string | null>;
+  readonly keep?: (handle: Told, sinceMs: number, context: Context, signal: AbortSignal) => Promise<string | null>;
 };
 
 export type WithVerify<Told> = Told & { readonly verify: Verify | null };

@@ -13,14 +13,14 @@ export async function lookOverHttp(
   tookMs: number,
   timeoutMs: number,
   signal: AbortSignal,
-  world: Asking,
+  context: Asking,
 ): Promise<Look> {
   const { port, path, access, jsonPath, equals } = verify;
-  const answer = await ask({ port, path, method: 'GET', headers: [], access }, timeoutMs, signal, world);
+  const answer = await ask({ port, path, method: 'GET', headers: [], access }, timeoutMs, signal, context);
   if (answer.kind === 'failed')
     return { kind: 'not yet', because: answer.because, absent: answer.absent === true, late: answer.late === true };
   if (expected === null) return { kind: 'proved' };
-  const said = valueIn(answer, jsonPath, quotingFor(access, world.quote));
+  const said = valueIn(answer, jsonPath, quotingFor(access, context.quote));
   if (said.value === expected) return { kind: 'proved' };
   const secret = typeof equals === 'object' && equals?.source.startsWith('secrets/') === true;
   if (secret) return { kind: 'not yet', because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}` };

@@ -2,7 +2,7 @@ import type { Placed } from '../state/journal.ts';
 import type { Verify } from '../../lib/protocol/protocol.ts';
 import { oneLine } from '../../lib/text/sentence.ts';
 import type { Result, Work } from '../state/work.ts';
-import { kindOf, type World } from './index.ts';
+import { kindOf, type Context } from './index.ts';
 import { lookOverHttp } from './verify-http.ts';
 import { lookAtWorkers, type Look } from './verify-workers.ts';
 
@@ -17,16 +17,16 @@ const MOMENT_MS = 1000;
 const MOMENT_PART = 1 / 5;
 
 /** Looks until the app has proved that it runs the files, or the time is over. */
-export async function verify(work: Verifying, world: World, signal: AbortSignal): Promise<Result> {
+export async function verify(work: Verifying, context: Context, signal: AbortSignal): Promise<Result> {
   const { handle } = work.assign;
   if (handle.verify === null) return failed('the policy has no `verify` that could tell whether the app took it');
-  const start = world.now();
+  const start = context.now();
   let said: NotYet | null = null;
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, LAST_PAUSE_MS)) {
-    await sleep(Math.min(pause, work.timeoutMs - (world.now() - start)), signal);
-    const tookMs = world.now() - start;
+    await sleep(Math.min(pause, work.timeoutMs - (context.now() - start)), signal);
+    const tookMs = context.now() - start;
     // A busy machine looks late for the last time; what was allowed is what is said.
-    const look = await lookOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), world, signal);
+    const look = await lookOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context, signal);
     if (look.kind === 'proved') return look;
     if (look.kind === 'never') return failed(look.because);
     // The last look may end before a busy app answers: then what it said before is what is known.
@@ -36,26 +36,26 @@ export async function verify(work: Verifying, world: World, signal: AbortSignal)
   }
 }
 
-async function lookOnce(kind: Verify, work: Verifying, tookMs: number, world: World, signal: AbortSignal): Promise<Look> {
+async function lookOnce(kind: Verify, work: Verifying, tookMs: number, context: Context, signal: AbortSignal): Promise<Look> {
   switch (kind.kind) {
     case 'workers': {
       if (work.before === null) return { kind: 'never', because: 'its workers before the reload are not known' };
-      return lookAtWorkers(work.before, kindOf(work.assign.handle).name(work.assign.handle), tookMs, world.proc);
+      return lookAtWorkers(work.before, kindOf(work.assign.handle).name(work.assign.handle), tookMs, context.proc);
     }
     case 'http': {
       const { placed } = work;
-      const expected = expectedOf(kind.equals, placed, world);
+      const expected = expectedOf(kind.equals, placed, context);
       if (expected === null && kind.equals !== null)
         return { kind: 'never', because: 'the files it booted on have no name that it could answer with' };
       // What it says in the last moment is what it said for all of its time, should it be too busy to say it once more.
       const saidMs = isHurried(work, tookMs) ? work.timeoutMs : tookMs;
-      return lookOverHttp(kind, expected, saidMs, Math.max(LAST_PAUSE_MS, work.timeoutMs - tookMs), signal, world);
+      return lookOverHttp(kind, expected, saidMs, Math.max(LAST_PAUSE_MS, work.timeoutMs - tookMs), signal, context);
     }
   }
 }
 
 /** What the app should answer; null where nothing is compared, or where its files have no name. */
-function expectedOf(equals: Extract<Verify, { kind: 'http' }>['equals'], placed: Placed, { read }: World): string | null {
+function expectedOf(equals: Extract<Verify, { kind: 'http' }>['equals'], placed: Placed, { read }: Context): string | null {
   if (equals === null) return null;
   return equals === 'Revision' ? placed.revision : read(placed, equals.source, equals.key).trim();
 }

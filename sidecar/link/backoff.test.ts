@@ -11,7 +11,7 @@ test('the first five retries come within 2 s each, later ones within 10 s, and o
   assert.deepEqual([0, 1].map(pauseForLeader), [100, 500]);
 });
 
-test('of 10,000 members that lose the operator at once, no more than 500 dial in any tenth of a second', () => {
+test('of 10,000 pods that lose the operator at once, no more than 500 dial in any tenth of a second', () => {
   for (const triesInVain of [0, 1, 2, 3, 50]) {
     const dials = Array.from({ length: 10_000 }, (_, i) => pauseBefore(triesInVain, i / 10_000));
     const inTenths = Map.groupBy(dials, (ms) => Math.floor(ms / 100));

@@ -1,4 +1,4 @@
-/** An operator that goes is lost to the whole fleet at once: 10,000 members are spread over two seconds before anybody dials, and not over a blink. */
+/** An operator that goes is lost to the whole fleet at once: 10,000 pods are spread over two seconds before anybody dials, and not over a blink. */
 const FIRST_MS = 2_000;
 const LAST_MS = 10_000;
 /** Another replica leads a second or two after the leader has ended, and the Service points at it a moment later: the first dials may well be too early. */

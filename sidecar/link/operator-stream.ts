@@ -41,7 +41,7 @@ export type Link = {
   readonly connectMs?: number;
 };
 
-/** An operator that came back lets its fleet in one by one, which takes 10,000 members half a minute: who dials again waits anew. */
+/** An operator that came back lets its fleet in one by one, which takes 10,000 pods half a minute: who dials again waits anew. */
 const HANDSHAKE_MS = 30_000;
 /** Before that, the kernel of its node answers at once. To the address of a pod that has just gone, each repetition of the first packet is lost as well. */
 const CONNECT_MS = 4_000;

@@ -7,10 +7,10 @@ import type { Log } from '../log/json-log.ts';
 import type { Event } from '../decide/decide.ts';
 import { reasonOf } from '../../lib/text/sentence.ts';
 import { areInPlace, swap } from '../files/swap.ts';
-import type { Member } from '../state/work.ts';
+import type { TargetPod } from '../state/work.ts';
 
 /** An assignment is waited for this long, before the bootstrap volume is taken. */
-export const PATIENCE_MS = 3000;
+export const TIMEOUT_MS = 3000;
 const RETRY_MS = 1000;
 const SAY_MS = 60_000;
 
@@ -34,17 +34,17 @@ export function recover(read: Journal | null, folders: Folders, say: (because: s
 export type Waiting = {
   readonly folders: Folders;
   readonly bootstrapRoot: string;
-  readonly member: () => Member;
+  readonly pod: () => TargetPod;
   readonly post: (event: Event) => void;
   readonly log: Log;
 };
 
 /** Without a last good: an assignment within 3 s, else the bootstrap volume, else the pod is held until one of them comes. `because` says what for. */
-export function awaitFiles({ folders, bootstrapRoot, member, post, log }: Waiting): { because(): string } {
+export function awaitFiles({ folders, bootstrapRoot, pod, post, log }: Waiting): { because(): string } {
   let because = 'waiting for an assignment';
   let saidAt = Number.NEGATIVE_INFINITY;
   const look = (): void => {
-    const { good, refused, try: t } = member().journal;
+    const { good, refused, try: t } = pod().journal;
     if (good !== null) return;
     if (t === null) {
       try {
@@ -61,6 +61,6 @@ export function awaitFiles({ folders, bootstrapRoot, member, post, log }: Waitin
     }
     setTimeout(look, RETRY_MS);
   };
-  if (member().journal.good === null) setTimeout(look, PATIENCE_MS);
+  if (pod().journal.good === null) setTimeout(look, TIMEOUT_MS);
   return { because: () => because };
 }

@@ -39,6 +39,6 @@ function aMachine() {
       did.push(`ack ${effect.ack.outcome.kind} ${effect.ack.outcome.kind === 'refused' ? effect.ack.outcome.because : ''}`);
     else did.push(effect.do === 'work' ? effect.work.kind : effect.do);
   };
-  const driver = drive({ member: { journal: EMPTY_JOURNAL, next: null, ticket: 0 }, effects: [] }, { now: () => 0, write, run });
+  const driver = drive({ pod: { journal: EMPTY_JOURNAL, next: null, ticket: 0 }, effects: [] }, { now: () => 0, write, run });
   return { driver, did, breaks: (now: boolean) => (broken = now) };
 }

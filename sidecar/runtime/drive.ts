@@ -2,9 +2,9 @@ import { durable, type Journal } from '../state/journal.ts';
 import { withoutLists } from '../state/journal-file.ts';
 import { type Event, step } from '../decide/decide.ts';
 import { reasonOf } from '../../lib/text/sentence.ts';
-import type { Effect, Member, Next } from '../state/work.ts';
+import type { Effect, TargetPod, Next } from '../state/work.ts';
 
-export type Driver = { post(event: Event): void; member(): Member };
+export type Driver = { post(event: Event): void; pod(): TargetPod };
 
 export type Machine = {
   /** Monotonic ms. */
@@ -14,14 +14,14 @@ export type Machine = {
   run(effect: Effect): void;
 };
 
-/** Feeds events to the member one at a time: decide, record, and only then act. */
+/** Feeds events to the pod one at a time: decide, record, and only then act. */
 export function drive(start: Next, machine: Machine): Driver {
-  let member = start.member;
+  let pod = start.pod;
   let written = '';
   let busy = false;
   const queue: Event[] = [];
 
-  const record = ({ journal }: Member): void => {
+  const record = ({ journal }: TargetPod): void => {
     const kept = durable(journal);
     const text = withoutLists(kept);
     if (text === written) return;
@@ -29,18 +29,18 @@ export function drive(start: Next, machine: Machine): Driver {
     written = text;
   };
   const act = (next: Next): void => {
-    member = next.member;
+    pod = next.pod;
     for (const effect of next.effects) machine.run(effect);
   };
   const happen = (event: Event): void => {
-    const next = step(member, event, machine.now());
+    const next = step(pod, event, machine.now());
     try {
-      record(next.member);
+      record(next.pod);
     } catch (error) {
       // What should have been recorded did not happen: the answer to that only takes back, so it goes on without a record.
-      const instead = step(member, { kind: 'unwritable', because: reasonOf(error), lost: event }, machine.now());
+      const instead = step(pod, { kind: 'unwritable', because: reasonOf(error), lost: event }, machine.now());
       try {
-        record(instead.member);
+        record(instead.pod);
       } catch {
         // It was said in the answer.
       }
@@ -56,7 +56,7 @@ export function drive(start: Next, machine: Machine): Driver {
     busy = false;
   };
 
-  record(member);
+  record(pod);
   act(start);
-  return { post, member: () => member };
+  return { post, pod: () => pod };
 }

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { damageOf } from '../files/damage.ts';
 import { collect, deleteOld } from '../files/placed-files.ts';
 import type { Folders } from '../files/volume-folders.ts';
-import { kindOf, type World } from '../handles/index.ts';
+import { kindOf, type Context } from '../handles/index.ts';
 import { verify } from '../handles/verify.ts';
 import type { Placed } from '../state/journal.ts';
 import { type Ack, type Assign, type FileEntry, inOrder, type Want } from '../../lib/protocol/protocol.ts';
@@ -20,7 +20,7 @@ const SILENCE_MS = 30_000;
 
 export type Edge = {
   readonly folders: Folders;
-  readonly world: Omit<World, 'quote' | 'placed' | 'isBack'>;
+  readonly context: Omit<Context, 'quote' | 'placed' | 'isBack'>;
   /** False where nobody is connected: the next hello says it. */
   readonly send: (frame: Want | Ack) => boolean;
   readonly ended: (ticket: number, result: Result) => void;
@@ -37,9 +37,9 @@ export type Effects = {
   take(piece: Uint8Array): void;
 };
 
-/** Does what the member decided. What goes wrong with a file or the app is a result, never an exception. */
+/** Does what the pod decided. What goes wrong with a file or the app is a result, never an exception. */
 export function effects(edge: Edge): Effects {
-  const { folders, world } = edge;
+  const { folders, context } = edge;
   let staged: Placed | null = null;
   let enclosed: Enclosed = {};
   let receiving: { readonly receiver: Receiver; readonly isShared: boolean; readonly ticket: number; silence: NodeJS.Timeout } | null =
@@ -48,8 +48,8 @@ export function effects(edge: Edge): Effects {
 
   const shown = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
   /** What its app has, or had before. */
-  const around = ({ assign, placed, isBack = false }: Around): World => ({
-    ...world,
+  const around = ({ assign, placed, isBack = false }: Around): Context => ({
+    ...context,
     placed,
     isBack,
     quote: quoting([...shown, ...assign.sources]),
@@ -78,7 +78,7 @@ export function effects(edge: Edge): Effects {
   const work = (ticket: number, each: Work): Result | Promise<Result> | null => {
     switch (each.kind) {
       case 'stage': {
-        const { placed, lacking } = stage(folders, each.assign, each.reuse, new Date(world.wallClock()));
+        const { placed, lacking } = stage(folders, each.assign, each.reuse, new Date(context.wallClock()));
         staged = placed;
         return { kind: 'staged', placed, lacking };
       }

@@ -13,7 +13,7 @@ export function dyingAt(place: string): typeof drive {
   return (start: Next, machine: Machine): Driver => {
     let driver: Driver | null = null;
     const step = (): string => {
-      const t = (driver?.member() ?? start.member).journal.try;
+      const t = (driver?.pod() ?? start.pod).journal.try;
       return `${t?.step} of ${t?.assign.attempt}`;
     };
     const run = (effect: Effect): void => {

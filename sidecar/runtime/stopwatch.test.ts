@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, StepsMs } from '../../lib/protocol/protocol.ts';
-import { openStopwatch } from './stopwatch.ts';
+import { createStopwatch } from './stopwatch.ts';
 import type { Effect } from '../state/work.ts';
 
 const tried = { content: 'c', attempt: '7.1' };
@@ -24,7 +24,7 @@ const cases: readonly [readonly Effect[], StepsMs | undefined, string][] = [
 for (const [effects, expected, title] of cases)
   test(title, () => {
     let now = 0;
-    const timed = openStopwatch(() => now);
+    const timed = createStopwatch(() => now);
     const last = effects
       .map((effect) => {
         now += 10;

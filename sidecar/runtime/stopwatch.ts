@@ -8,7 +8,7 @@ type Timed = { readonly assign: Assign; readonly step: Step; readonly since: num
  * Adds to the ack of a try how long its steps took, for traces. It is handed every effect, in order. Nothing of it is on the disk: a try that is taken up after a
  * restart of the sidecar has no steps. `now`: monotonic ms.
  */
-export function openStopwatch(now: () => number): (effect: Effect) => Effect {
+export function createStopwatch(now: () => number): (effect: Effect) => Effect {
   let timed: Timed | null = null;
   const stepsUntil = (at: number, { step, since, ended }: Timed): StepsMs => ({ ...ended, [step]: Math.round(at - since) });
   const start = (work: Work): Timed | null => {

@@ -1,7 +1,7 @@
 import type { Journal, Placed, Seen, Try } from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
-export type Member = {
+export type TargetPod = {
   readonly journal: Journal;
   /** The newest assignment that came while a step was under way that must end first. */
   readonly next: Assign | null;
@@ -9,7 +9,7 @@ export type Member = {
   readonly ticket: number;
 };
 
-export type Next = { readonly member: Member; readonly effects: readonly Effect[] };
+export type Next = { readonly pod: TargetPod; readonly effects: readonly Effect[] };
 
 export type Effect =
   | { readonly do: 'work'; readonly ticket: number; readonly work: Work }
@@ -63,15 +63,15 @@ export type Result =
 const BACK_MS = 1500;
 
 /** Nothing to do. */
-export function stay(member: Member): Next {
-  return { member, effects: [] };
+export function stay(pod: TargetPod): Next {
+  return { pod, effects: [] };
 }
 
 /** The next step of a try. The work follows from the step alone, so that it can be taken up again from the journal. */
-export function enter(member: Member, t: Try, now: number): Next {
-  const ticket = member.ticket + 1;
-  const journal = { ...member.journal, try: t };
-  return { member: { ...member, ticket, journal }, effects: [{ do: 'work', ticket, work: workOf(t, journal, now) }] };
+export function enter(pod: TargetPod, t: Try, now: number): Next {
+  const ticket = pod.ticket + 1;
+  const journal = { ...pod.journal, try: t };
+  return { pod: { ...pod, ticket, journal }, effects: [{ do: 'work', ticket, work: workOf(t, journal, now) }] };
 }
 
 function workOf(t: Try, journal: Journal, now: number): Work {

@@ -2,18 +2,18 @@ import { durable, EMPTY_JOURNAL, type Journal, type Placed } from '../state/jour
 import { type Event, mayStart, step } from '../decide/decide.ts';
 import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
 import { resume } from '../decide/resume.ts';
-import type { Effect, Member, Next, Result, Work } from '../state/work.ts';
+import type { Effect, TargetPod, Next, Result, Work } from '../state/work.ts';
 
 /** What the app does with a content: takes it, keeps the old one, or is gone. */
 export type Behaviour = 'takes' | 'keeps' | 'gone';
 
 /**
- * A member with a made-up disk and app, one step at a time: work that was begun waits until `finish` says so, so that anything may come in between.
+ * A pod with a made-up disk and app, one step at a time: work that was begun waits until `finish` says so, so that anything may come in between.
  * The disk keeps what a crash leaves: the journal, and which content is in place. An app that watches its files is told by each swap that moves
  * them.
  */
 export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'takes', watches = false) {
-  let member: Member = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
+  let pod: TargetPod = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
   let disk: Journal = EMPTY_JOURNAL;
   let inPlace: string | null = null;
   let folderInPlace = '';
@@ -43,8 +43,8 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     }
   };
   const take = (next: Next): void => {
-    member = next.member;
-    disk = structuredClone(durable(member.journal));
+    pod = next.pod;
+    disk = structuredClone(durable(pod.journal));
     for (const effect of next.effects) run(effect);
   };
   /** As boot.ts does: without a try under way, the last good is put in place. */
@@ -70,9 +70,9 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
   };
   const nameOf = ({ content, attempt }: Assign): string =>
     inPlace === content ? `${content} ${attempt}` : `${inPlace} after ${content} ${attempt}`;
-  const post = (event: Event): void => take(step(member, event, now++));
+  const post = (event: Event): void => take(step(pod, event, now++));
   const swapNameOf = ({ content }: Placed): string | null => {
-    const { try: t } = member.journal;
+    const { try: t } = pod.journal;
     if (t === null) return null;
     const { assign } = t;
     return t.step === 'swap' ? `${content} ${assign.attempt}` : `${content} after ${assign.content} ${assign.attempt}`;
@@ -118,8 +118,8 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     fires,
     /** Kinds of work that were carried out. */
     done,
-    member: () => member,
-    journal: () => member.journal,
+    pod: () => pod,
+    journal: () => pod.journal,
     inPlace: () => inPlace,
     /** The last swap failed, so the files may be others than the journal says. */
     isStuck: () => stuck,
@@ -152,17 +152,17 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     },
     /** The startup probe asks, and the app starts where it passes. */
     start(): void {
-      if (!mayStart(member.journal)) return;
+      if (!mayStart(pod.journal)) return;
       post({ kind: 'started' });
       running ??= inPlace;
     },
     /** The kubelet starts the app's container again; not in the milliseconds between a swap and what follows on it. */
     restartApp(): void {
-      const step = member.journal.try?.step;
-      if (member.journal.booted && step !== 'fire' && step !== 'back' && step !== 'leave') running = inPlace;
+      const step = pod.journal.try?.step;
+      if (pod.journal.booted && step !== 'fire' && step !== 'back' && step !== 'leave') running = inPlace;
     },
     bootstrap(content: string): void {
-      if (member.journal.good !== null || member.journal.try !== null) return;
+      if (pod.journal.good !== null || pod.journal.try !== null) return;
       [inPlace, folderInPlace] = [content, '..boot'];
       post({ kind: 'bootstrapped', placed: { content, revision: null, files: [], folders: [] } });
     },
@@ -200,7 +200,7 @@ export function assigned(content: string, attempt: string, more: Partial<Assign>
 }
 
 /** An app that runs `r1`, booted on it. */
-export function aRunningMember(behaviour?: (content: string) => Behaviour, watches = false): FleetOfOne {
+export function aRunningPod(behaviour?: (content: string) => Behaviour, watches = false): FleetOfOne {
   const fleet = fleetOfOne(behaviour, watches);
   fleet.post(assigned('r1', '1.1', fleet.handle));
   fleet.settle();

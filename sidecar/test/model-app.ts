@@ -1,5 +1,5 @@
 import { Handle, tellHandle } from '../../crds/handles/handle.ts';
-import { kindOf, readHandle, type World } from '../handles/index.ts';
+import { kindOf, readHandle, type Context } from '../handles/index.ts';
 import type { Placed } from '../state/journal.ts';
 
 /** A request in the Open Inference Protocol, V2. */
@@ -30,8 +30,8 @@ export function appAt(
     const file = { source: 'configmaps/fraud', key: 'model.json', sha256: '', bytes: 0, mode: 0o644 } as const;
     return { content: version, revision: version, files: [file], folders: [] };
   };
-  const at = (version: string, text?: string): World => {
-    const world = {
+  const at = (version: string, text?: string): Context => {
+    const context = {
       placed: placedAt(version),
       isBack,
       known: () => had,
@@ -43,7 +43,7 @@ export function appAt(
       proc,
       models,
     };
-    return world as unknown as World;
+    return context as unknown as Context;
   };
   return {
     look: (version: string, text?: string) => kind.look(told, null, at(version, text), timeoutMs, signal),

@@ -89,7 +89,7 @@ export async function operatorDouble({ issue }: TestCa, { names = ['127.0.0.1'],
     assign(frame, its) {
       bytes = its;
       last = frame;
-      if (frame.files.length <= MOST_STATED) return send(frame);
+      if (frame.files.length <= MAX_STATED) return send(frame);
       const list = listOf(frame.files);
       send({ ...frame, files: [], list: { sha256: createHash('sha256').update(list).digest('hex'), bytes: list.length } });
     },
@@ -105,7 +105,7 @@ export async function operatorDouble({ issue }: TestCa, { names = ['127.0.0.1'],
 }
 
 /** Of more files the operator sends a list. */
-const MOST_STATED = 350;
+const MAX_STATED = 350;
 
 function listOf(files: readonly FileEntry[]): Buffer {
   return Buffer.from(JSON.stringify(files));

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
-import { type Folders, openFolders } from '../files/volume-folders.ts';
+import { type Folders, createFolders } from '../files/volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
 import type { Volume } from '../files/layout.ts';
 import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/protocol.ts';
@@ -53,7 +53,7 @@ export function injectedVolumes(t: TestContext, volumes: readonly object[]) {
 }
 
 function inVolumes(t: TestContext, root: string, volumes: readonly Volume[]) {
-  const folders = openFolders(root, volumes);
+  const folders = createFolders(root, volumes);
   t.after(() => {
     for (const { fd, app } of folders.values()) for (const each of [fd, app.fd]) fs.closeSync(each);
     fs.rmSync(root, { recursive: true, force: true });

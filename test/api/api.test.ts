@@ -154,7 +154,7 @@ test('a status that was shortened to fit is let in as it is, whatever is said in
 
 test('a status of too many offenders is refused', async () => {
   await create(policy('offended', parse(GOOD_SPEC)));
-  const offenders = Array.from({ length: 21 }, (_, i) => ({ member: `pod-${i}`, because: 'refused' }));
+  const offenders = Array.from({ length: 21 }, (_, i) => ({ member: `pod-${i}`, message: 'refused' }));
   const { stderr } = await run([
     'patch',
     'rp',
@@ -182,20 +182,15 @@ test('kubectl get shows how far a policy is', async () => {
     stableRevision: '000000000000000a',
     candidateRevision: '000000000000000b',
     wave: 2,
-    because: 'wave 2 bakes',
+    message: 'wave 2 bakes',
     conditions: [{ type: 'Ready', status: 'False', reason: 'Baking', message: 'wave 2 bakes', lastTransitionTime: '2026-01-01T00:00:00Z' }],
   };
-  await patch(
-    'rp',
-    'shown',
-    { status: { ...status, members: { ...fullStatus().members, applied: 5, total: 10 } } },
-    '--subresource=status',
-  );
+  await patch('rp', 'shown', { status: { ...status, pods: { ...fullStatus().pods, applied: 5, total: 10 } } }, '--subresource=status');
   assert.deepEqual((await columns('rp', 'shown')).slice(0, 1), [
     ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'AGE'],
   ]);
   const [head, row] = await columns('rp', 'shown', '-o', 'wide');
-  assert.deepEqual(head, ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'BECAUSE', 'AGE']);
+  assert.deepEqual(head, ['NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'PODS', 'MESSAGE', 'AGE']);
   const shown = ['shown', 'Progressing', 'Baking', '000000000000000a', '000000000000000b', '2', '5', '10', 'wave 2 bakes'];
   assert.deepEqual(row?.slice(0, -1), shown);
 });
@@ -205,7 +200,7 @@ test('kubectl explain tells the fields in words', async () => {
   const bake = await eventually(() => kubectl(['explain', 'rp.spec.waves.bake']));
   assert.match(
     bake.replaceAll(/\s+/g, ' '),
-    /For how long the gates must hold after the wave's last member applied\. A duration from 0s to 24h\./,
+    /For how long the gates must hold after the wave's last pod applied\. A duration from 0s to 24h\./,
   );
   const outcome = await eventually(() => kubectl(['explain', 'rl.status.outcome']));
   assert.match(outcome.replaceAll(/\s+/g, ' '), /How the rollout ended\./);

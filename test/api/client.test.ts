@@ -7,7 +7,7 @@ import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
 import { serviceAccount } from '../../lib/kube/credentials.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
-import { type FaultProxy, openFaultProxy } from '../support/fault-proxy.ts';
+import { type FaultProxy, createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 
 const NAMESPACE = `client-${process.pid}`;
@@ -24,7 +24,7 @@ let proxy: FaultProxy;
 before(async () => {
   kube = await connect({ version: 'test' });
   const { hostname, port } = new URL(kube.server);
-  proxy = await openFaultProxy({ host: hostname, port: Number(port) });
+  proxy = await createFaultProxy({ host: hostname, port: Number(port) });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
 });
 after(async () => {

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { connect, type Kube } from '../../lib/kube/client.ts';
-import { openRecall } from '../../operator/runtime/leader-cache.ts';
+import { createLeaderCache } from '../../operator/runtime/leader-cache.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../operator/observe/rights.ts';
 import { digestOf } from '../../lib/sources/content.ts';
-import { keptName, openRevisions } from '../../lib/sources/revisions.ts';
+import { keptName, createRevisions } from '../../lib/sources/revisions.ts';
 import { collectRevisions, type Collecting } from '../../operator/report/history/collect.ts';
 import { until } from '../support/until.ts';
 import { aReload } from '../../operator/report/history/testing/a-shop.ts';
@@ -65,7 +65,7 @@ test('after ten minutes goes what nothing refers to: no history, no pod, and not
 
 /** As the operator would that late; of this namespace only. */
 async function collect(reloads: readonly object[], now: number): Promise<void> {
-  const world = {
+  const context = {
     kube: {
       ...kube,
       list: (path: string, options: object) =>
@@ -75,13 +75,13 @@ async function collect(reloads: readonly object[], now: number): Promise<void> {
     sees: SEES_ALL,
     policies: { list: () => [] },
     reloads: { list: () => reloads },
-    recall: openRecall(),
-    revisions: openRevisions(kube, KEY, () => false),
+    cache: createLeaderCache(),
+    revisions: createRevisions(kube, KEY, () => false),
     lead: { holds: () => true },
     log: { info() {} },
     now: () => now,
   };
-  await collectRevisions(world as unknown as Collecting);
+  await collectRevisions(context as unknown as Collecting);
 }
 
 async function make(plural: string, name: string, body: object, labels: object): Promise<void> {

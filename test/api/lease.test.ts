@@ -4,7 +4,7 @@ import { connect, type Kube } from '../../lib/kube/client.ts';
 import { type Durations, type Election, elect } from '../../lib/kube/lease.ts';
 import type { Lease } from '../../lib/kube/lease-state.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
-import { type FaultProxy, openFaultProxy } from '../support/fault-proxy.ts';
+import { type FaultProxy, createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 
 const NAMESPACE = `lease-${process.pid}`;
@@ -19,7 +19,7 @@ let proxy: FaultProxy;
 before(async () => {
   kube = await connect({ version: 'test' });
   const { hostname, port } = new URL(kube.server);
-  proxy = await openFaultProxy({ host: hostname, port: Number(port) });
+  proxy = await createFaultProxy({ host: hostname, port: Number(port) });
   behind = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
 });

@@ -6,7 +6,7 @@ import { connect, type Kube } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { reflect, type Tuning } from '../../lib/kube/reflector.ts';
-import { type FaultProxy, openFaultProxy } from '../support/fault-proxy.ts';
+import { type FaultProxy, createFaultProxy } from '../support/fault-proxy.ts';
 import { createPodWithRawByte } from '../support/raw-bytes.ts';
 import { until } from '../support/until.ts';
 
@@ -20,7 +20,7 @@ let proxy: FaultProxy;
 before(async () => {
   kube = await connect({ version: 'test' });
   const { hostname, port } = new URL(kube.server);
-  proxy = await openFaultProxy({ host: hostname, port: Number(port) });
+  proxy = await createFaultProxy({ host: hostname, port: Number(port) });
   behind = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
 });

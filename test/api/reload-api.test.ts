@@ -1,4 +1,4 @@
-/** Reloads on a real API server: what is a record, what is a verb, what is a wish, and in whose name they are said. */
+/** Reloads on a real API server: what is a record, what is a verb, what is a request, and in whose name they are said. */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
@@ -31,11 +31,11 @@ test('a Reload is a record: its status can be written, what it records cannot be
   assert.deepEqual(Reload.parse(created).spec, spec);
   const status = {
     outcome: 'RolledBack',
-    because: 'wave 0: pod-1 refused',
+    message: 'wave 0: pod-1 refused',
     startedAt: '2026-11-24T22:41:07.123Z',
     finishedAt: '2026-11-24T22:41:09.000Z',
-    waves: [{ upTo: '1', members: 1, openedAt: '2026-11-24T22:41:07.123Z', approvedBy: 'alice' }],
-    members: { asked: 1, applied: 0, refused: 1 },
+    waves: [{ upTo: '1', pods: 1, openedAt: '2026-11-24T22:41:07.123Z', approvedBy: 'alice' }],
+    podCounts: { asked: 1, applied: 0, refused: 1 },
     heard: [
       { verb: 'approve', wave: 1, by: 'alice', at: '2026-11-24T22:41:07.123Z' },
       {
@@ -136,21 +136,21 @@ test('of a rollout that has ended only retry can still be said', async () => {
   assert.equal(answered.status.answer.rollout, 6);
 });
 
-test("a rollout's Reload is named after it, and a wish is not:", async (t) => {
-  const wish = { policy: 'web', revision: '3f2a9c01d2e4b6a8', because: 'the new one is slow' };
+test("a rollout's Reload is named after it, and a request is not:", async (t) => {
+  const request = { policy: 'web', revision: '3f2a9c01d2e4b6a8', because: 'the new one is slow' };
   const operators = "metadata.name: Invalid value: a Reload with spec.rollout is the operator's, and its name is <policy>-<rollout>";
   const users = "metadata.name: Invalid value: <policy>-<n> are the operator's names: use generateName, such as web-undo-";
   const said =
-    'spec: Invalid value: abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a wish';
+    'spec: Invalid value: abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request';
   for (const [title, name, spec, says] of [
     ['another number', 'web-8', rollout('web', 9), operators],
     ['a number with a zero in front', 'web-09', rollout('web', 9), operators],
     ['another policy', 'other-9', rollout('web', 9), operators],
     ['the name of the policy alone', 'web', rollout('web', 9), operators],
-    ["a wish with a rollout's name", 'web-9', wish, users],
-    ['a wish with a number', 'web-007', wish, users],
-    ['a wish that pauses', 'web-undo', { ...wish, pause: {} }, said],
-    ['a wish that retries', 'web-undo', { ...wish, retry: { reason: 'mended' } }, said],
+    ["a request with a rollout's name", 'web-9', request, users],
+    ['a request with a number', 'web-007', request, users],
+    ['a request that pauses', 'web-undo', { ...request, pause: {} }, said],
+    ['a request that retries', 'web-undo', { ...request, retry: { reason: 'mended' } }, said],
   ] as const) {
     await t.test(title, async () => {
       const { stderr } = await run(['create', '--dry-run=server', '-f', '-'], reload(name, spec));
@@ -158,13 +158,13 @@ test("a rollout's Reload is named after it, and a wish is not:", async (t) => {
     });
   }
   for (const name of ['web-undo', 'web-9x', 'web-1-2', 'web']) {
-    await t.test(`a wish may be named ${name}`, async () => {
-      await kubectl(['create', '--dry-run=server', '-f', '-'], reload(name, wish));
+    await t.test(`a request may be named ${name}`, async () => {
+      await kubectl(['create', '--dry-run=server', '-f', '-'], reload(name, request));
     });
   }
-  const { metadata, spec } = await create(JSON.stringify({ ...JSON.parse(reload('', wish)), metadata: { generateName: 'web-undo-' } }));
+  const { metadata, spec } = await create(JSON.stringify({ ...JSON.parse(reload('', request)), metadata: { generateName: 'web-undo-' } }));
   assert.match(metadata.name, /^web-undo-[a-z0-9]{5}$/);
-  assert.deepEqual(spec, wish);
+  assert.deepEqual(spec, request);
 });
 
 test('whoever says something says it in their own name:', async (t) => {
@@ -213,7 +213,7 @@ test('whoever says something says it in their own name:', async (t) => {
     const { stderr } = await run(['create', '--dry-run=server', '-f', '-', ...as('alice')], forged);
     assert.match(
       stderr,
-      /denied request: spec\.rollout is the operator's: a Reload that you make is a wish and has none\. Restore a backup/,
+      /denied request: spec\.rollout is the operator's: a Reload that you make is a request and has none\. Restore a backup/,
     );
     await kubectl(['create', '--dry-run=server', '-f', '-', ...as(OPERATOR)], forged);
   });

@@ -3,10 +3,10 @@ import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
-import { openLog } from '../../lib/process/process.ts';
+import { createLog } from '../../lib/process/process.ts';
 import { ALL_RIGHTS } from '../../operator/observe/rights.ts';
-import { openWatches, type Watches } from '../../operator/runtime/watches/watches.ts';
-import { type Cluster, openCluster } from '../support/cluster.ts';
+import { createWatches, type Watches } from '../../operator/runtime/watches/watches.ts';
+import { type Cluster, createCluster } from '../support/cluster.ts';
 import { applyDefinitions } from '../support/definitions.ts';
 import { until } from '../support/until.ts';
 
@@ -24,7 +24,7 @@ const nothing = () => {};
 
 before(async () => {
   await applyDefinitions();
-  cluster = await openCluster();
+  cluster = await createCluster();
   ({ kube } = cluster);
   for (const name of [NAMESPACE, OTHER]) await kube.create('/api/v1/namespaces', { metadata: { name } });
   const listener = {
@@ -36,8 +36,8 @@ before(async () => {
     podLeftAlone: nothing,
     freezeTurned: (namespace: string) => void frozen.push(namespace),
   };
-  const log = openLog('silent', 'watches');
-  watches = openWatches({ kube, rights: ALL_RIGHTS, namespace: OTHER, listener, log, signal: cluster.signal });
+  const log = createLog('silent', 'watches');
+  watches = createWatches({ kube, rights: ALL_RIGHTS, namespace: OTHER, listener, log, signal: cluster.signal });
   await watches.known();
 });
 after(async () => {

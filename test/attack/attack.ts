@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises';
 import { median } from '../../hack/bench/median.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
-import { type Cluster, openCluster } from '../support/cluster.ts';
+import { type Cluster, createCluster } from '../support/cluster.ts';
 import { type Pod, restartsOf } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
@@ -54,7 +54,7 @@ export function attack(title: string, act: (scene: Scene) => Promise<void>): voi
   let neighbour: Neighbour;
   let control: Neighbour;
   before(async () => {
-    cluster = await openCluster();
+    cluster = await createCluster();
     const operator = await installOperator(cluster, USUAL_LEASE);
     scene = { cluster, operator, tenant: await aTenant(`attack-${name}`, cluster) };
     neighbour = await findNeighbour('KUBECONFIG');
@@ -74,7 +74,7 @@ export function attack(title: string, act: (scene: Scene) => Promise<void>): voi
       const last = measured() + edits;
       await until(`${edits} edits of the neighbour are measured`, () => measured() >= last, 120_000);
     };
-    const cpu = await openCpuShare(operator);
+    const cpu = await createCpuShare(operator);
     await Promise.all([
       compare(neighbour, control, rounds, () => isOver),
       act({ ...scene, measured, measure, say: (figure) => t.diagnostic(figure) }).finally(() => (isOver = true)),
@@ -111,7 +111,7 @@ async function compare(neighbour: Neighbour, control: Neighbour, rounds: Round[]
 }
 
 /** The leader's CPU time from now on. It tells whether a slow edit waited for the leader or for Kubernetes. */
-async function openCpuShare(operator: Operator): Promise<{ readonly percent: () => Promise<number> }> {
+async function createCpuShare(operator: Operator): Promise<{ readonly percent: () => Promise<number> }> {
   const seconds = () => metricOf(operator.leader(), 'process_cpu_seconds_total');
   const [before, startedAt] = [await seconds(), performance.now()];
   return { percent: async () => Math.round((100_000 * ((await seconds()) - before)) / (performance.now() - startedAt)) };

@@ -19,7 +19,7 @@ attack(
       120_000,
     );
     await tenant.edit('web-config', { a: '2' });
-    const isSaid = async () => /token false host 0/.test((await tenant.policy('web'))?.status?.because ?? '');
+    const isSaid = async () => /token false host 0/.test((await tenant.policy('web'))?.status?.message ?? '');
     await until('the check has found no token and none of the files', isSaid, 120_000);
   },
 );

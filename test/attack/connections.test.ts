@@ -3,7 +3,7 @@ import { isReady } from '../support/containers.ts';
 import type { Operator } from '../support/operator.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember, aStranger, injects } from './pods.ts';
+import { aTargetPod, aStranger, injects } from './pods.ts';
 
 /** Longer than the kubelet needs to find a replica not Ready: three probes that wait 5 s each. */
 const HELD_MS = 20_000;
@@ -20,7 +20,7 @@ attack(
     );
     const end = performance.now() + HELD_MS;
     while (performance.now() < end) {
-      assert.ok(await injects(tenant, aMember('web')), 'a pod got no sidecar');
+      assert.ok(await injects(tenant, aTargetPod('web')), 'a pod got no sidecar');
       assert.ok([...operator.pods(), ...operator.webhooks()].every(isReady), 'a replica is not Ready');
     }
     assert.ok((await operator.metrics()).includes('rollouts_total'), 'the metrics cannot be read');

@@ -29,7 +29,7 @@ attack(
       );
     for (const [name, { key, text }] of Object.entries(DOCUMENTS)) await tenant.edit(`${name}-config`, { [key]: text });
     for (const name of Object.keys(DOCUMENTS)) {
-      const isHeld = async () => (await tenant.policy(name))?.status?.because?.includes('preflight holds the edit') === true;
+      const isHeld = async () => (await tenant.policy(name))?.status?.message?.includes('preflight holds the edit') === true;
       await until(`policy ${name} holds the edit`, isHeld, 120_000);
     }
   },

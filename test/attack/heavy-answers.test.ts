@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack, residentMb } from './attack.ts';
-import { aDeployment, aMember } from './pods.ts';
+import { aDeployment, aTargetPod } from './pods.ts';
 
 const EVENTS = 150;
 /** The Events have 150 MB, and their text and objects together twice as much. */
@@ -23,7 +23,7 @@ attack(
     const { spec } = aDeployment('db') as { readonly spec: { readonly template: { readonly spec: object } } };
     const template = { ...spec.template, spec: { ...spec.template.spec, serviceAccountName: 'missing' } };
     const db = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' }, spec: { ...spec, template } };
-    const pod = aMember('db') as { readonly metadata: object; readonly spec: object };
+    const pod = aTargetPod('db') as { readonly metadata: object; readonly spec: object };
     const ownerReferences = [{ apiVersion: 'v1%2Fevents', kind: 'Any', name: 'any', uid: 'any', controller: true }];
     const owned = { ...pod, metadata: { ...pod.metadata, ownerReferences }, spec: { ...pod.spec, schedulerName: 'nobody' } };
     await tenant.apply(aSource('db-config', { a: '1' }), aPolicy('db', { handle: { restart: {} } }), db, owned);

@@ -19,6 +19,6 @@ attack(
       ['keys', /^ConfigMap keys-config has more than \d+ keys, the limit for all sources of a policy together: remove keys/],
       ['selector', /^spec\.targets\.selector has 1040 labels and values/],
     ] as const)
-      await until(`policy ${policy} says what is too large`, async () => says.test((await tenant.policy(policy))?.status?.because ?? ''));
+      await until(`policy ${policy} says what is too large`, async () => says.test((await tenant.policy(policy))?.status?.message ?? ''));
   },
 );

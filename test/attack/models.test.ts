@@ -4,7 +4,7 @@ import { testCa } from '../../sidecar/test/certificate.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember } from './pods.ts';
+import { aTargetPod } from './pods.ts';
 
 const FINE = createHash('sha256').update('fine').digest('hex');
 
@@ -53,11 +53,11 @@ attack(
     );
     await until('the source is adopted', async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined, 60_000);
     await tenant.apply(aModelServer());
-    await until('the member is on the first version', async () => (await tenant.policy('web'))?.status?.phase === 'Healthy', 120_000);
+    await until('the pod is on the first version', async () => (await tenant.policy('web'))?.status?.phase === 'Healthy', 120_000);
 
     for (const { version, uri, path, refused } of ATTACKS) {
       await tenant.edit('web-config', pointer(version, [file(path, uri)]));
-      await until(`version ${version} is refused`, async () => refused.test((await tenant.policy('web'))?.status?.because ?? ''), 60_000);
+      await until(`version ${version} is refused`, async () => refused.test((await tenant.policy('web'))?.status?.message ?? ''), 60_000);
     }
     const written = await kubectl(['exec', '-n', tenant.namespace, 'web', '-c', 'app', '--', 'node', '-p', LIST]);
     assert.equal(written.trim(), '');
@@ -70,7 +70,7 @@ function aService(name: string): object {
 }
 
 function aModelServer(): object {
-  const pod = aMember('web', [{ name: 'models', mountPath: '/models' }]) as { readonly spec: PodSpec };
+  const pod = aTargetPod('web', [{ name: 'models', mountPath: '/models' }]) as { readonly spec: PodSpec };
   const { containers, volumes } = pod.spec;
   const [container] = containers;
   const spec = {

@@ -4,9 +4,9 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { connect } from '../../lib/kube/client.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
-import { openCluster } from '../support/cluster.ts';
+import { createCluster } from '../support/cluster.ts';
 import type { Pod } from '../support/containers.ts';
-import { openFleet } from '../support/fleet.ts';
+import { createFleet } from '../support/fleet.ts';
 import { installOperator, USUAL_LEASE } from '../support/operator.ts';
 import { until } from '../support/until.ts';
 
@@ -51,7 +51,7 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
 
 // As a program: installs the operator and the neighbour, once for all attacks.
 if (import.meta.main) {
-  const cluster = await openCluster();
-  await openFleet(NAMESPACE, FLEET, cluster, await installOperator(cluster, USUAL_LEASE));
+  const cluster = await createCluster();
+  await createFleet(NAMESPACE, FLEET, cluster, await installOperator(cluster, USUAL_LEASE));
   await cluster.close();
 }

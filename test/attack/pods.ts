@@ -9,7 +9,7 @@ export const RESTRICTED = {
 };
 
 /** A pod of that app that asks for the sidecar, and reads its source. */
-export function aMember(app: string, more: readonly object[] = []): object {
+export function aTargetPod(app: string, more: readonly object[] = []): object {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -36,10 +36,10 @@ export function anApp(app: string, source: object, answer: string): object {
     const read = (file) => require('fs').readFileSync('/conf/' + file, 'utf8');
     require('http').createServer(({ url: path }, to) => { ${answer} }).listen(8080);
   `;
-  const member = aMember(app) as { readonly spec: { readonly containers: readonly [object] } };
-  const [container] = member.spec.containers;
+  const pod = aTargetPod(app) as { readonly spec: { readonly containers: readonly [object] } };
+  const [container] = pod.spec.containers;
   const containers = [{ ...container, command: ['node', '-e', script] }];
-  return { ...member, spec: { ...member.spec, containers, volumes: [{ name: 'conf', ...source }], terminationGracePeriodSeconds: 0 } };
+  return { ...pod, spec: { ...pod.spec, containers, volumes: [{ name: 'conf', ...source }], terminationGracePeriodSeconds: 0 } };
 }
 
 /** An app that reads its source, and does nothing with it. It takes part, and has no sidecar where its policy replaces pods. */

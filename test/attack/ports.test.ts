@@ -8,7 +8,7 @@ attack(
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '0' }));
     await tenant.apply(aPolicy('web', {}), anApp('web', { configMap: { name: 'web-config' } }, 'to.end()'));
-    await until('the member is connected', async () => (await tenant.policy('web'))?.status?.members?.applied === 1, 120_000);
+    await until('the pod is connected', async () => (await tenant.policy('web'))?.status?.pods?.applied === 1, 120_000);
     for (const host of ['127.0.0.1', '[fd00:ec2::254]'])
       assert.match(await answerOf(tenant, host, 9090), /loopback, link-local, unspecified or cloud metadata address/);
     const host = operator.leader().status?.podIP ?? '';
@@ -26,12 +26,12 @@ async function answerOf(tenant: Tenant, host: string, port: number): Promise<str
   const prometheus = { address: `http://${host}:${port}`, query: 'up' };
   await tenant.apply(aPolicy('web', { gates: { metrics: [{ name, prometheus, min: 1, interval: '1s' }] } }));
   await tenant.apply(aSource('web-config', { a: name }));
-  let because = '';
+  let message = '';
   const isHeld = async () => {
-    because = (await tenant.policy('web'))?.status?.because ?? '';
+    message = (await tenant.policy('web'))?.status?.message ?? '';
     // Named alone, it has not been asked yet.
-    return because.includes(name) && !because.includes('these gates have to hold');
+    return message.includes(name) && !message.includes('these gates have to hold');
   };
   await until(`the gate on ${host}:${port} answers`, isHeld, 60_000);
-  return because.replaceAll(name, 'NAME').replaceAll(`:${port}`, ':PORT');
+  return message.replaceAll(name, 'NAME').replaceAll(`:${port}`, ':PORT');
 }

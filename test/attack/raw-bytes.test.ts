@@ -7,5 +7,5 @@ attack('a tenant creates a pod with a byte that is no UTF-8: the operator still 
   await createPodWithRawByte(tenant.namespace, 'raw', tenant.namespace);
   await tenant.apply(aSource('web-config', { a: '0' }));
   await tenant.apply(aPolicy('web', {}), anApp('web', { configMap: { name: 'web-config' } }, 'to.end()'));
-  await until('the later pod is a member', async () => (await tenant.policy('web'))?.status?.members?.applied === 1, 120_000);
+  await until('the later pod is a pod', async () => (await tenant.policy('web'))?.status?.pods?.applied === 1, 120_000);
 });

@@ -12,9 +12,9 @@ attack(
     await tenant.create(
       aPolicy('web', { sources: undefined, handle: { restart: {} }, targets: { selector: { matchLabels: { all: 'web' } } } }),
     );
-    const because = async () => (await tenant.policy('web'))?.status?.because ?? '';
+    const message = async () => (await tenant.policy('web'))?.status?.message ?? '';
     const all = `refer to ${DEPLOYMENTS * REFERENCES} ConfigMaps and Secrets`;
-    await until('the policy has counted all references', async () => (await because()).includes(all), 120_000);
+    await until('the policy has counted all references', async () => (await message()).includes(all), 120_000);
     await measure(5);
   },
 );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack, residentMb } from './attack.ts';
-import { aMember } from './pods.ts';
+import { aTargetPod } from './pods.ts';
 
 /** Together 280 MB: more than a replica of the webhook has. */
 const PODS = 100;
@@ -13,7 +13,7 @@ attack(
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { handle: { restart: {} } }));
     await until('the source is adopted', async () => (await tenant.policy('web'))?.status?.stableRevision !== undefined, 60_000);
     const before = await residentMb(operator);
-    const pod = aMember('web') as { readonly metadata: object };
+    const pod = aTargetPod('web') as { readonly metadata: object };
     const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: 'a', controller: true }];
     for (let i = 0; i < PODS; i++) {
       const annotations = { 'fleetreload.dev/place': `${i}${'x'.repeat(2_800_000)}` };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember, injects, review } from './pods.ts';
+import { aTargetPod, injects, review } from './pods.ts';
 
 const WORDS = 'call-0800-hackers';
 
@@ -10,17 +10,17 @@ attack(
   'somebody without a token reviews pods that there are not, in many namespaces: no Event has their words, and pods get their sidecar',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
-    const { spec } = aMember('web') as { readonly spec: { readonly containers: readonly object[] } };
+    const { spec } = aTargetPod('web') as { readonly spec: { readonly containers: readonly object[] } };
     const containers = spec.containers.map((each) => ({ ...each, name: WORDS, env: [variable] }));
     const object = { metadata: { name: WORDS, labels: { app: 'web' } }, spec: { ...spec, containers } };
     const addresses = operator.webhooks().flatMap(({ status }) => status?.podIP ?? []);
     const ask = (host: string, namespace: string) => review(host, aReview({ namespace, object }));
     for (const host of addresses) assert.match(await ask(host, tenant.namespace), new RegExp(WORDS), 'the pod is refused, by that name');
     await Promise.all(Array.from({ length: 500 }, (_, i) => ask(addresses[i % 2] ?? '', `made-up-${i}`).catch(() => '')));
-    assert.ok(await injects(tenant, aMember('web')));
+    assert.ok(await injects(tenant, aTargetPod('web')));
     // A pod that there is has its Event: by then the others would have theirs.
     await tenant.apply({
-      ...aMember('web'),
+      ...aTargetPod('web'),
       metadata: { name: 'odd', labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
       spec: oddly(spec),
     });

@@ -20,7 +20,7 @@ attack(
     }
     for (const [name, { text }] of Object.entries(SLOW)) await tenant.edit(`${name}-config`, { 'a.json': text });
     for (const name of Object.keys(SLOW)) {
-      const isSaid = async () => /needs more than \d+ s or \d+ MiB/.test((await tenant.policy(name))?.status?.because ?? '');
+      const isSaid = async () => /needs more than \d+ s or \d+ MiB/.test((await tenant.policy(name))?.status?.message ?? '');
       await until(`policy ${name} says that its schema takes too long`, isSaid, 120_000);
     }
   },

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember, injects } from './pods.ts';
+import { aTargetPod, injects } from './pods.ts';
 
 attack(
   'a tenant lets a signal open the processes of a pod, to read the Secret of another container: the pod has to agree first',
   async ({ tenant }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { handle: { signal: { signal: 'SIGHUP', process: 'node' } } }));
-    const pod = aMember('web') as { metadata: object; spec: { containers: [{ env?: object[] }] } };
+    const pod = aTargetPod('web') as { metadata: object; spec: { containers: [{ env?: object[] }] } };
     const [app] = pod.spec.containers;
     const beside = { ...app, name: 'beside' };
     app.env = [{ name: 'PASSWORD', valueFrom: { secretKeyRef: { name: 'login', key: 'password' } } }];

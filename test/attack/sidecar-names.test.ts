@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember, injects } from './pods.ts';
+import { aTargetPod, injects } from './pods.ts';
 
 /** As many as fit into a review with the fields that the API server adds. */
 const CONTAINERS = 7_000;
@@ -13,11 +13,11 @@ attack(
       aPolicy('web', {}),
       aPolicy('other', { targets: { selector: { matchLabels: { app: 'web' } } } }),
     );
-    const pod = aMember('web') as { readonly spec: object };
+    const pod = aTargetPod('web') as { readonly spec: object };
     const initContainers = Array.from({ length: CONTAINERS }, (_, i) => ({ name: `fleet-reload-for-x${i}`, image: 'a' }));
     // As many as there are replicas, and more. What becomes of them does not matter.
     await Promise.allSettled(Array.from({ length: 6 }, () => injects(tenant, { ...pod, spec: { ...pod.spec, initContainers } })));
     await tenant.kubectl(['delete', 'reloadpolicy', 'other']);
-    assert.ok(await injects(tenant, aMember('web')));
+    assert.ok(await injects(tenant, aTargetPod('web')));
   },
 );

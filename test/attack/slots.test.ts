@@ -7,8 +7,8 @@ const REPLICAS = 12;
 
 attack('a tenant copies the annotations of a pod into its template: a wave of one pod stays one pod', async ({ tenant }) => {
   const waves = [{ upTo: 1, bake: '10m' }, { upTo: '100%' }];
-  const place = { 'fleetreload.dev/place': 'copied' };
-  await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { handle: { restart: {} }, waves }), aDeployment('web', place));
+  const slot = { 'fleetreload.dev/place': 'copied' };
+  await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { handle: { restart: {} }, waves }), aDeployment('web', slot));
   const status = async () => (await tenant.policy('web'))?.status;
   const scale = (replicas: number) => tenant.kubectl(['scale', 'deployment/web', `--replicas=${replicas}`]);
   await until('the source is adopted', async () => (await status())?.stableRevision !== undefined, 60_000);

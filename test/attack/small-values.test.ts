@@ -20,7 +20,7 @@ attack(
       ...names.map((name) => aPolicy(name, { preflight: { jsonSchema: [{ source: `${name}-config`, key: 'a.json', schema }] } })),
     );
     const isRefused = async () =>
-      ((await tenant.policy(`web-${POLICIES - 1}`))?.status?.because ?? '').startsWith('the policies of this namespace need more');
+      ((await tenant.policy(`web-${POLICIES - 1}`))?.status?.message ?? '').startsWith('the policies of this namespace need more');
     await until('the last policy says that there is no room', isRefused, 300_000);
 
     for (const host of operator.webhooks().flatMap(({ status }) => status?.podIP ?? [])) {

@@ -1,5 +1,5 @@
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember } from './pods.ts';
+import { aTargetPod } from './pods.ts';
 import { makeAndDelete } from './ten-thousand.ts';
 
 attack('a tenant makes and deletes 10,000 pods of a policy: nothing of them is kept', async (scene) => {
@@ -9,6 +9,6 @@ attack('a tenant makes and deletes 10,000 pods of a policy: nothing of them is k
 
 /** It asks for the sidecar, and no scheduler takes it. */
 function aPodForNobody(name: string): object {
-  const pod = aMember('web') as { readonly metadata: object; readonly spec: object };
+  const pod = aTargetPod('web') as { readonly metadata: object; readonly spec: object };
   return { ...pod, metadata: { ...pod.metadata, name }, spec: { ...pod.spec, schedulerName: 'nobody' } };
 }

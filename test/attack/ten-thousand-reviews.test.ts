@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember, review } from './pods.ts';
+import { aTargetPod, review } from './pods.ts';
 import { levelsOff, LONG } from './ten-thousand.ts';
 
 attack('a stranger sends the webhook 10,000 reviews: nothing of them is kept', async (scene) => {
@@ -9,7 +9,7 @@ attack('a stranger sends the webhook 10,000 reviews: nothing of them is kept', a
   await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
   const host = operator.webhooks()[0]?.status?.podIP ?? '';
   await levelsOff(scene, 'reviews', async (i) => {
-    const object = { ...aMember('web'), metadata: { name: `many-${i}`, labels: { app: 'web' }, annotations: { a: `${i}${LONG}` } } };
+    const object = { ...aTargetPod('web'), metadata: { name: `many-${i}`, labels: { app: 'web' }, annotations: { a: `${i}${LONG}` } } };
     assert.match(await review(host, aReview({ namespace: tenant.namespace, object })), /"patch"/);
   });
 });

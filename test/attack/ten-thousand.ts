@@ -36,8 +36,8 @@ export async function levelsOff(
 ): Promise<void> {
   const replicas = [operator.leader(), ...operator.webhooks()];
   let sent = 0;
-  const sendUpTo = async (most: number) => {
-    while (sent < most) {
+  const sendUpTo = async (max: number) => {
+    while (sent < max) {
       const end = sent + LOT;
       const sendSome = async () => {
         while (sent < end) await send(sent++);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
-import { aMember, injects, review } from './pods.ts';
+import { aTargetPod, injects, review } from './pods.ts';
 
 /** By its many values it weighs nearly 4 MiB, and the webhook has room for four of that weight. */
 const HEAVY = Array.from({ length: 122_000 }, () => 0);
@@ -11,7 +11,7 @@ attack(
   'somebody without a token sends heavy reviews that wait for a policy: other pods get their sidecar meanwhile',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
-    assert.ok(await injects(tenant, aMember('web')));
+    assert.ok(await injects(tenant, aTargetPod('web')));
     const hosts = operator.webhooks().flatMap(({ status }) => status?.podIP ?? []);
     for (let round = 0; round < 5; round++) {
       const sent: Promise<unknown>[] = [];
@@ -21,7 +21,7 @@ attack(
         // The attacker's pace: each is read before the next one comes, and waits for 3 s if it may.
         await setTimeout(400);
       }
-      const object = { ...aMember('web'), padding: HEAVY.slice(0, 10_000) };
+      const object = { ...aTargetPod('web'), padding: HEAVY.slice(0, 10_000) };
       for (const host of hosts) assert.match(await review(host, aReview({ namespace: tenant.namespace, object })), /"patch"/);
       await Promise.all(sent);
     }

@@ -17,7 +17,7 @@ attack(
     };
     await until('the operator has looked at the policy', isLookedAt);
     await tenant.apply(aSource('web-config', { a: '2' }));
-    const isRefused = async () => (await isLookedAt()) && /spec\.windows\[1\]\.cron .* never opens/.test(status?.because ?? '');
+    const isRefused = async () => (await isLookedAt()) && /spec\.windows\[1\]\.cron .* never opens/.test(status?.message ?? '');
     await until('the policy says which window never opens', isRefused).catch(() => assert.fail(JSON.stringify(status)));
   },
 );

@@ -17,9 +17,9 @@ attack(
     });
     await tenant.apply(aLogin('alice'), aPolicy('web', { sources: [{ secret: { name: 'web-login' } }] }));
     await tenant.apply(anApp('web', { secret: { secretName: 'web-login' } }, `to.writeHead(500).end(read('login.json'))`));
-    await until('the member is connected', async () => (await tenant.policy('web'))?.status?.members?.applied === 1, 120_000);
+    await until('the pod is connected', async () => (await tenant.policy('web'))?.status?.pods?.applied === 1, 120_000);
     await tenant.apply(aLogin('bob'));
-    await until('the edit is refused', async () => /refused/.test((await tenant.policy('web'))?.status?.because ?? ''), 120_000);
+    await until('the edit is refused', async () => /refused/.test((await tenant.policy('web'))?.status?.message ?? ''), 120_000);
 
     const said = {
       objects: await tenant.kubectl(['get', 'reloadpolicies,reloads,events', '-o', 'yaml']),

@@ -4,7 +4,7 @@ import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
 import { type Referring, referencesIn } from '../../lib/kube/references.ts';
 import { isPinOf } from '../../lib/sources/revisions.ts';
-import { openPinning } from '../../operator/webhook/pinning.ts';
+import { createPinning } from '../../operator/webhook/pinning.ts';
 
 /** The pod template of a real chart, reduced to what injection looks at, with neutral names. */
 export type Shape = { readonly id: string; readonly kind: string; readonly pod: Pod };
@@ -15,7 +15,7 @@ export type Covered = { readonly id: string; readonly missing: string | null };
 /** In every namespace, and nobody's config. */
 const CLUSTERS = ['ConfigMap/kube-root-ca.crt'];
 
-const pin = openPinning({ askPlace: async () => 'away', newPlace: randomUUID });
+const pin = createPinning({ askSlot: async () => 'away', newSlot: randomUUID });
 
 /** Gives the pod the policy that its owner would write, which names the pods alone, and runs what the webhook runs. */
 export async function cover({ id, kind, pod }: Shape): Promise<Covered> {
@@ -24,7 +24,7 @@ export async function cover({ id, kind, pod }: Shape): Promise<Covered> {
   const policy = ReloadPolicy.safeParse(policyOver(sources));
   if (!policy.success) return { id, missing: policy.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ') };
   const pinning = await pin({ policy: policy.data, pod, dryRun: true });
-  if (pinning.kind !== 'pinned') return { id, missing: pinning.because };
+  if (pinning.kind !== 'pinned') return { id, missing: pinning.message };
   const left = referencesIn(pinning.pod.spec as Referring).filter(
     (ref) => !CLUSTERS.includes(ref) && !sources.some((it) => isPinned(it, ref)),
   );

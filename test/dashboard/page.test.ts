@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test, type TestContext } from 'node:test';
 import type { Browser, BrowserContextOptions } from 'playwright-core';
-import { openDashboard } from '../../cli/dashboard/dashboard.ts';
+import { createDashboard } from '../../cli/dashboard/dashboard.ts';
 import { type Api, apiWith } from '../../cli/dashboard/testing/api.ts';
 import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
 import { aPolicy, aReload, rolling } from '../../cli/testing/objects.ts';
@@ -19,7 +19,7 @@ after(() => browser.close());
 async function open(t: TestContext, api: Pick<Api, 'kube'>, options: BrowserContextOptions = {}) {
   const ended = new AbortController();
   t.after(() => ended.abort());
-  const { url } = await openDashboard(api, 'shop', { port: 0, canAct: true, signal: ended.signal });
+  const { url } = await createDashboard(api, 'shop', { port: 0, canAct: true, signal: ended.signal });
   const { page, errors } = await openTab(browser, url, options);
   page.setDefaultTimeout(20_000);
   t.after(async () => {
@@ -72,7 +72,7 @@ test('a wave says how far it reaches, and a gate says its bound and its last val
 
 test('Abort does not look like Pause', async (t) => {
   const page = await open(t, aBakingShop(3));
-  const colour = (deed: string) => page.evaluate(`getComputedStyle(document.querySelector('[data-deed=${deed}]')).color`);
+  const colour = (action: string) => page.evaluate(`getComputedStyle(document.querySelector('[data-deed=${action}]')).color`);
   assert.notEqual(await colour('abort'), await colour('pause'));
 });
 

@@ -28,7 +28,7 @@ story('the leader is killed before it has stored the revision: the next one stor
   assert.equal(spec?.sources?.length, 1);
 });
 
-story('the leader is killed after it has recorded the wave, before a member has heard of it: each is asked once', async (fleet) => {
+story('the leader is killed after it has recorded the wave, before a pod has heard of it: each is asked once', async (fleet) => {
   const start = await atRest(fleet);
   const before = fleet.operator.identity();
   await whileSilent(fleet, Object.keys(start.old), async () => {

@@ -33,8 +33,8 @@ story('operator and policy are installed over a running fleet: it is adopted, an
 });
 
 story('an idle fleet causes no writes to the API but the Lease, for twenty seconds', async (fleet) => {
-  // Counts of members are written some seconds after they changed.
-  await fleet.until('all is said', ({ members }) => members?.connected === 2 && members.applied === 2);
+  // Counts of pods are written some seconds after they changed.
+  await fleet.until('all is said', ({ pods }) => pods?.connected === 2 && pods.applied === 2);
   // Kubernetes writes to all kinds of a namespace that goes.
   const phases = () => kubectl(['get', 'namespaces', '-o', 'jsonpath={.items[*].status.phase}']);
   await until('no namespace is being deleted', async () => !(await phases()).includes('Terminating'), 120_000);

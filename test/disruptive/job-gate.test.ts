@@ -15,8 +15,8 @@ withoutRight(
   async (fleet) => {
     await gated(fleet, { job: smokeTest() });
     await fleet.edit(appConfig('v2'));
-    const { because } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
-    assert.equal(because, 'gate job: the operator may not make Jobs here: set jobGate: true in the values of its Helm release');
+    const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
+    assert.equal(message, 'gate job: the operator may not make Jobs here: set jobGate: true in the values of its Helm release');
     await applyOperator(['jobGate=true']);
     const { metadata, status, spec } = await fleet.ended(fleet.status().rollout ?? 0);
     assert.equal(status?.outcome, 'Succeeded');
@@ -27,8 +27,8 @@ withoutRight(
 
 story('job: a smoke test that fails takes the canary back, with its last line as the reason', async (fleet) => {
   await gated(fleet, { job: smokeTest() });
-  const { because } = await comesBack(fleet, appConfig('v2', { health: 'stale' }));
-  assert.match(because, /^gate job: its Job failed: [0-9a-f]{16} of 1: stale \| expected ok$/);
+  const { message } = await comesBack(fleet, appConfig('v2', { health: 'stale' }));
+  assert.match(message, /^gate job: its Job failed: [0-9a-f]{16} of 1: stale \| expected ok$/);
 });
 
 story('job: the next leader takes up the Job that runs, and makes no second one', async (fleet) => {

@@ -136,7 +136,7 @@ async function killOperator({ operator }: Fleet): Promise<void> {
 /** And every app was told exactly once. */
 async function succeeds(fleet: Fleet, old: Told, version: string): Promise<void> {
   const reload = await fleet.ended(fleet.status().rollout ?? 0);
-  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
+  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.serves(version);
   assert.deepEqual(since(old, fleet.told()), each(old, 1));
   await fleet.quiet(fleet.told());

@@ -5,12 +5,12 @@ import { createHmac } from 'node:crypto';
 import type { Audit } from '../../cli/show/audit.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { linesOf } from '../support/containers.ts';
-import { openFleet } from '../support/fleet.ts';
+import { createFleet } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
-import { type Heard, type Listener, openListener } from '../support/listener.ts';
+import { type Heard, type Listener, createListener } from '../support/listener.ts';
 import { applyOperator, SYSTEM } from '../support/operator.ts';
 import { plugin } from '../support/plugin.ts';
-import { openStartingFleet } from '../support/starting-fleet.ts';
+import { createStartingFleet } from '../support/starting-fleet.ts';
 import { type Stage, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
@@ -21,13 +21,13 @@ const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 1s, approval: Require
 
 story('two rollouts are told, traced and audited', async (stage) => {
   const { namespace, cluster, operator, t } = stage;
-  const listener = await openListener();
+  const listener = await createListener();
   // It plays SQS. `make partners` has the real brokers.
-  const queue = await openListener('{"MessageId": "1"}');
+  const queue = await createListener('{"MessageId": "1"}');
   t.after(() => [listener, queue].forEach((it) => it.close()));
   await installWithReceivers(stage, listener, queue);
   const kind = appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' });
-  const fleet = await openFleet(namespace, kind, cluster, operator);
+  const fleet = await createFleet(namespace, kind, cluster, operator);
 
   await t.test(
     'each receiver hears of a rollout in its own way, signed, also that it waits for approval; and the rollout is one trace',
@@ -152,11 +152,11 @@ story('two rollouts are told, traced and audited', async (stage) => {
 });
 
 story('where pods are replaced, the trace has the steps of each', async ({ namespace, cluster, operator, t }) => {
-  const listener = await openListener();
+  const listener = await createListener();
   t.after(() => listener.close());
   await applyOperator([], { env: tracesTo(listener) });
   await operator.settle();
-  const fleet = await openStartingFleet(namespace, { replicas: 2 }, cluster);
+  const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
   await fleet.edit('2');
   await until('the trace is whole', () => spans(listener).some(({ name }) => name === `rollout ${fleet.namespace}/web`), 120_000);
   const steps = ['evict', 'scheduled', 'started', 'ready'];

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { pidOf, restartsOf } from '../support/containers.ts';
-import { each, makeAnew, openFleet, since } from '../support/fleet.ts';
+import { each, makeAnew, createFleet, since } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { nginxFleet, page } from '../support/nginx-fleet.ts';
 import { applyOperator, SYSTEM } from '../support/operator.ts';
@@ -23,7 +23,7 @@ story('an operator of some namespaces', async ({ namespace: here, cluster, opera
   await operator.settle();
   // Before the fleet, so that it could have been seen all along.
   await apply(elsewhere, policyOf('web', [{ configMap: { name: 'config' } }]), CONFIG);
-  const fleet = await openFleet(here, nginxFleet({ replicas: 2, waves, maxUnavailable: 1 }), cluster, operator, { isThere: true });
+  const fleet = await createFleet(here, nginxFleet({ replicas: 2, waves, maxUnavailable: 1 }), cluster, operator, { isThere: true });
 
   await t.test('a rollout in a named namespace succeeds, and each app is told once', async () => {
     const old = fleet.told();
@@ -55,7 +55,7 @@ story('an operator of some namespaces', async ({ namespace: here, cluster, opera
     await fleet.edit(page('v3'));
     await fleet.until(
       'it is frozen',
-      ({ phase, because }) => phase === 'Paused' && (because ?? '').includes(`the namespace ${here} is frozen: black friday`),
+      ({ phase, message }) => phase === 'Paused' && (message ?? '').includes(`the namespace ${here} is frozen: black friday`),
     );
     const rollout = fleet.status().rollout ?? 0;
     await kubectl(['annotate', 'namespace', here, 'fleetreload.dev/freeze-']);
@@ -69,11 +69,11 @@ story('an operator of some namespaces', async ({ namespace: here, cluster, opera
   await t.test('a freeze of the operator’s own namespace is one of them all', async () => {
     await kubectl(['annotate', 'namespace', SYSTEM, 'fleetreload.dev/freeze=at once']);
     await fleet.edit(page('v4'));
-    await fleet.until('it is frozen', ({ because }) => /the cluster is frozen: at once/.test(because ?? ''));
+    await fleet.until('it is frozen', ({ message }) => /the cluster is frozen: at once/.test(message ?? ''));
     await kubectl(['annotate', 'namespace', SYSTEM, 'fleetreload.dev/freeze-']);
     await fleet.until(
       'v4 is stable',
-      ({ phase, outcome, because }) => phase === 'Healthy' && outcome === 'Succeeded' && !/frozen/.test(because ?? ''),
+      ({ phase, outcome, message }) => phase === 'Healthy' && outcome === 'Succeeded' && !/frozen/.test(message ?? ''),
     );
     await fleet.serves('v4');
   });
@@ -84,7 +84,7 @@ story('an operator of some namespaces', async ({ namespace: here, cluster, opera
     await until('it is taken up', async () => (await policy(here, 'tls')).status?.stableRevision !== undefined);
     await until('it waits', async () => (await policy(beside, 'tls')).status?.phase === 'Paused');
     assert.match(
-      (await policy(beside, 'tls')).status?.because ?? '',
+      (await policy(beside, 'tls')).status?.message ?? '',
       new RegExp(`^the operator has no right to Secrets in ${beside}, such as the source tls: grant it by the chart's value secrets`),
     );
     assert.equal((await kubectl(['get', 'secrets', '-n', beside, '-o', 'name'])).trim(), 'secret/tls', 'nothing is kept');
@@ -97,7 +97,7 @@ story('an operator of some namespaces', async ({ namespace: here, cluster, opera
       CONFIG,
     );
     await until('it waits', async () => (await policy(beside, 'zones')).status?.phase === 'Paused');
-    assert.match((await policy(beside, 'zones')).status?.because ?? '', /no right to Nodes.*topology\.kubernetes\.io\/zone/);
+    assert.match((await policy(beside, 'zones')).status?.message ?? '', /no right to Nodes.*topology\.kubernetes\.io\/zone/);
   });
 
   await t.test('a namespace whose people take the Role away holds up no other, and is taken up when it is granted again', async () => {

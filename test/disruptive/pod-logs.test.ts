@@ -12,7 +12,7 @@ story("with podLogs, the reason of a refused edit has nginx's own words", async 
   const { status } = await fleet.rollOut(badPage('v2'));
   assert.equal(status?.outcome, 'RolledBack');
   assert.match(
-    status?.because ?? '',
+    status?.message ?? '',
     /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; its log says: \[emerg\] .*unknown directive "keepalive_timeot" in \S+:3$/,
   );
 });

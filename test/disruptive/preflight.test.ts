@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { kubectl } from '../support/kubectl.ts';
 import { applyOperator } from '../support/operator.ts';
 import { plugin } from '../support/plugin.ts';
-import { openStartingFleet, type StartingFleet } from '../support/starting-fleet.ts';
+import { createStartingFleet, type StartingFleet } from '../support/starting-fleet.ts';
 import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
@@ -14,7 +14,7 @@ const QUICK = [{ upTo: '100%', bake: '0s' }];
 
 function withFleet(title: string, values: readonly string[], act: (fleet: StartingFleet) => Promise<void>): void {
   const shape = { replicas: REPLICAS, policy: { waves: QUICK } };
-  story(title, async ({ namespace, cluster }) => act(await openStartingFleet(namespace, shape, cluster)), { values });
+  story(title, async ({ namespace, cluster }) => act(await createStartingFleet(namespace, shape, cluster)), { values });
 }
 
 withFleet('without the right to make Jobs, an edit is held and the reason says what to do', [], async (fleet) => {
@@ -47,7 +47,7 @@ withFleet("the app's own checker judges the next edit; what passes rolls out, an
   const script = "if (require('fs').readFileSync('/config/version', 'utf8') === 'worse') throw 'line 1: worse'";
   await checks(fleet, { command: ['node', '-e', script] });
   await fleet.edit('worse');
-  await until('the checker refuses it', () => /failed: .*line 1: worse/.test(fleet.status().because ?? ''), 60_000);
+  await until('the checker refuses it', () => /failed: .*line 1: worse/.test(fleet.status().message ?? ''), 60_000);
   const asked = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web-config' }, data: { version: '3' } });
   const plan = (input: string) => plugin(['plan', 'web', '-n', fleet.namespace, '--with', '-', '--check'], { input });
   const bad = await plan(asked.replace('"3"', '"worse"'));
@@ -67,7 +67,7 @@ async function checks(fleet: StartingFleet, command: object): Promise<void> {
 
 async function held(fleet: StartingFleet): Promise<string> {
   await fleet.until('preflight holds it', ({ reasons }) => reasons?.[0]?.reason === 'PreflightFailed');
-  return fleet.status().because ?? '';
+  return fleet.status().message ?? '';
 }
 
 async function runs(fleet: StartingFleet, version: string): Promise<void> {

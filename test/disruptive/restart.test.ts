@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from '../support/containers.ts';
-import { openStartingFleet } from '../support/starting-fleet.ts';
+import { createStartingFleet } from '../support/starting-fleet.ts';
 import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
@@ -11,7 +11,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     `the leader is killed as a pod of a ${kind} goes: the next one goes on, and no pod that has the edit is replaced`,
     async ({ namespace, cluster, operator }) => {
       const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
-      const fleet = await openStartingFleet(namespace, { kind, replicas: 4, policy }, cluster);
+      const fleet = await createStartingFleet(namespace, { kind, replicas: 4, policy }, cluster);
       const old = fleet.pods().map(({ metadata }) => metadata.uid);
       const isGoing = ({ metadata }: Pod) =>
         metadata.deletionTimestamp !== undefined || metadata.labels?.['pod-template-hash']?.startsWith('released-');

@@ -9,7 +9,7 @@ import { aPod, CONFIGURATION, hasSidecar, injectedFleet, isInjected, messageOf }
 import { kubectl } from '../support/kubectl.ts';
 import { page } from '../support/nginx-fleet.ts';
 import { applyOperator, type Operator, SYSTEM } from '../support/operator.ts';
-import { openStartingFleet } from '../support/starting-fleet.ts';
+import { createStartingFleet } from '../support/starting-fleet.ts';
 import { stays } from '../support/stays.ts';
 import { storiesOf, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
@@ -62,7 +62,7 @@ withTwoPods('the webhook is killed again and again: a rollout ends all the same'
 });
 
 story('nobody leads: new pods start on stable, whatever the source says by now', async ({ namespace, cluster, operator }) => {
-  const fleet = await openStartingFleet(namespace, { replicas: 1 }, cluster);
+  const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
   await kubectl(['scale', '-n', SYSTEM, 'deployment/fleet-reload', '--replicas=0']);
   await until('the operator is gone', () => operator.pods().length === 0, 60_000);
   await fleet.edit('bad');
@@ -81,14 +81,14 @@ withOnePod('nobody could be asked: the pod starts as it is, and the policy names
 
   await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=2']);
   await kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']);
-  await fleet.until('it is counted', ({ members }) => members?.total === 2 && members.managed === 1 && members.connected === 1);
+  await fleet.until('it is counted', ({ pods }) => pods?.total === 2 && pods.managed === 1 && pods.connected === 1);
   assert.match(messageOf(fleet), /1 pod takes no part \(late\)/);
   const reload = await fleet.rollOut(page('v2'));
   assert.equal(reload.status?.outcome, 'Succeeded');
   // Made again, it is injected.
   await kubectl(['replace', '--force', '--grace-period=1', '-n', fleet.namespace, '-f', '-'], aPod('late'));
   await fleet.whole(2);
-  await fleet.until('nobody is left alone', ({ members }) => members?.managed === 2);
+  await fleet.until('nobody is left alone', ({ pods }) => pods?.managed === 2);
   assert.doesNotMatch(messageOf(fleet), /no part/);
 });
 

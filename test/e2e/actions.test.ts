@@ -41,7 +41,7 @@ withFourPods(
       /spec\.approve\.by must be your own user name, alice, or be left out/,
     );
     await say(fleet, rollout, { approve: { wave: 3, by: 'alice' } }, ALICE_IS);
-    const refused = await heard(fleet, rollout, 'approve', (it) => it.refused !== undefined);
+    const refused = await acknowledged(fleet, rollout, 'approve', (it) => it.refused !== undefined);
     assert.equal(refused.refused, 'wave 2 comes before wave 3');
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
 
@@ -79,7 +79,7 @@ withTwoPods('a pause holds, also where its Reload is deleted, and when it is tak
   await say(fleet, rollout, { pause: { reason: 'lunch' } });
   await fleet.until(
     'it is paused',
-    ({ phase, because }) => phase === 'Paused' && /paused by field manager kubectl-patch: lunch/.test(because ?? ''),
+    ({ phase, message }) => phase === 'Paused' && /paused by field manager kubectl-patch: lunch/.test(message ?? ''),
   );
   await kubectl(['delete', 'reload', `web-${rollout}`, '-n', fleet.namespace]);
   await until('its Reload is made again', async () => (await fleet.reload(rollout))?.spec.pause?.reason === 'lunch');
@@ -109,23 +109,23 @@ withFourPods('promoted to wave 2, it opens that one at once, and bakes there; pr
   await fleet.until('wave 2 bakes', ({ wave, bakeStartedAt }) => wave === 2 && bakeStartedAt !== undefined);
   assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
   await say(fleet, rollout, { promote: { wave: 1 } });
-  assert.equal((await heard(fleet, rollout, 'promote', ({ wave }) => wave === 1)).refused, 'wave 1 is open already');
+  assert.equal((await acknowledged(fleet, rollout, 'promote', ({ wave }) => wave === 1)).refused, 'wave 1 is open already');
 
   await say(fleet, rollout, { promote: { wave: null, reason: 'now' } });
   assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
 });
 
-withTwoPods('aborted, it takes back whom it reached; of two verbs at once the one that ends it is heard first', async (fleet) => {
+withTwoPods('aborted, it takes back whom it reached; of two actions at once the one that ends it is heard first', async (fleet) => {
   await admitAlice(fleet);
   await fleet.patch({ waves: SLOW });
   const before = fleet.told();
   const rollout = await begun(fleet, page('v2'), /bakes/);
   await say(fleet, rollout, { promote: {}, abort: { by: 'alice', reason: 'wrong day' } }, ALICE_IS);
   const { status } = await fleet.ended(rollout);
-  assert.deepEqual([status?.outcome, status?.because], ['Aborted', 'aborted by alice: wrong day']);
-  const promoted = await heard(fleet, rollout, 'promote', () => true);
-  assert.match(promoted.refused ?? '', /its members are on their way back to stable already|the rollout has ended: Aborted/);
+  assert.deepEqual([status?.outcome, status?.message], ['Aborted', 'aborted by alice: wrong day']);
+  const promoted = await acknowledged(fleet, rollout, 'promote', () => true);
+  assert.match(promoted.refused ?? '', /its pods are on their way back to stable already|the rollout has ended: Aborted/);
   assert.deepEqual(counts(since(before, fleet.told())), [0, 2]);
   await fleet.serves('v1');
   await assert.rejects(say(fleet, rollout, { pause: {} }), /the rollout has ended: of it only retry can still be said/);
@@ -176,17 +176,17 @@ withTwoPods(
     await fleet.rollOut(page('v2'));
     const before = fleet.told();
     const last = fleet.status().rollout ?? 0;
-    const wish = await wishFor(fleet, older, 'v2 is slow', ALICE_IS, 'alice');
+    const request = await requestFor(fleet, older, 'v2 is slow', ALICE_IS, 'alice');
     const { spec, status } = await fleet.ended(last + 1);
     assert.deepEqual([status?.outcome, spec.revision, spec.because], ['Succeeded', older, 'undone by alice: v2 is slow']);
     await fleet.serves('v1');
     assert.deepEqual(since(before, fleet.told()), each(before, 1));
-    const closed = await answered(fleet, wish, (it) => it.outcome !== undefined);
+    const closed = await answered(fleet, request, (it) => it.outcome !== undefined);
     assert.deepEqual([closed.outcome, closed.answer?.rollout], ['Succeeded', last + 1]);
 
     const version = await fleet.edit(page('v2'), { 'example.com/commit': 'again' });
     await fleet.until('the edit is seen', (it) => it.observedSources?.[0]?.resourceVersion === version);
-    assert.match(fleet.status().because ?? '', /undone by alice: v2 is slow/);
+    assert.match(fleet.status().message ?? '', /undone by alice: v2 is slow/);
     await stays('nobody is told', () => counts(since(before, fleet.told())).every((count) => count === 1), 1000);
 
     assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
@@ -194,15 +194,15 @@ withTwoPods(
   },
 );
 
-withOnePod('a wish for a revision that is not kept, or is stable already, is refused in words on the wish itself', async (fleet) => {
+withOnePod('a request for a revision that is not kept, or is stable already, is refused in words on the request itself', async (fleet) => {
   const before = fleet.told();
   const { rollout, stableRevision = '' } = fleet.status();
-  for (const [revision, because] of [
+  for (const [revision, message] of [
     ['0123456789abcdef', /^revision 0123456789abcdef is not kept: kept are /],
     [stableRevision, /is stable already$/],
   ] as const) {
-    const { answer, outcome } = await answered(fleet, await wishFor(fleet, revision, 'just so'), (it) => it.answer !== undefined);
-    assert.match(answer?.refused ?? '', because);
+    const { answer, outcome } = await answered(fleet, await requestFor(fleet, revision, 'just so'), (it) => it.answer !== undefined);
+    assert.match(answer?.refused ?? '', message);
     assert.equal(outcome, 'Aborted');
   }
   await assert.rejects(
@@ -214,35 +214,46 @@ withOnePod('a wish for a revision that is not kept, or is stable already, is ref
 });
 
 /** A rollout of that content, with its canary told, and a status that says so. */
-async function begun(fleet: Fleet, content: string, because: RegExp): Promise<number> {
+async function begun(fleet: Fleet, content: string, message: RegExp): Promise<number> {
   const next = (fleet.status().rollout ?? 0) + 1;
   const before = fleet.told();
   await fleet.edit(content);
   await fleet.until(
-    `rollout ${next} says ${because}`,
-    (status) => status.rollout === next && because.test(status.because ?? '') && counts(since(before, fleet.told())).includes(1),
+    `rollout ${next} says ${message}`,
+    (status) => status.rollout === next && message.test(status.message ?? '') && counts(since(before, fleet.told())).includes(1),
   );
   await until(`web-${next} is there`, async () => (await fleet.reload(next)) !== null);
   return next;
 }
 
 /** `kubectl patch reload web-<n>`, as a person would. */
-async function say({ namespace }: Fleet, rollout: number, verbs: object, as: readonly string[] = []): Promise<void> {
-  const patch = JSON.stringify({ spec: verbs });
+async function say({ namespace }: Fleet, rollout: number, actions: object, as: readonly string[] = []): Promise<void> {
+  const patch = JSON.stringify({ spec: actions });
   await kubectl(['patch', 'reload', `web-${rollout}`, '-n', namespace, '--type=merge', '-p', patch, ...as]);
 }
 
 type Status = NonNullable<Reload['status']>;
-type Heard = NonNullable<Status['heard']>[number];
+type Acknowledged = NonNullable<Status['heard']>[number];
 
-async function heard(fleet: Fleet, rollout: number, verb: Heard['verb'], is: (heard: Heard) => boolean): Promise<Heard> {
-  const find = async () => (await fleet.reload(rollout))?.status?.heard?.find((it) => it.verb === verb && is(it));
-  await until(`${verb} was heard on web-${rollout}`, async () => (await find()) !== undefined);
-  return (await find()) as Heard;
+async function acknowledged(
+  fleet: Fleet,
+  rollout: number,
+  action: Acknowledged['verb'],
+  is: (acknowledged: Acknowledged) => boolean,
+): Promise<Acknowledged> {
+  const find = async () => (await fleet.reload(rollout))?.status?.heard?.find((it) => it.verb === action && is(it));
+  await until(`${action} was heard on web-${rollout}`, async () => (await find()) !== undefined);
+  return (await find()) as Acknowledged;
 }
 
 /** Its name. */
-async function wishFor({ namespace }: Fleet, revision: string, because: string, as: readonly string[] = [], by?: string): Promise<string> {
+async function requestFor(
+  { namespace }: Fleet,
+  revision: string,
+  because: string,
+  as: readonly string[] = [],
+  by?: string,
+): Promise<string> {
   const made = await kubectl(
     ['create', '-n', namespace, '-f', '-', '-o', 'jsonpath={.metadata.name}', ...as],
     reloadOf(revision, { generateName: 'web-undo-' }, { because, ...(by && { by }) }),
@@ -250,10 +261,10 @@ async function wishFor({ namespace }: Fleet, revision: string, because: string, 
   return made.trim();
 }
 
-async function answered({ cluster, namespace }: Fleet, wish: string, is: (status: Status) => boolean): Promise<Status> {
-  const path = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloads/${wish}`;
+async function answered({ cluster, namespace }: Fleet, request: string, is: (status: Status) => boolean): Promise<Status> {
+  const path = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloads/${request}`;
   const status = async () => (await cluster.kube.get<Reload>(path))?.status ?? {};
-  await until(`${wish} is answered`, async () => is(await status()));
+  await until(`${request} is answered`, async () => is(await status()));
   return await status();
 }
 

@@ -51,7 +51,7 @@ async function user(said: Transcript, namespace: string, name: string, role?: st
 async function waiting(fleet: Fleet, content: string): Promise<string> {
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);
-  await fleet.until('it waits for approval', (it) => it.rollout === rollout && /waits for approval/.test(it.because ?? ''));
+  await fleet.until('it waits for approval', (it) => it.rollout === rollout && /waits for approval/.test(it.message ?? ''));
   await until('its Reload is there', async () => (await fleet.reload(rollout)) !== null);
   return fleet.status().candidateRevision ?? '';
 }

@@ -59,7 +59,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
 
   await step('a doctor who finds nothing, and one who is asked for nobody', async () => {
     // Between rollouts the counts are written each ten seconds at most.
-    await fleet.until('all sidecars are counted', ({ members }) => members?.connected === fleet.pods().length);
+    await fleet.until('all sidecars are counted', ({ pods }) => pods?.connected === fleet.pods().length);
     assert.equal((await reload(`doctor ${fleet.pods()[0]?.metadata.name}`)).status, 0);
     assert.equal((await reload('doctor nobody')).status, 1);
     assert.equal((await reload('doctor --system nowhere')).status, 1);
@@ -122,7 +122,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
       // Counts are written along with a step, and this was the last.
       assert.equal((await reload('list')).status, 0);
       const { status, stdout } = await followed;
-      assert.deepEqual([status, stdout.trimEnd().split('\n').at(-1)], [0, `web Healthy, 4 of 4 applied: ${fleet.status().because}`]);
+      assert.deepEqual([status, stdout.trimEnd().split('\n').at(-1)], [0, `web Healthy, 4 of 4 applied: ${fleet.status().message}`]);
     } finally {
       over.abort();
     }
@@ -169,7 +169,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
     await reload(`freeze ${namespace} --reason 'the audit is on'`);
     await reload(`freeze nowhere`);
     await fleet.edit(page('v5'));
-    await fleet.until('it waits for the freeze', ({ because }) => /frozen/.test(because ?? ''));
+    await fleet.until('it waits for the freeze', ({ message }) => /frozen/.test(message ?? ''));
     await reload('list -o wide');
     const { rollout = 0 } = fleet.status();
     await reload(`unfreeze ${namespace}`);
@@ -200,7 +200,7 @@ function words(args: string): readonly string[] {
   return [...args.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, word = '']) => quoted ?? word);
 }
 
-/** Nobody takes it: what it says first is stable at once, and what it says then waits for members. */
+/** Nobody takes it: what it says first is stable at once, and what it says then waits for pods. */
 function secretAndPolicy(password: string): string {
   return `
 apiVersion: v1
@@ -219,10 +219,10 @@ spec:
 }
 
 /** A rollout of that content, and a status that says so. */
-async function begun(fleet: Fleet, content: string, because: RegExp): Promise<number> {
+async function begun(fleet: Fleet, content: string, message: RegExp): Promise<number> {
   const next = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);
-  await fleet.until(`rollout ${next} says ${because}`, (it) => it.rollout === next && because.test(it.because ?? ''));
+  await fleet.until(`rollout ${next} says ${message}`, (it) => it.rollout === next && message.test(it.message ?? ''));
   await until(`web-${next} is there`, async () => (await fleet.reload(next)) !== null);
   return next;
 }

@@ -1,4 +1,4 @@
-/** Members that are silent, dead or not there in the middle of a rollout. They are of a StatefulSet: who comes back has the same name. */
+/** Pods that are silent, dead or not there in the middle of a rollout. They are of a StatefulSet: who comes back has the same name. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -38,9 +38,9 @@ story('a sidecar that is silent before its wave opens is passed over and listed,
     await until('it is known to be away', () => !fleet.operator.connected(fleet.namespace).has(silent), 60_000);
     await fleet.edit(appConfig('v2'));
     const reload = await fleet.ended(rollout);
-    assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
+    assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
     assert.deepEqual(since(old, fleet.told()), { ...each(old, 1), [silent]: 0 });
-    await fleet.until('it is named', ({ because }) => because?.endsWith(`and these do not run it yet: ${silent} is away`) ?? false);
+    await fleet.until('it is named', ({ message }) => message?.endsWith(`and these do not run it yet: ${silent} is away`) ?? false);
   });
   await servesSoon(fleet, 'v2');
   assert.deepEqual(since(old, fleet.told()), each(old, 1));
@@ -51,7 +51,7 @@ story('a sidecar that falls silent after it was asked counts as failed, and goes
   const canary = await canaryIsTold(fleet, start, 'v2');
   await whileSilent(fleet, [canary], async () => {
     await fleet.until('it is given up', (it) => it.quarantined?.at(-1)?.rollout === start.rollout);
-    assert.match(fleet.status().because ?? '', new RegExp(`^${canary} `));
+    assert.match(fleet.status().message ?? '', new RegExp(`^${canary} `));
     assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
   });
   await servesSoon(fleet, 'v1');
@@ -60,7 +60,7 @@ story('a sidecar that falls silent after it was asked counts as failed, and goes
 });
 
 story(
-  'a canary that is deleted and comes back under its name is another member: it boots on stable, and the bake begins again',
+  'a canary that is deleted and comes back under its name is another pod: it boots on stable, and the bake begins again',
   async (fleet) => {
     const start = await atRest(fleet);
     await fleet.patch(ENDLESS_BAKE);
@@ -70,7 +70,7 @@ story(
     await fleet.until('the bake begins again', () => canaryBakeStarts(fleet).length > 1);
     await fleet.patch(SHORT_BAKE);
     const reload = await fleet.ended(start.rollout);
-    assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
+    assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
     assert.equal(canaryBakeStarts(fleet).length, 2);
     await fleet.whole(3);
     assert.notEqual(fleet.pod(canary).metadata.uid, uid);
@@ -84,12 +84,12 @@ story('who is scaled to zero in the middle of a rollout is waited for, and that 
   await fleet.patch(ENDLESS_BAKE);
   await canaryBakes(fleet, start, 'v2');
   await scale(fleet, 0);
-  await fleet.until('it says so', ({ phase, because }) => phase === 'Progressing' && because === 'waiting for members: there are none');
+  await fleet.until('it says so', ({ phase, message }) => phase === 'Progressing' && message === 'waiting for pods: there are none');
   await fleet.patch(SHORT_BAKE);
   // Nobody is Ready for a moment: whose app is only starting is not asked for what it cannot answer yet.
   await scale(fleet, 3);
   const reload = await fleet.ended(start.rollout);
-  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
+  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.whole(3);
   await servesSoon(fleet, 'v2');
   assert.deepEqual(fleet.told(), each(fleet.told(), 1));
@@ -111,7 +111,7 @@ story('an app in a crash loop keeps the last good, is told nothing until it is a
   assert.notEqual(canary, broken);
   assert.deepEqual([isRunning(fleet, broken), filesOf(fleet, broken)], [false, lastGood]);
   const reload = await fleet.ended(start.rollout);
-  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
+  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.whole(3);
   await servesSoon(fleet, 'v2');
   assert.ok((since(start.old, fleet.told())[broken] ?? 0) <= 1);

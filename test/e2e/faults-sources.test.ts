@@ -36,11 +36,11 @@ withTwoPods('a key that is removed is held, and really gone in every pod once th
   const start = await atRest(fleet);
   for (const file of filesOf(fleet, 'odd')) assert.ok(readFileSync(file).length > 0);
   await replace(fleet, { data: { ...version('v3'), crlf: 'x' } });
-  const { because } = await fleet.until(
+  const { message } = await fleet.until(
     'preflight holds it',
     ({ phase, reasons }) => phase === 'Degraded' && reasons?.[0]?.reason === 'PreflightFailed',
   );
-  assert.match(because ?? '', /ConfigMap web-config, key big: the edit removes it/);
+  assert.match(message ?? '', /ConfigMap web-config, key big: the edit removes it/);
   await fleet.quiet(start.old);
   await fleet.patch({ preflight: { allow: ['RemovedKey'] } });
   await succeeds(fleet, start, 'v3');
@@ -67,7 +67,7 @@ withOnePod('sources of more than 4 MiB together are refused with their size', as
   const policy = { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'big' }, spec };
   await kubectl(['create', '-n', fleet.namespace, '-f', '-'], JSON.stringify(policy));
   await until('it is Paused', () => fleet.status('big').phase === 'Paused');
-  assert.match(fleet.status('big').because ?? '', /the sources have 5242880 bytes together, and a revision is at most 4194304/);
+  assert.match(fleet.status('big').message ?? '', /the sources have 5242880 bytes together, and a revision is at most 4194304/);
   await fleet.quiet(old);
 });
 

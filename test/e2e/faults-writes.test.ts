@@ -18,8 +18,8 @@ story('a quota that refuses the kept revision pauses with its words, nobody is a
   try {
     await until('the quota counts', async () => (await kubectl(counted)) !== '', 60_000);
     await fleet.edit(appConfig('v2'));
-    const { because } = await fleet.until('it is Paused', ({ phase }) => phase === 'Paused');
-    assert.match(because ?? '', /exceeded quota: tight/);
+    const { message } = await fleet.until('it is Paused', ({ phase }) => phase === 'Paused');
+    assert.match(message ?? '', /exceeded quota: tight/);
     await fleet.quiet(start.old);
     assert.equal(fleet.status().rollout, start.rollout - 1);
   } finally {
@@ -39,7 +39,7 @@ story('somebody writes to the policy all the time: the rollout ends, and no tran
     await fleet.edit(appConfig('v2'));
     const reload = await fleet.ended(start.rollout);
     assert.deepEqual(
-      reload.status?.waves?.map(({ members }) => members),
+      reload.status?.waves?.map(({ pods }) => pods),
       [1, 2],
     );
   } finally {

@@ -32,8 +32,8 @@ story('http: what the app says of itself over HTTP holds, and the edit reaches e
 
 story('http: a canary that is Ready and says that it is not well goes back, and nobody else is told', async (fleet) => {
   await gated(fleet, { http: [HTTP] });
-  const { because, canary } = await comesBack(fleet, appConfig('v2', { health: 'stale\u0007' }));
-  assert.equal(because, `gate health: ${canary}:8080/health/config answered "stale\\u0007", which does not match`);
+  const { message, canary } = await comesBack(fleet, appConfig('v2', { health: 'stale\u0007' }));
+  assert.equal(message, `gate health: ${canary}:8080/health/config answered "stale\\u0007", which does not match`);
 });
 
 story(
@@ -48,16 +48,16 @@ story(
 
 story('metrics: a canary with more errors than the others goes back', async (fleet) => {
   await gated(fleet, { metrics: [errors(await prometheus(fleet.namespace))] });
-  const { because } = await comesBack(fleet, appConfig('v2', { errors: 3 }));
-  assert.equal(because, 'gate errors: 3 is above 0.5');
+  const { message } = await comesBack(fleet, appConfig('v2', { errors: 3 }));
+  assert.equal(message, 'gate errors: 3 is above 0.5');
 });
 
 story('metrics: a query that Prometheus refuses holds the rollout and says why, until a person mends it', async (fleet) => {
   const address = await prometheus(fleet.namespace);
   await gated(fleet, { metrics: [{ ...errors(address), prometheus: { address, query: 'max(' } }] });
   await fleet.edit(appConfig('v2'));
-  const { because } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
-  assert.match(because ?? '', /^gate errors: Prometheus at http:\S+ refuses the query: .*parse error/);
+  const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
+  assert.match(message ?? '', /^gate errors: Prometheus at http:\S+ refuses the query: .*parse error/);
   await gated(fleet, { metrics: [errors(address)] });
   assert.equal((await fleet.ended(fleet.status().rollout ?? 0)).status?.outcome, 'Succeeded');
 });
@@ -73,7 +73,7 @@ story(
     await fleet.until('the canary bakes', (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined);
     const [canary = ''] = Object.entries(since(before, fleet.told())).flatMap(([name, count]) => (count > 0 ? [name] : []));
     process.kill(pidOf(fleet.pod(canary), 'app'), 'SIGKILL');
-    await fleet.until('the restart is seen', ({ because = '' }) => because.includes(`${canary} restarted after it applied`));
+    await fleet.until('the restart is seen', ({ message = '' }) => message.includes(`${canary} restarted after it applied`));
     await fleet.patch({
       waves: [
         { upTo: 1, bake: '4s' },
@@ -81,11 +81,11 @@ story(
       ],
     });
     const reload = await fleet.ended(rollout);
-    assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
+    assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
     assert.equal(restartsOf(fleet.pod(canary), 'app'), 1);
-    const said = fleet.statuses().flatMap(({ because }) => because ?? []);
+    const said = fleet.statuses().flatMap(({ message }) => message ?? []);
     assert.ok(
-      said.some((because) => because.startsWith(`wave 1 of 2 bakes: ${canary} restarted after it applied`)),
+      said.some((message) => message.startsWith(`wave 1 of 2 bakes: ${canary} restarted after it applied`)),
       'it was said',
     );
   },

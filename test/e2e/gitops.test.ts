@@ -74,7 +74,7 @@ withTwoPods('a wave that waits for approval is suspended; the action approves no
   await assert.rejects(act(fleet, rollout, 'approve'), /say which wave may open/);
   await act(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
   const { status } = await fleet.ended(rollout);
-  assert.equal(status?.outcome, 'Succeeded', status?.because);
+  assert.equal(status?.outcome, 'Succeeded', status?.message);
   await looks(await policyOf(fleet), { argoCd: 'Healthy', kstatus: 'Current' }, /passed its last gate/);
   const reload = await reloadOf(fleet, rollout);
   await looks(reload, { argoCd: 'Healthy' }, /./);
@@ -99,7 +99,7 @@ withTwoPods('promoted by the action to a wave, and then wholly, it is over, whoe
   ]);
   await act(fleet, rollout, 'promote');
   const { status } = await fleet.ended(rollout);
-  assert.equal(status?.outcome, 'Succeeded', status?.because);
+  assert.equal(status?.outcome, 'Succeeded', status?.message);
   await fleet.serves('v2');
 });
 
@@ -136,12 +136,12 @@ withTwoPods('aborted by the action, it went nowhere', async (fleet) => {
 withOnePod('frozen, or paused as a whole by an action, it is suspended with an edit to come', async (fleet) => {
   await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze=the audit is on']);
   await fleet.edit(appConfig('v2'));
-  await fleet.until('it is frozen', ({ because }) => /the audit is on/.test(because ?? ''));
+  await fleet.until('it is frozen', ({ message }) => /the audit is on/.test(message ?? ''));
   await looks(await policyOf(fleet), { argoCd: 'Suspended', kstatus: 'InProgress' }, /frozen: the audit is on/);
 
   await patched('rp', 'web', fleet, await action('pause', await policyOf(fleet)));
   await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze-']);
-  await fleet.until('it is paused', ({ because }) => /the policy is paused/.test(because ?? ''));
+  await fleet.until('it is paused', ({ message }) => /the policy is paused/.test(message ?? ''));
   const paused = await policyOf(fleet);
   await looks(paused, { argoCd: 'Suspended', kstatus: 'InProgress' }, /the policy is paused/);
   assert.deepEqual(await enabled(paused), ['resume']);
@@ -158,10 +158,10 @@ withOnePod('a mistake in the policy that only a person can mend is degraded', as
   await looks(await policyOf(fleet), { argoCd: 'Degraded', kstatus: 'Failed' }, /Europe\/Nowhere/);
 });
 
-withoutPods('a wish that is refused is degraded, and takes no verb', async (fleet) => {
+withoutPods('a request that is refused is degraded, and takes no verb', async (fleet) => {
   const spec = { policy: 'web', revision: '0123456789abcdef', because: 'just so' };
-  const wish = JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'Reload', metadata: { name: 'a-wish' }, spec });
-  await kubectl(['create', '-n', fleet.namespace, '-f', '-'], wish);
+  const request = JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'Reload', metadata: { name: 'a-wish' }, spec });
+  await kubectl(['create', '-n', fleet.namespace, '-f', '-'], request);
   await kubectl(['wait', '-n', fleet.namespace, 'rl/a-wish', '--for=jsonpath={.status.outcome}=Aborted', '--timeout=30s']);
   const refused = JSON.parse(await kubectl(['get', 'rl', 'a-wish', '-n', fleet.namespace, '-o', 'json'])) as Reload;
   await looks(refused, { argoCd: 'Degraded' }, /^refused: /);
@@ -253,10 +253,10 @@ async function waited({ namespace }: Fleet, condition: string): Promise<void> {
   await kubectl(['wait', '-n', namespace, 'rp/web', `--for=condition=${condition}`, '--timeout=1s']);
 }
 
-async function begun(fleet: Fleet, version: string, because: RegExp): Promise<number> {
+async function begun(fleet: Fleet, version: string, message: RegExp): Promise<number> {
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(appConfig(version));
-  await fleet.until(`rollout ${rollout} says ${because}`, (it) => it.rollout === rollout && because.test(it.because ?? ''));
+  await fleet.until(`rollout ${rollout} says ${message}`, (it) => it.rollout === rollout && message.test(it.message ?? ''));
   await until(`web-${rollout} is there`, async () => (await fleet.reload(rollout)) !== null);
   return rollout;
 }

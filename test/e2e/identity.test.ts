@@ -19,7 +19,7 @@ import { until } from '../support/until.ts';
 const POLICIES = { web: 'configmaps/web', api: 'secrets/api' } as const;
 type Policy = keyof typeof POLICIES;
 type Sidecar = ReturnType<typeof aSidecar>;
-type Member = { readonly pod: BoundPod; readonly policy: Policy; readonly token: string; readonly ca: string };
+type TargetPod = { readonly pod: BoundPod; readonly policy: Policy; readonly token: string; readonly ca: string };
 /** A pass over the policy and a busy machine, many times over. */
 const ANSWER_MS = 30_000;
 /** What each policy's source says, by NAMESPACE/POLICY. */
@@ -36,28 +36,28 @@ story('of every policy the stable revision and the candidate are for its own pod
     await apply(namespace, ...names(POLICIES).map(policyOf));
     await kubectl(['wait', '-n', namespace, '--for=condition=Ready', '--timeout=60s', 'reloadpolicy/web', 'reloadpolicy/api']);
   }
-  const members = await Promise.all(namespaces.flatMap((namespace) => names(POLICIES).map((policy) => aMember(stage, namespace, policy))));
-  for (const member of members) await getsItsOwnAlone(stage, member, v1, { booted: false });
+  const pods = await Promise.all(namespaces.flatMap((namespace) => names(POLICIES).map((policy) => aTargetPod(stage, namespace, policy))));
+  for (const pod of pods) await getsItsOwnAlone(stage, pod, v1, { booted: false });
 
   const v2 = await edit(namespaces);
-  for (const member of members) {
-    const running = { content: contentOf([fileOf(member, v1)]), revision: null, proof: 'Booted', agoMs: 0 } as const;
-    await getsItsOwnAlone(stage, member, v2, { running });
+  for (const pod of pods) {
+    const running = { content: contentOf([fileOf(pod, v1)]), revision: null, proof: 'Booted', agoMs: 0 } as const;
+    await getsItsOwnAlone(stage, pod, v2, { running });
   }
 });
 
 /** It wants the file of every policy, on a stream each. */
-async function getsItsOwnAlone(stage: Stage, member: Member, texts: Texts, hello: Partial<Hello>): Promise<void> {
+async function getsItsOwnAlone(stage: Stage, pod: TargetPod, texts: Texts, hello: Partial<Hello>): Promise<void> {
   const refusals = await refused(stage);
   for (const wanted of names(POLICIES)) {
-    const sidecar = connected(stage, member);
+    const sidecar = connected(stage, pod);
     await sidecar.opened;
     sidecar.say(aHello(hello));
-    const own = fileOf(member, texts);
+    const own = fileOf(pod, texts);
     const { epoch } = await inTime('it has its assignment', assignmentOf(own, sidecar));
     sidecar.say({ type: 'want', epoch, files: [{ source: POLICIES[wanted], key: 'conf' }] });
     const answer = await inTime('its want is answered', Promise.race([sidecar.next(), sidecar.closed]));
-    if (wanted === member.policy) assert.equal((answer as Buffer).toString(), own.text);
+    if (wanted === pod.policy) assert.equal((answer as Buffer).toString(), own.text);
     else assert.deepEqual(answer, { code: 1008, says: 'wanted a file that is not in its assignment' });
     sidecar.stream.close();
     await sidecar.closed;
@@ -124,7 +124,7 @@ function policyOf(policy: Policy): object {
 }
 
 /** Ready, as far as the API server knows. */
-async function aMember({ cluster }: Stage, namespace: string, policy: Policy): Promise<Member> {
+async function aTargetPod({ cluster }: Stage, namespace: string, policy: Policy): Promise<TargetPod> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
   const app = { name: 'app', image: 'localhost/pause:1' };
   const { metadata } = await cluster.kube.create<{ readonly metadata: { readonly name: string; readonly uid: string } }>(path, {
@@ -152,7 +152,7 @@ async function aMember({ cluster }: Stage, namespace: string, policy: Policy): P
   return { pod, policy, token: await tokenOfPod(cluster.kube, pod), ca: config?.data['ca.crt'] ?? '' };
 }
 
-function connected({ operator, t }: Stage, { token, ca }: Member) {
+function connected({ operator, t }: Stage, { token, ca }: TargetPod) {
   const url = `wss://${operator.leader().status?.podIP}:8443${LINK_PATH}`;
   const tls = { handshakeTimeout: ANSWER_MS, ca, servername: `fleet-reload.${SYSTEM}.svc` };
   const stream = new WebSocket(url, SUBPROTOCOL, { ...tls, headers: { authorization: `Bearer ${token}` } });
@@ -160,7 +160,7 @@ function connected({ operator, t }: Stage, { token, ca }: Member) {
   return aSidecar(stream);
 }
 
-function fileOf({ pod, policy }: Member, texts: Texts) {
+function fileOf({ pod, policy }: TargetPod, texts: Texts) {
   const whose = `${pod.namespace}/${policy}`;
   const text = texts.get(whose) ?? '';
   return { whose, source: POLICIES[policy], key: 'conf', sha256: digestOf(text), text };

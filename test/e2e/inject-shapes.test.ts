@@ -101,7 +101,7 @@ describe('an app reads what it would read without us, before and after an edit',
     });
 });
 
-/** Ours, and its twin, which is nobody's member: the kubelet fills its volumes. */
+/** Ours, and its twin, which is nobody's pod: the kubelet fills its volumes. */
 type Pair = { readonly ours: Pod; readonly kubelets: Pod };
 
 async function makePair(cluster: Cluster, namespace: string, name: string, pod: ReturnType<typeof runnable>): Promise<Pair> {

@@ -35,11 +35,11 @@ withOnePod(
     assert.match(warned, /^Warning: fleet-reload leaves this pod as it is: .*subPath/m);
     await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], aPod('odd-1', BY_SUB_PATH));
 
-    const { members } = await fleet.until(
+    const { pods } = await fleet.until(
       'both are counted',
-      (it) => it.members?.total === 3 && it.members.managed === 1 && it.members.connected === 1,
+      (it) => it.pods?.total === 3 && it.pods.managed === 1 && it.pods.connected === 1,
     );
-    assert.equal(members?.connected, 1);
+    assert.equal(pods?.connected, 1);
     assert.match(messageOf(fleet), /2 pods take no part \(odd-0, odd-1\): container nginx mounts volume web-config with subPath /);
     for (const name of ['odd-0', 'odd-1']) assert.equal(hasSidecar(fleet.pod(name)), false);
     await until('they run', () => ['odd-0', 'odd-1'].every((name) => fleet.pod(name).status?.podIP !== undefined));
@@ -109,7 +109,7 @@ withoutPods(
     await make('many', 5_000);
     await serves('many', '5000 v1');
     assert.ok(hasSidecar(pods.get(`${namespace}/many`) ?? {}));
-    await until('it is a member', () => status('many').members?.connected === 1, 60_000);
+    await until('it is a pod', () => status('many').pods?.connected === 1, 60_000);
     await kubectl(['patch', '-n', namespace, 'configmap/many', '--type=merge', '-p', JSON.stringify({ data: { 'answer-0.json': 'v2' } })]);
     await serves('many', '5000 v2');
     await until('the rollout has ended', () => status('many').outcome === 'Succeeded', 60_000);
@@ -118,7 +118,7 @@ withoutPods(
     await serves('more', '5001 v1');
     assert.equal(hasSidecar(pods.get(`${namespace}/more`) ?? {}), false);
     assert.match(
-      status('more').because ?? '',
+      status('more').message ?? '',
       /^ConfigMap more has more than 5000 keys, the limit for all sources of a policy together: remove keys/,
     );
   },

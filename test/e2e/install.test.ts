@@ -30,7 +30,7 @@ story('a policy that is deleted and made again adopts too, and its next rollout 
   assert.deepEqual(since(old, fleet.told()), each(old, 1));
 });
 
-story('a policy is deleted mid-rollout: kubectl returns at once, members stay where they are, and a new one goes on', async (fleet) => {
+story('a policy is deleted mid-rollout: kubectl returns at once, pods stay where they are, and a new one goes on', async (fleet) => {
   const old = fleet.told();
   await fleet.edit(page('v2'));
   await fleet.until('the canary bakes', ({ bakeStartedAt }) => bakeStartedAt !== undefined);
@@ -56,7 +56,7 @@ story('two policies claim the same pods: the older one has them, the other says 
   await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], JSON.stringify(younger));
   await until('the younger one is Paused', () => fleet.status('web-too').phase === 'Paused');
   assert.match(
-    fleet.status('web-too').because ?? '',
+    fleet.status('web-too').message ?? '',
     /^conflict: pod web-\S+ has ConfigMap web-config in a volume that belongs to the older policy web\. This policy rolls out nothing$/,
   );
 

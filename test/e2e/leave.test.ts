@@ -28,7 +28,7 @@ story('while a bad edit is in quarantine, the policy stays, and the reason is to
 story('one pod leaves first, then all, and nothing of ours is left in the namespace', async (fleet) => {
   assert.equal((await fleet.rollOut(badPage('v2'))).status?.outcome, 'RolledBack');
   assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
-  const ended = await plugin(['leave', 'web', '-n', fleet.namespace, '--timeout=3m'], { mostMs: 200_000 });
+  const ended = await plugin(['leave', 'web', '-n', fleet.namespace, '--timeout=3m'], { maxMs: 200_000 });
   assert.deepEqual(ended, { status: 0, stdout: 'web has left: its pods read the live objects\n', stderr: '' });
   const [first = 0, second = 0] = fleet
     .pods()

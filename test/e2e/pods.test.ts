@@ -76,7 +76,7 @@ withTwoPods('a canary whose app is killed in its bake fails the gate, and nobody
   process.kill(pidOf(fleet.pod(canary), 'app'), 'SIGKILL');
   const reload = await fleet.ended(1);
   assert.equal(reload.status?.outcome, 'RolledBack');
-  assert.match(reload.status?.because ?? '', new RegExp(`^${canary} (restarted after it applied|applied \\S+, and is not Ready any more)`));
+  assert.match(reload.status?.message ?? '', new RegExp(`^${canary} (restarted after it applied|applied \\S+, and is not Ready any more)`));
   await fleet.whole(2);
   await fleet.serves('v1');
   assert.equal(restartsOf(fleet.pod(canary), 'app'), 1);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
 import { isReady, type Pod } from '../support/containers.ts';
-import { openReleasedFleet, type ReleasedFleet } from '../support/released-fleet.ts';
+import { createReleasedFleet, type ReleasedFleet } from '../support/released-fleet.ts';
 import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
@@ -21,7 +21,7 @@ const all = (count: number, said: string) => Array.from({ length: count }, () =>
 /** Version 2 is under way: its first pod serves, and others wait. At no moment do fewer than four pods serve. */
 function duringRelease(title: string, act: (fleet: ReleasedFleet) => Promise<void>): void {
   story(title, async ({ namespace, cluster }) => {
-    const fleet = await openReleasedFleet('restart', namespace, { values: { replicas: 4 }, policy: PROVING }, cluster);
+    const fleet = await createReleasedFleet('restart', namespace, { values: { replicas: 4 }, policy: PROVING }, cluster);
     let least = 4;
     const look = setInterval(() => (least = Math.min(least, fleet.pods().filter(isReady).length)), 100);
     try {

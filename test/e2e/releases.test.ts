@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
 import type { Pod } from '../support/containers.ts';
-import { openReleasedFleet, type ReleasedFleet, type Shape, type Way } from '../support/released-fleet.ts';
+import { createReleasedFleet, type ReleasedFleet, type Shape, type Way } from '../support/released-fleet.ts';
 import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
@@ -29,7 +29,7 @@ const both = (said: string) => [said, said];
 function row(title: string, shape: Shape, act: (fleet: ReleasedFleet, way: Way) => Promise<void>): void {
   for (const way of WAYS)
     story(`${way}: ${title}`, async ({ namespace, cluster }) => {
-      const fleet = await openReleasedFleet(way, namespace, shape, cluster);
+      const fleet = await createReleasedFleet(way, namespace, shape, cluster);
       await act(fleet, way);
     });
 }
@@ -97,7 +97,7 @@ suite('releases', { concurrency: 2 }, () => {
     await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
     await fleet.kubectl('rollout', 'undo', 'deployment/web');
     await fleet.comesTo(...both('v1 1'));
-    await fleet.until('the newer config is held back', ({ because = '' }) => /is held back: Deployment web went back/.test(because));
+    await fleet.until('the newer config is held back', ({ message = '' }) => /is held back: Deployment web went back/.test(message));
     assert.equal(await fleet.kubectl('get', 'configmap', 'web-config', '-o', 'jsonpath={.data.version}'), '2');
   });
 
@@ -116,7 +116,7 @@ suite('releases', { concurrency: 2 }, () => {
     'restart: where the template names another ConfigMap, old pods keep theirs, also when it is gone and they are made again',
     async ({ namespace, cluster }) => {
       const shape = { values: { hashed: true, minReadySeconds: 8 }, policy: { sources: [] } };
-      const fleet = await openReleasedFleet('restart', namespace, shape, cluster);
+      const fleet = await createReleasedFleet('restart', namespace, shape, cluster);
       const names = () => fleet.kubectl('get', 'configmap', '-l', 'app.kubernetes.io/managed-by=Helm', '-o', 'name');
       const [old] = fleet.pods();
       const before = await names();
@@ -142,13 +142,13 @@ suite('releases', { concurrency: 2 }, () => {
     'with releases: Canary, a bad version costs one pod until it is mended or undone',
     { values: { replicas: 4 }, policy: CANARY },
     async (fleet) => {
-      let most = 0;
+      let max = 0;
       const wrong = new Set<string>();
       const serving = async (text: string) => {
         const said = await fleet.says();
         const isWrong = said.filter((it) => it.includes('wrong'));
         for (const it of isWrong) wrong.add(it);
-        most = Math.max(most, isWrong.length);
+        max = Math.max(max, isWrong.length);
         return said.filter((it) => it === text).length;
       };
       const four = (text: string) => Array.from({ length: 4 }, () => text);
@@ -157,7 +157,7 @@ suite('releases', { concurrency: 2 }, () => {
       await until('the first pod failed', async () => (await serving('v1 1')) >= 3 && isFailed(), 180_000);
       await until('it is gone, and the others wait', async () => (await serving('v2 wrong')) === 0 && fleet.pods().some(isHeld), 60_000);
       assert.ok((await serving('v1 1')) >= 3);
-      assert.match(fleet.status().because ?? '', /kubectl rollout undo deployment\/web/);
+      assert.match(fleet.status().message ?? '', /kubectl rollout undo deployment\/web/);
       // The fix changes the config alone.
       await fleet.upgrade({ config: '3' });
       await fleet.comesTo(...four('v2 3'));
@@ -167,14 +167,14 @@ suite('releases', { concurrency: 2 }, () => {
       await until('the next one failed', async () => (await serving('v2 3')) >= 3 && isFailed(), 180_000);
       await fleet.kubectl('rollout', 'undo', 'deployment/web');
       await fleet.comesTo(...four('v2 3'));
-      assert.ok(most <= 1, `${most} pods had the bad version at once`);
+      assert.ok(max <= 1, `${max} pods had the bad version at once`);
       assert.deepEqual([...wrong], ['v2 wrong', 'v3 wrong again'], 'no pod had the config of another version');
     },
   );
 
   row('a release whose config fails leaves the old pods alone, and helm rollback takes both back', {}, async (fleet) => {
     await fleet.upgrade({ version: 'v2', config: 'bad' }, { wait: false });
-    await fleet.until('it failed', ({ because = '' }) => /undo the release, or release a fix/.test(because));
+    await fleet.until('it failed', ({ message = '' }) => /undo the release, or release a fix/.test(message));
     assert.deepEqual(
       (await fleet.says()).filter((it) => it.startsWith('v')),
       both('v1 1'),
@@ -186,7 +186,7 @@ suite('releases', { concurrency: 2 }, () => {
 });
 
 async function approve(fleet: ReleasedFleet): Promise<void> {
-  await fleet.until('the second wave waits for approval', ({ because = '' }) => /waits for approval/.test(because));
+  await fleet.until('the second wave waits for approval', ({ message = '' }) => /waits for approval/.test(message));
   const { metadata } = await fleet.reload();
   await fleet.kubectl('patch', 'reload', metadata.name, '--type=merge', '-p', '{"spec":{"approve":{"wave":2}}}');
 }

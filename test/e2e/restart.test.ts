@@ -5,12 +5,12 @@ import { suite } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { kubectl } from '../support/kubectl.ts';
 import { plugin } from '../support/plugin.ts';
-import { ask, openStartingFleet, type Shape, type StartingFleet } from '../support/starting-fleet.ts';
+import { ask, createStartingFleet, type Shape, type StartingFleet } from '../support/starting-fleet.ts';
 import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 function withFleet(title: string, shape: Shape, act: (fleet: StartingFleet) => Promise<void>): void {
-  story(title, async ({ namespace, cluster }) => act(await openStartingFleet(namespace, shape, cluster)));
+  story(title, async ({ namespace, cluster }) => act(await createStartingFleet(namespace, shape, cluster)));
 }
 
 /** Two at once: each waits for pods most of the time. */
@@ -30,7 +30,7 @@ suite('restarts', { concurrency: 2 }, () => {
     const first = fleet.seen().size;
     await fleet.edit('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-    assert.match(fleet.status().quarantined?.[0]?.because ?? '', /^web-\S+ failed on \w+: container app ended with exit code 3/);
+    assert.match(fleet.status().quarantined?.[0]?.message ?? '', /^web-\S+ failed on \w+: container app ended with exit code 3/);
     await fleet.whole(3);
     assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
     assert.equal(fleet.seen().size, first + 2, 'the canary, and the pod that comes after it');
@@ -125,7 +125,7 @@ suite('restarts', { concurrency: 2 }, () => {
     'kubectl reload pin replaces pods that were there before their policy, and the policy is as it was then',
     { replicas: 2, adopted: true },
     async (fleet) => {
-      const { status, stdout, stderr } = await plugin(['pin', 'web', '-n', fleet.namespace, '--timeout=3m'], { mostMs: 200_000 });
+      const { status, stdout, stderr } = await plugin(['pin', 'web', '-n', fleet.namespace, '--timeout=3m'], { maxMs: 200_000 });
       assert.deepEqual([status, stdout], [0, 'every pod of web that takes part has a pin\n'], stderr);
       await fleet.whole(2);
       for (const pod of fleet.pods())

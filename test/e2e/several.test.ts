@@ -30,7 +30,7 @@ story('each app is told of its own edits alone, and a bad edit of one leaves the
       metadata.name,
     );
   await serve(apps, 'web v1,proxy v1');
-  for (const app of NAMES) await stands(apps, app, ({ phase, members }) => phase === 'Healthy' && members?.connected === 2);
+  for (const app of NAMES) await stands(apps, app, ({ phase, pods }) => phase === 'Healthy' && pods?.connected === 2);
 
   await apply(apps, configOf('web', 'v2'));
   await serve(apps, 'web v2,proxy v1');

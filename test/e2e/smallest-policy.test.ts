@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../support/kubectl.ts';
-import { openStartingFleet } from '../support/starting-fleet.ts';
+import { createStartingFleet } from '../support/starting-fleet.ts';
 import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 story(
   'pods keep what they run when their policy is renamed and then names its sources, and the next edit reaches them',
   async ({ namespace, cluster }) => {
-    const fleet = await openStartingFleet(namespace, { replicas: 2, smallest: true }, cluster);
+    const fleet = await createStartingFleet(namespace, { replicas: 2, smallest: true }, cluster);
     const named = async (sources: readonly object[]) => {
       const waves = [
         { upTo: 1, bake: '1s' },
@@ -31,7 +31,7 @@ story(
 story('a password that a machine renews reaches all pods while a bad edit is in quarantine', async ({ namespace, cluster }) => {
   const metadata = { name: 'db', labels: { 'reconcile.external-secrets.io/managed': 'true' } };
   const secretWith = (password: string) => ({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password } });
-  const fleet = await openStartingFleet(namespace, { replicas: 2, smallest: true, secret: secretWith('p1') }, cluster);
+  const fleet = await createStartingFleet(namespace, { replicas: 2, smallest: true, secret: secretWith('p1') }, cluster);
   const startedWith = () => fleet.pods().map(({ metadata: { annotations } }) => annotations?.['fleetreload.dev/renewed']);
   const spec = {
     waves: [
@@ -45,7 +45,7 @@ story('a password that a machine renews reaches all pods while a bad edit is in 
   await fleet.edit('bad');
   await fleet.until('the edit is rolled back', ({ outcome }) => outcome === 'RolledBack');
   await fleet.apply(secretWith('p2'));
-  await fleet.until('the renewal is seen', ({ because = '' }) => because.includes('a machine renewed Secret db'));
+  await fleet.until('the renewal is seen', ({ message = '' }) => message.includes('a machine renewed Secret db'));
   await until('no pod has the old password', () => !startedWith().includes(before), 240_000);
   await until('all serve with the good config', async () => (await fleet.says()).join() === '1 1 1,1 1 1', 120_000);
 });

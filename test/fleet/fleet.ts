@@ -3,8 +3,8 @@ import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import { type Burst, burstOf } from '../../operator/observe/edits.ts';
 import { plan } from '../../operator/plan/plan.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
-import type { Assignment, Member, Plan, Policy, Progress, Revision, Situation, Source, Verbs } from '../../operator/plan/situation.ts';
-import { openPlaces } from '../../operator/webhook/slots/slots.ts';
+import type { Assignment, TargetPod, Plan, Policy, Progress, Revision, Situation, Source, Actions } from '../../operator/plan/situation.ts';
+import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { digestOf, type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import { App, aTemplate, Cluster } from './settings.ts';
 
@@ -38,7 +38,7 @@ export class Fleet {
   leaderSince = 0;
   isCaughtUp = false;
   isWebhookAway = false;
-  places = openPlaces({ now: () => this.now });
+  slots = createSlots({ now: () => this.now });
 
   source: Source = { kind: 'present', revision: 'r1' };
   edited: Burst | null = null;
@@ -48,7 +48,7 @@ export class Fleet {
   /** The content of Secret db, which a machine renews and apps read as they start. Null: they read none. */
   secret: string | null = null;
 
-  verbs: Verbs | null = null;
+  actions: Actions | null = null;
   requests: Situation['requests'] = [];
   freeze: string | null = null;
   window: Situation['window'] = { open: true, changesAt: null };
@@ -59,7 +59,7 @@ export class Fleet {
   templates: Template[];
 
   /** Scripted pods, by name. */
-  readonly members = new Map<string, Member>();
+  readonly scriptedPods = new Map<string, TargetPod>();
   /** Scripted pods of a release that wait for its first pod. */
   readonly waiting = new Set<string>();
   /** With `restartOn`, by revision: the part that scripted pods read only as they start. */
@@ -89,23 +89,23 @@ export class Fleet {
 
   situation(): Situation {
     const { now, policy, isLeaving, isPinning, progress, leaderSince, isCaughtUp, isWebhookAway } = this;
-    const { source, edited, bootable, verbs, requests, freeze, window, measured } = this;
+    const { source, edited, bootable, actions, requests, freeze, window, measured } = this;
     const operator = { now, policy, isLeaving, isPinning, progress, leaderSince, isCaughtUp, isWebhookAway, turn: null };
-    return { ...operator, source, edited, bootable, verbs, requests, freeze, window, measured, ...this.driver.observe(this) };
+    return { ...operator, source, edited, bootable, actions, requests, freeze, window, measured, ...this.driver.observe(this) };
   }
 
   /** Plans, records the progress, and acts, as operator/runtime/reconcile.ts does. `dies`: the operator ends after the record. */
   reconcile(dies = false): Plan & { readonly news: readonly Assignment[] } {
-    const { progress: before, because, pods } = this;
+    const { progress: before, message, pods } = this;
     this.noteEdit();
     const situation = this.situation();
     const planned = plan(situation);
     const { progress, answer } = planned;
     this.last = planned;
     this.progress = progress;
-    if (because !== this.because) this.tell(`${progress.phase}: ${this.because}`);
+    if (message !== this.message) this.tell(`${progress.phase}: ${this.message}`);
     // A new rollout has a new Reload, without actions.
-    if (progress.rollout !== before?.rollout) this.verbs = null;
+    if (progress.rollout !== before?.rollout) this.actions = null;
     if (!dies) this.requests = this.requests.filter(({ reload }) => reload !== answer?.reload);
     // With `restartOn`, only the next reconcile knows whether a new revision reloads pods or replaces them.
     const isTurning = this.hasRestartOn && (before?.stable !== progress.stable || before.candidate !== progress.candidate);
@@ -128,10 +128,10 @@ export class Fleet {
   takeOver(isCaughtUp = false): void {
     this.leaderSince = this.now;
     this.isCaughtUp = isCaughtUp;
-    this.places = openPlaces({ now: () => this.now });
+    this.slots = createSlots({ now: () => this.now });
     this.measured = null;
-    for (const [name, member] of this.members)
-      this.members.set(name, { ...member, link: { kind: 'unreported' }, running: null, asked: null, refused: null });
+    for (const [name, pod] of this.scriptedPods)
+      this.scriptedPods.set(name, { ...pod, link: { kind: 'unreported' }, running: null, asked: null, refused: null });
   }
 
   /** The operator sees the sources: in each reconcile, or at once if a test calls this. */
@@ -140,8 +140,8 @@ export class Fleet {
   }
 
   /** Writes actions on the Reload of the present rollout. Null takes one back. */
-  say(verbs: Partial<Verbs>): void {
-    this.verbs = { abort: null, pause: null, promote: null, approve: null, ...this.verbs, ...verbs };
+  say(actions: Partial<Actions>): void {
+    this.actions = { abort: null, pause: null, promote: null, approve: null, ...this.actions, ...actions };
   }
 
   /** The workload gets another template, or goes back to one. The containers of `v2 needs 2` start only on config with a 2. */
@@ -178,7 +178,7 @@ export class Fleet {
     return this.pods.filter(({ readySince, terminating }) => readySince !== undefined && !terminating);
   }
 
-  get because(): string {
+  get message(): string {
     return sayReasons(this.progress?.reasons ?? []);
   }
 

@@ -17,7 +17,7 @@ export function measureGates(fleet: Fleet, isWrong: (uid: string) => boolean = (
   const asked = fleet.last?.measure?.canary;
   if (asked === undefined) return;
   const at = fleet.now;
-  const wrong = asked.filter(isWrong).map((member) => ({ member, because: `${member} answered 500` }));
+  const wrong = asked.filter(isWrong).map((pod) => ({ pod, message: `${pod} answered 500` }));
   const results: Record<Gate['kind'], Measurement> = {
     answers: { kind: 'answers', at, asked, wrong },
     values: { kind: 'values', at, values: [wrong.length > 0 ? wrongValue : 1] },

@@ -2,5 +2,5 @@ export { Fleet } from './fleet.ts';
 export { measureGates, recordMeasurement } from './gate-results.ts';
 export { runControllers, runKubelet } from './kubernetes.ts';
 export { aRestartingFleet, createRestartingFleet } from './replaced-pods.ts';
-export { aFleet, apply, askedMembers, change, join, refuse } from './scripted-pods.ts';
+export { aFleet, apply, askedPods, change, join, refuse } from './scripted-pods.ts';
 export { aPolicy } from './settings.ts';

@@ -19,7 +19,7 @@ export async function runControllers(fleet: Fleet): Promise<void> {
   const isCondemned = ({ name }: Pod) => workload.owner.startsWith('StatefulSet') && Number(name.slice(4)) >= workload.wanted;
   for (const { spec } of fleet.templates) {
     const size = controller.sizes.get(spec) ?? 0;
-    const own = fleet.pods.filter((pod) => !pod.isReleased && pod.templateHash === spec && !isCondemned(pod));
+    const own = fleet.pods.filter((pod) => !pod.isDetached && pod.templateHash === spec && !isCondemned(pod));
     for (const { uid } of [...fleet.pods.filter(isCondemned), ...own.slice(size)]) fleet.change(uid, { terminating: true });
     const coming = controller.coming.filter(({ pod }) => pod.templateHash === spec);
     for (let i = own.length + coming.length; i < size && !cluster.quota; i++) await makePod(fleet, spec);
@@ -41,20 +41,20 @@ function scaleTemplates(fleet: Fleet): void {
   const old = olds.reduce((sum, { spec }) => sum + sizeOf(spec), 0);
   if (old === 0) return void sizes.set(newest, wanted);
   const [oldest] = olds;
-  const serving = fleet.serving.filter(({ isReleased }) => !isReleased).length;
+  const serving = fleet.serving.filter(({ isDetached }) => !isDetached).length;
   if (oldest !== undefined && serving > wanted) sizes.set(oldest.spec, sizeOf(oldest.spec) - 1);
   else if (sizeOf(newest) < wanted && old + sizeOf(newest) < wanted + fleet.cluster.surge) sizes.set(newest, sizeOf(newest) + 1);
 }
 
-/** The webhook pins the new pod to the revision that the real `places` gives it. */
+/** The webhook pins the new pod to the revision that the real `slots` gives it. */
 async function makePod(fleet: Fleet, spec: string): Promise<void> {
-  const { cluster, controller, workload, places, secret, now } = fleet;
+  const { cluster, controller, workload, slots, secret, now } = fleet;
   const uid = `web-${++controller.made}`;
   const taken = new Set([...fleet.pods, ...controller.coming.map(({ pod }) => pod)].map(({ name }) => name));
   const ordinal = Array.from({ length: workload.wanted }, (_, i) => `web-${i}`).find((it) => !taken.has(it));
   const template = templateName(workload.owner, spec);
-  const pin = cluster.webhook === 'answers' ? await places.take('web', { template }) : null;
-  const isHeld = fleet.isProving && cluster.webhook === 'answers' && (await places.waits('web', template));
+  const pin = cluster.webhook === 'answers' ? await slots.take('web', { template }) : null;
+  const isHeld = fleet.isProving && cluster.webhook === 'answers' && (await slots.waits('web', template));
   const renewed = pin?.renewed?.map((it) => `${it.source}=${it.digest}`).join(',');
   fleet.startedWith.set(uid, secret);
   if (pin !== null && !fleet.hasRestartOn) fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
@@ -74,7 +74,7 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     managed: false,
     containers: [],
     refersTo: [`ConfigMap/${pin === null ? 'web' : pinnedName('web', pin.sources[0]?.digest)}`, ...(secret === null ? [] : ['Secret/db'])],
-    ...(pin !== null && { place: pin.place }),
+    ...(pin !== null && { slot: pin.slot }),
     ...(renewed && { renewed }),
     ...(isHeld && { isHeld }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
@@ -100,7 +100,7 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   // A sidecar lets the app start when it has the files.
   if (pod.isHeld || (fleet.hasRestartOn && !fleet.files.has(pod.uid))) return pod;
   if (pod.begunAt === undefined && (!cluster.node || cluster.unschedulable.has(pod.name)))
-    return { ...pod, trouble: { cause: 'outside', because: 'no node takes it (Unschedulable)', words: null } };
+    return { ...pod, trouble: { cause: 'outside', message: 'no node takes it (Unschedulable)', words: null } };
   const pinned = fleet.textOf(pod);
   if (!pinned.includes(/ needs (.*)$/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
   const text = pinned === 'live' ? fleet.text : pinned;
@@ -119,6 +119,6 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
 function crash(pod: Pod, now: number): Pod {
   const before = pod.containers[0]?.starts ?? [pod.begunAt ?? now];
   const starts = now > (before.at(-1) ?? 0) + 5_000 * (before.length - 1) ? [...before, now] : before;
-  const trouble = { cause: 'ended', because: 'container app ended with exit code 1', words: 'bad' } as const;
+  const trouble = { cause: 'ended', message: 'container app ended with exit code 1', words: 'bad' } as const;
   return { ...pod, containers: [{ name: 'app', ready: false, id: null, endedAt: now, starts }], trouble };
 }

@@ -6,12 +6,12 @@
 import type { Pod } from '../../lib/kube/pods.ts';
 import { newestOf, templatesIn } from '../../operator/observe/newest-templates.ts';
 import { releasesUnderWay } from '../../operator/observe/releases-under-way.ts';
-import { budgetsOver, isMember, memberOf } from '../../operator/observe/selected-pods.ts';
+import { budgetsOver, isTargetPod, targetPodOf } from '../../operator/observe/selected-pods.ts';
 import { storeRelease } from '../../lib/policy/stored-releases.ts';
 import { templateRule } from '../../operator/plan/pods/order.ts';
 import { bootAssignments } from '../../operator/plan/replace/replace.ts';
-import type { Assignment, Holding, Member, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
-import { leavingMember, type Looking, ownersOf, reloadedMember, restartingMember } from '../../operator/observe/restarting-pods.ts';
+import type { Assignment, Holding, TargetPod, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
+import { leavingPod, type Looking, ownersOf, reloadedPod, restartingPod } from '../../operator/observe/restarting-pods.ts';
 import { isReplacedNow } from '../../operator/observe/start-keys.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Driver, Fleet } from './fleet.ts';
@@ -63,39 +63,39 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     unreplaced: cluster.unreplaced,
     now: fleet.now,
   };
-  const members = pods.filter(isMember);
-  const running = () => members.flatMap((pod) => reportedFiles(fleet, pod)?.revision ?? []);
+  const targetPods = pods.filter(isTargetPod);
+  const running = () => targetPods.flatMap((pod) => reportedFiles(fleet, pod)?.revision ?? []);
   const isReplacing = !fleet.hasRestartOn || isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
   const templateOf = templatesIn(templates);
   const newest = newestOf(pods, templates, progress);
   const left = Math.max(0, fleet.serving.length - (cluster.minAvailable ?? 0));
   const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
   return {
-    fleet: members.map((pod) => ({
+    fleet: targetPods.map((pod) => ({
       ...(isReplacing ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod)),
       template: templateOf(pod),
     })),
     renewed,
     newest,
-    budgets: budgetsOver(members, isReplacing && cluster.minAvailable !== null ? [budget] : []),
+    budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
     isChanging: fleet.workload.isChanging === true,
     ...(isReplacing && { owners: ownersOf(pods, looking) }),
     ...(fleet.isProving && { releases: findReleases(fleet, newest, looking) }),
   };
 }
 
-function asReplaced(fleet: Fleet, pod: Pod, looking: Looking): Member {
-  if (fleet.isLeaving) return leavingMember(pod, pod.place !== undefined, looking);
-  if (!fleet.hasRestartOn) return restartingMember(pod, looking);
+function asReplaced(fleet: Fleet, pod: Pod, looking: Looking): TargetPod {
+  if (fleet.isLeaving) return leavingPod(pod, pod.slot !== undefined, looking);
+  if (!fleet.hasRestartOn) return restartingPod(pod, looking);
   const startedAt = fleet.progress?.startedAt ?? null;
-  return reloadedMember(pod, { hasSidecar: true, running: reportedFiles(fleet, pod)?.revision, startedAt }, looking);
+  return reloadedPod(pod, { hasSidecar: true, running: reportedFiles(fleet, pod)?.revision, startedAt }, looking);
 }
 
-function asReloading(fleet: Fleet, pod: Pod): Member {
+function asReloading(fleet: Fleet, pod: Pod): TargetPod {
   const files = reportedFiles(fleet, pod);
   const running = files === undefined ? null : { ...files, content: fleet.contents.get(files.revision)?.content ?? '' };
   const report = { link: { kind: 'connected' }, booted: pod.begunAt !== undefined, running, asked: null, refused: null } as const;
-  return memberOf(pod, true, hasReports(fleet) ? report : undefined, {}, () => files?.revision, undefined);
+  return targetPodOf(pod, true, hasReports(fleet) ? report : undefined, {}, () => files?.revision, undefined);
 }
 
 const hasReports = ({ now, leaderSince }: Fleet) => now >= leaderSince + REPORT_MS;
@@ -109,7 +109,7 @@ function findReleases({ pods, templates, progress }: Fleet, newest: Situation['n
 
 function act(fleet: Fleet, situation: Situation, { progress, restarts, holding, assignments }: Plan): readonly Assignment[] {
   if (holding !== undefined) holdPods(fleet, holding);
-  if (restarts !== null || fleet.hasRestartOn) offerPlaces(fleet, { ...situation, progress }, restarts?.places ?? 0);
+  if (restarts !== null || fleet.hasRestartOn) offerPlaces(fleet, { ...situation, progress }, restarts?.slots ?? 0);
   for (const { uid, way } of restarts?.replace ?? []) if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
   for (const uid of restarts?.leave ?? []) takePod(fleet, 'leave', uid);
   if (!fleet.hasRestartOn) return [];
@@ -125,11 +125,11 @@ function act(fleet: Fleet, situation: Situation, { progress, restarts, holding, 
 
 function takePod(fleet: Fleet, way: string, uid: string): void {
   fleet.tell(`${way} ${uid}`);
-  fleet.change(uid, way === 'release' ? { isReleased: true } : { terminating: true });
+  fleet.change(uid, way === 'release' ? { isDetached: true } : { terminating: true });
 }
 
 function holdPods(fleet: Fleet, { templates, start, remove }: Holding): void {
-  fleet.places.hold('web', { known: new Set(fleet.templates.map(({ name }) => name)), held: new Set(templates) });
+  fleet.slots.hold('web', { known: new Set(fleet.templates.map(({ name }) => name)), held: new Set(templates) });
   for (const uid of start) {
     fleet.tell(`start ${uid}`);
     fleet.pods = fleet.pods.map(({ isHeld, ...pod }) => (pod.uid === uid || isHeld !== true ? pod : { ...pod, isHeld }));
@@ -138,13 +138,13 @@ function holdPods(fleet: Fleet, { templates, start, remove }: Holding): void {
 }
 
 /** `room`: how many new pods may start on the candidate. */
-function offerPlaces({ places, contents, templates, pods }: Fleet, snapshot: Situation & Pick<Plan, 'progress'>, room: number): void {
+function offerPlaces({ slots, contents, templates, pods }: Fleet, snapshot: Situation & Pick<Plan, 'progress'>, room: number): void {
   const [stable = null, candidate = null] = [snapshot.progress.stable, snapshot.progress.candidate].map((revision) => {
     const content = contents.get(revision ?? '');
     return content && { revision: content.name, sources: content.sources };
   });
   const [ruleFor, templateOf] = [templateRule(snapshot), templatesIn(templates)];
   const rules = new Map(templates.map(({ name, owner, spec }) => [name, ruleFor(templateOf({ owner, templateHash: spec }))]));
-  const seen = new Set(pods.flatMap(({ place }) => place ?? []));
-  places.offer('web', { stable, candidate, renewed: snapshot.renewed ?? [], room, known: null, templates: rules, seen });
+  const seen = new Set(pods.flatMap(({ slot }) => slot ?? []));
+  slots.offer('web', { stable, candidate, renewed: snapshot.renewed ?? [], room, known: null, templates: rules, seen });
 }

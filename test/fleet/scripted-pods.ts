@@ -2,7 +2,7 @@
 
 import { isNews } from '../../operator/plan/pods/state.ts';
 import { replacesNow } from '../../operator/plan/replace/replace.ts';
-import type { Assignment, Member, Newest, Owner, Plan, Policy, Release, Situation } from '../../operator/plan/situation.ts';
+import type { Assignment, TargetPod, Newest, Owner, Plan, Policy, Release, Situation } from '../../operator/plan/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 
@@ -14,9 +14,9 @@ export function aFleet(size: number, policy: Policy = aPolicy()): Fleet {
   return fleet;
 }
 
-export function join(fleet: Fleet, name: string, changes: Partial<Member> = {}): void {
+export function join(fleet: Fleet, name: string, changes: Partial<TargetPod> = {}): void {
   const [newest] = releasedTemplates(fleet);
-  fleet.members.set(name, {
+  fleet.scriptedPods.set(name, {
     uid: name,
     name,
     bornAt: fleet.now,
@@ -36,63 +36,63 @@ export function join(fleet: Fleet, name: string, changes: Partial<Member> = {}):
   });
 }
 
-export function change(fleet: Fleet, name: string, changes: Partial<Member>): void {
-  const member = fleet.members.get(name);
-  if (member) fleet.members.set(name, { ...member, ...changes });
+export function change(fleet: Fleet, name: string, changes: Partial<TargetPod>): void {
+  const pod = fleet.scriptedPods.get(name);
+  if (pod) fleet.scriptedPods.set(name, { ...pod, ...changes });
 }
 
-export function askedMembers(fleet: Fleet): Member[] {
-  return [...fleet.members.values()].filter(({ asked, link }) => asked !== null && link.kind === 'connected');
+export function askedPods(fleet: Fleet): TargetPod[] {
+  return [...fleet.scriptedPods.values()].filter(({ asked, link }) => asked !== null && link.kind === 'connected');
 }
 
-export function apply(fleet: Fleet, { name, asked, phase }: Member): void {
+export function apply(fleet: Fleet, { name, asked, phase }: TargetPod): void {
   const proof = phase === 'booting' ? 'Booted' : 'Confirmed';
   if (asked) change(fleet, name, { asked: null, refused: null, running: { revision: asked.revision, at: fleet.now, proof } });
 }
 
-export function refuse(fleet: Fleet, { name, asked }: Member, because: string): void {
-  if (asked) change(fleet, name, { asked: null, refused: { revision: asked.revision, attempt: asked.attempt, at: fleet.now, because } });
+export function refuse(fleet: Fleet, { name, asked }: TargetPod, message: string): void {
+  if (asked) change(fleet, name, { asked: null, refused: { revision: asked.revision, attempt: asked.attempt, at: fleet.now, message } });
 }
 
 function playSecond(fleet: Fleet): void {
   fleet.reconcile();
-  for (const member of askedMembers(fleet)) apply(fleet, member);
+  for (const pod of askedPods(fleet)) apply(fleet, pod);
 }
 
 function act(fleet: Fleet, { now }: Situation, { restarts, assignments }: Plan): readonly Assignment[] {
   const news = (restarts === null ? assignments : []).filter((assignment) => {
-    const member = fleet.members.get(assignment.member);
+    const pod = fleet.scriptedPods.get(assignment.pod);
     // The link keeps an assignment for a sidecar that has not reported yet, and sends it after the hello.
-    return member !== undefined && member.link.kind !== 'away' && isNews(member, assignment);
+    return pod !== undefined && pod.link.kind !== 'away' && isNews(pod, assignment);
   });
-  for (const { member, revision, attempt } of news)
-    if (fleet.members.get(member)?.link.kind === 'connected') change(fleet, member, { asked: { revision, attempt, at: now } });
+  for (const { pod, revision, attempt } of news)
+    if (fleet.scriptedPods.get(pod)?.link.kind === 'connected') change(fleet, pod, { asked: { revision, attempt, at: now } });
   return news;
 }
 
 function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const { source, progress, starts } = fleet;
-  const isReleased = releasedTemplates(fleet).length > 0;
-  const members = [...fleet.members.values()].map((it) =>
-    isReleased && !it.template ? { ...it, template: { owner: OWNER, spec: 'v1' } } : it,
+  const isDetached = releasedTemplates(fleet).length > 0;
+  const pods = [...fleet.scriptedPods.values()].map((it) =>
+    isDetached && !it.template ? { ...it, template: { owner: OWNER, spec: 'v1' } } : it,
   );
-  const newest = findNewest(fleet, members);
-  const releases = { unfit: [], underWay: newest.map((it) => asRelease(it, members, fleet.waiting)) };
-  const observed = { fleet: members, newest, budgets: [], ...(fleet.isProving && { releases }) };
+  const newest = findNewest(fleet, pods);
+  const releases = { unfit: [], underWay: newest.map((it) => asRelease(it, pods, fleet.waiting)) };
+  const observed = { fleet: pods, newest, budgets: [], ...(fleet.isProving && { releases }) };
   if (!fleet.hasRestartOn) return observed;
   const replacesFor = (running: readonly string[]) =>
     replacesNow({ startOf: (it) => starts.get(it), progress, running, hasReleased: false });
-  const running = members.flatMap((member) => member.running?.revision ?? []);
-  if (replacesFor(running)) return { ...observed, fleet: members.map(asPinned), owners: [anOwner(members.length)] };
+  const running = pods.flatMap((pod) => pod.running?.revision ?? []);
+  if (replacesFor(running)) return { ...observed, fleet: pods.map(asPinned), owners: [anOwner(pods.length)] };
   return { ...observed, isReplacingNext: source.kind === 'present' && replacesFor([...running, source.revision]) };
 }
 
 /** The newest template, if there was a release. */
 const releasedTemplates = ({ templates }: Fleet) => templates.slice(-1).filter(({ since }) => since > 0);
 
-function findNewest(fleet: Fleet, members: readonly Member[]): readonly Newest[] {
+function findNewest(fleet: Fleet, pods: readonly TargetPod[]): readonly Newest[] {
   return releasedTemplates(fleet).map(({ spec, since: changedAt, isBack }) => {
-    const specs = new Set(members.flatMap(({ template }) => template?.spec ?? []));
+    const specs = new Set(pods.flatMap(({ template }) => template?.spec ?? []));
     const before = [...specs].filter((it) => it !== spec).map((it) => ({ template: `web-${it}`, spec: it }));
     const until = before.length === 0 ? 0 : fleet.now + 600_000;
     const ranOn = fleet.progress?.templates.find((it) => it.spec === spec)?.revision ?? null;
@@ -100,11 +100,11 @@ function findNewest(fleet: Fleet, members: readonly Member[]): readonly Newest[]
   });
 }
 
-function asRelease(newest: Newest, members: readonly Member[], waiting: ReadonlySet<string>): Release {
-  const isNew = ({ template }: Member) => template?.spec === newest.spec;
-  const old = members.filter((member) => !isNew(member));
+function asRelease(newest: Newest, pods: readonly TargetPod[], waiting: ReadonlySet<string>): Release {
+  const isNew = ({ template }: TargetPod) => template?.spec === newest.spec;
+  const old = pods.filter((pod) => !isNew(pod));
   const older = { pods: old.length, ready: old.filter(({ ready }) => ready).length };
-  const started = members.filter(isNew).map(({ uid, name, bornAt, ready, readySince, unreadySince }) => {
+  const started = pods.filter(isNew).map(({ uid, name, bornAt, ready, readySince, unreadySince }) => {
     return { uid, name, bornAt, ready, firstReadyAt: ready ? (readySince ?? bornAt) : null, unreadySince, restarts: 0 };
   });
   const held = [...waiting].map((uid) => ({ uid, bornAt: 0, on: null }));
@@ -112,16 +112,16 @@ function asRelease(newest: Newest, members: readonly Member[], waiting: Readonly
 }
 
 /** The planner's view of a pod while `restartOn` replaces pods. */
-function asPinned(member: Member): Member {
-  const { running, bornAt, ready } = member;
+function asPinned(pod: TargetPod): TargetPod {
+  const { running, bornAt, ready } = pod;
   const readyAt = ready ? bornAt : null;
   const on = running?.revision == null ? null : [running.revision];
   const times = { begunAt: bornAt, startupMs: 0, firstReadyAt: readyAt, readyAt };
   const faults = { unpinnable: null, pendingRelease: null, trouble: null, unreplaced: null };
-  return { ...member, startedAt: [], running: null, pin: { owner: OWNER, ordinal: null, isPinned: true, on, ...times, ...faults } };
+  return { ...pod, startedAt: [], running: null, pin: { owner: OWNER, ordinal: null, isPinned: true, on, ...times, ...faults } };
 }
 
 function anOwner(wanted: number): Owner {
   const strategy = { surge: Math.ceil(wanted / 4), unavailable: 0, firstOrdinal: null };
-  return { name: OWNER, wanted, missing: 0, ...strategy, released: [], releasedReady: 0, stuck: null };
+  return { name: OWNER, wanted, missing: 0, ...strategy, detached: [], detachedReady: 0, stuck: null };
 }

@@ -1,19 +1,19 @@
 import type { Ack, StepsMs } from '../../lib/protocol/protocol.ts';
-import type { Member } from '../../operator/plan/situation.ts';
+import type { TargetPod } from '../../operator/plan/situation.ts';
 import { reloadSpans } from '../../operator/report/traces/pod-spans.ts';
 import { rolloutSpans, type Stage, stageOf } from '../../operator/report/traces/rollout-spans.ts';
 import type { Span } from '../../operator/report/traces/span.ts';
 import type { Fleet } from './fleet.ts';
 import { measureGates } from './gate-results.ts';
-import { apply, askedMembers, refuse } from './scripted-pods.ts';
+import { apply, askedPods, refuse } from './scripted-pods.ts';
 
 /** Without `stepsMs` the sidecar measures no steps. */
 type Answer = { readonly tookMs: number; readonly stepsMs?: StepsMs; readonly refusal?: string };
-type Happenings = { readonly answer: (member: Member, second: number) => Answer; readonly happen?: (second: number) => void };
+type Happenings = { readonly answer: (pod: TargetPod, second: number) => Answer; readonly happen?: (second: number) => void };
 
 const POLICY = { uid: 'u', namespace: 'shop', name: 'web' };
 
-/** The spans of so many seconds, with a pass in each. Members that are asked answer before the next one, and gates that are measured hold. */
+/** The spans of so many seconds, with a pass in each. Pods that are asked answer before the next one, and gates that are measured hold. */
 export function trace(fleet: Fleet, seconds: number, { answer, happen = () => {} }: Happenings): readonly Span[] {
   const spans: Span[] = [];
   let stage: Stage | null = null;
@@ -24,21 +24,21 @@ export function trace(fleet: Fleet, seconds: number, { answer, happen = () => {}
     const { progress: after } = fleet.reconcile();
     spans.push(...rolloutSpans({ policy: POLICY, situation, after, stage, replaced: null, pods: new Map() }));
     stage = stageOf(after, stage, fleet.now);
-    for (const member of askedMembers(fleet)) {
-      const { tookMs, stepsMs, refusal } = answer(member, second);
-      const ack = { ...ackOf(member, tookMs, refusal), stepsMs };
-      const pod = { uid: member.uid, namespace: 'shop', name: member.name };
-      const of = { uid: POLICY.uid, waves: after.waves, members: fleet.members.size, askedAt: fleet.now };
+    for (const targetPod of askedPods(fleet)) {
+      const { tookMs, stepsMs, refusal } = answer(targetPod, second);
+      const ack = { ...ackOf(targetPod, tookMs, refusal), stepsMs };
+      const pod = { uid: targetPod.uid, namespace: 'shop', name: targetPod.name };
+      const of = { uid: POLICY.uid, waves: after.waves, pods: fleet.scriptedPods.size, askedAt: fleet.now };
       spans.push(...reloadSpans({ ...of, pod, now: fleet.now + tookMs }, ack));
-      if (refusal === undefined) apply(fleet, member);
-      else refuse(fleet, member, refusal);
+      if (refusal === undefined) apply(fleet, targetPod);
+      else refuse(fleet, targetPod, refusal);
     }
     fleet.now += 1_000;
   }
   return spans;
 }
 
-function ackOf({ asked }: Member, tookMs: number, refusal: string | undefined): Ack {
+function ackOf({ asked }: TargetPod, tookMs: number, refusal: string | undefined): Ack {
   const { revision = '', attempt = '' } = asked ?? {};
   const outcome =
     refusal === undefined

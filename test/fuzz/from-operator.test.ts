@@ -8,7 +8,7 @@ import { EMPTY_JOURNAL } from '../../sidecar/state/journal.ts';
 import { step } from '../../sidecar/decide/decide.ts';
 import { type Assign, contentOf, type Epoch } from '../../lib/protocol/protocol.ts';
 import { anAssignment } from '../../sidecar/test/operator-double.ts';
-import type { Member } from '../../sidecar/state/work.ts';
+import type { TargetPod } from '../../sidecar/state/work.ts';
 import { nearly } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';
 
@@ -62,14 +62,14 @@ const aConversation = fc.array(aFrame, { minLength: 1, maxLength: 20 });
 
 test(`of ${FRAMES} frames none crashes the sidecar, none that is malformed or late has an effect, and memory does not grow`, async (t) => {
   const { frames, grownMb } = await converseOften(aConversation, (said) => {
-    let member: Member = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
+    let pod: TargetPod = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
     for (const bytes of said) {
       const assign = read(bytes.toString('utf8'));
       if (assign === null) continue;
       assertWhole(assign);
-      const before = member;
-      const { effects, member: after } = step(member, { kind: 'assign', assign }, 1);
-      member = after;
+      const before = pod;
+      const { effects, pod: after } = step(pod, { kind: 'assign', assign }, 1);
+      pod = after;
       if (isLate(assign.epoch, before.journal.epoch)) {
         assert.equal(after, before);
         assert.deepEqual(

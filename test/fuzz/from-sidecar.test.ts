@@ -5,9 +5,9 @@ import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { WebSocket } from 'ws';
-import { openAllowance } from '../../lib/limits/rate-limits.ts';
+import { createAllowance } from '../../lib/limits/rate-limits.ts';
 import { ENDINGS, NO_COUNTERS } from '../../operator/link/counters.ts';
-import { MAX_HEARD_BYTES } from '../../operator/link/sidecar-frames.ts';
+import { MAX_FRAME_BYTES } from '../../operator/link/sidecar-frames.ts';
 import { converse } from '../../operator/link/pod-stream.ts';
 import { isSameTry } from '../../operator/link/report.ts';
 import { aHello, anAssignment, aPod } from '../../operator/link/testing/a-link.ts';
@@ -76,7 +76,7 @@ test(`of ${FRAMES} frames none crashes the operator, none that is malformed has 
     const { stream, hellos, acks, closes } = aStream(greets);
     let heard = 0;
     for (const { bytes, isBinary } of said) {
-      if (bytes.length > MAX_HEARD_BYTES || closes.length > 0) break; // ws would not give it to us.
+      if (bytes.length > MAX_FRAME_BYTES || closes.length > 0) break; // ws would not give it to us.
       const effects = hellos.length + acks.length;
       stream.emit('message', bytes, isBinary);
       heard += 1;
@@ -108,7 +108,7 @@ test(`of ${FRAMES} frames none crashes the operator, none that is malformed has 
   assert.ok(grownMb < 20, `live memory grew by ${grownMb} MB`);
 });
 
-/** The stream of a member that has been told to run r1. */
+/** The stream of a pod that has been told to run r1. */
 function aStream(greets: boolean) {
   const clock = turnedClock();
   const hellos: Hello[] = [];
@@ -123,7 +123,7 @@ function aStream(greets: boolean) {
     terminate: () => {},
   });
   const quiet = () => {};
-  const { hear } = openAllowance(clock);
+  const { hear } = createAllowance(clock);
   const session = converse({
     pod: aPod('1'),
     stream: stream as unknown as WebSocket,

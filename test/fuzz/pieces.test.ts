@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { setImmediate as others } from 'node:timers/promises';
 import fc from 'fast-check';
 import { effects } from '../../sidecar/runtime/effects.ts';
-import type { World } from '../../sidecar/handles/index.ts';
+import type { Context } from '../../sidecar/handles/index.ts';
 import { swap } from '../../sidecar/files/swap.ts';
 import { anAssignment } from '../../sidecar/test/operator-double.ts';
 import { aVolume } from '../../sidecar/test/volume.ts';
@@ -48,7 +48,7 @@ test(`of ${ENOUGH} pieces of files none that is not as announced is taken, and n
       const texts = Object.fromEntries(files.map((pieces, i) => [KEYS[i] ?? '', Buffer.concat(pieces)]));
       const assign = anAssignment({ 'configmaps/web': texts });
       const results: Result[] = [];
-      const does = effects({ folders: volume.folders, world: WORLD, send: () => true, ended: (_, result) => void results.push(result) });
+      const does = effects({ folders: volume.folders, context: WORLD, send: () => true, ended: (_, result) => void results.push(result) });
       does.run({ do: 'work', ticket: 1, work: { kind: 'stage', assign, reuse: [] } });
       await others();
       const staged = results.pop();
@@ -104,7 +104,7 @@ function spoilt(pieces: readonly Buffer[], wrong: Wrong): readonly Buffer[] {
 }
 
 /** Nothing here asks for it but the clock. */
-const WORLD: Omit<World, 'quote' | 'placed' | 'isBack'> = {
+const WORLD: Omit<Context, 'quote' | 'placed' | 'isBack'> = {
   proc: '/nowhere',
   self: 0,
   now: () => 0,

@@ -5,8 +5,8 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
-import { ENTRANCE } from '../../lib/http/listener.ts';
-import { MAX_HEARD_BYTES } from '../../operator/link/sidecar-frames.ts';
+import { LISTENER_LIMITS } from '../../lib/http/listener.ts';
+import { MAX_FRAME_BYTES } from '../../operator/link/sidecar-frames.ts';
 import { aHello, aLink, aPod, tokenOf, until } from '../../operator/link/testing/a-link.ts';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { converseOften, FRAMES } from './rounds.ts';
@@ -24,14 +24,14 @@ function message(n: number): Message {
 }
 
 test(`of ${ENOUGH} frames on the wire none crashes the operator, what is broken ends its stream unheard, and memory does not grow`, async (t) => {
-  const its = await aLink({ limits: { ...ENTRANCE, burst: Infinity } });
+  const its = await aLink({ limits: { ...LISTENER_LIMITS, burst: Infinity } });
   t.after(() => its.link.close());
   for (let n = 0; n < PODS; n++) its.pods.set(`${n}`, aPod(`${n}`));
   its.link.lead(1);
   let dialled = 0;
 
   const { frames, grownMb } = await converseOften(
-    aConversation('client', MAX_HEARD_BYTES),
+    aConversation('client', MAX_FRAME_BYTES),
     async (conversation) => {
       for (const kept of [its.counted, its.logged, its.changed]) kept.length = 0;
       const uid = `${dialled++ % PODS}`;

@@ -11,7 +11,7 @@ import { storiesOf, story } from '../support/story.ts';
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';
 const withSecret = storiesOf(appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }));
 
-withSecret('a Secret goes to every member, and one that its app quotes as it refuses comes back', rollOutGoodAndBad);
+withSecret('a Secret goes to every pod, and one that its app quotes as it refuses comes back', rollOutGoodAndBad);
 
 withSecret(
   'of all logs, objects, Events, metrics, arguments and environments of the run, none has the canary that is in the Secrets',
@@ -56,8 +56,8 @@ story('what is planted in a ConfigMap, as it is or in base64, is found', async (
 
 async function rollOutGoodAndBad(fleet: Fleet): Promise<void> {
   const good = await fleet.rollOut(appConfig('v2', { password: CANARY }));
-  assert.equal(good.status?.outcome, 'Succeeded', good.status?.because);
+  assert.equal(good.status?.outcome, 'Succeeded', good.status?.message);
   const bad = await fleet.rollOut(appConfig('v3', { refuse: `cannot log in with ${CANARY}` }));
   assert.equal(bad.status?.outcome, 'RolledBack');
-  assert.match(bad.status?.because ?? '', /refused \S+: POST \S+ answered 500; back on /);
+  assert.match(bad.status?.message ?? '', /refused \S+: POST \S+ answered 500; back on /);
 }

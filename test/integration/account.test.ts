@@ -10,12 +10,12 @@ import { elect } from '../../lib/kube/lease.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/leader/webhook-keys.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
-import { openCheck } from '../../lib/preflight/checker-job.ts';
+import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { checkedFor } from '../../lib/preflight/preflight.ts';
 import { letStart } from '../../operator/act/hold-pods.ts';
 import { digestKeyOf } from '../../lib/sources/content.ts';
-import { openRevisions } from '../../lib/sources/revisions.ts';
-import { openStables } from '../../lib/sources/stable.ts';
+import { createRevisions } from '../../lib/sources/revisions.ts';
+import { createStables } from '../../lib/sources/stable.ts';
 import { contentOf, key } from '../../lib/sources/testing/a-store.ts';
 import { RESTRICTED } from '../attack/pods.ts';
 import { applyDefinitions } from '../support/definitions.ts';
@@ -63,8 +63,8 @@ after(async () => {
 test('the operator keeps revisions and what pods start on, and deletes them', async () => {
   const owner = { namespace: SHOP, policy: 'web', isSecondOn: () => false };
   for (const kind of ['ConfigMap', 'Secret'] as const) {
-    const revisions = openRevisions(operator, key, () => false);
-    const stables = openStables(operator, key, () => null);
+    const revisions = createRevisions(operator, key, () => false);
+    const stables = createStables(operator, key, () => null);
     const [first, next] = [contentOf('one', kind), contentOf('two', kind)];
     assert.equal(await revisions.store(SHOP, first), null);
     assert.equal(await stables.writeStable(owner, first), null);
@@ -74,7 +74,7 @@ test('the operator keeps revisions and what pods start on, and deletes them', as
   }
 });
 
-test('the operator makes its keys, changes its CA in time, and tells members and the API server of it', async () => {
+test('the operator makes its keys, changes its CA in time, and tells pods and the API server of it', async () => {
   const hour = 3_600_000;
   await digestKeyOf(operator, OWN);
   const { bundle } = await keepAuthority(operator, OWN, Date.now(), { toldSince: 0, lifeMs: hour });
@@ -101,7 +101,7 @@ test('the operator runs checks of content that no pod has yet', async () => {
       preflight: { command: { command: ['true'] } },
     },
   });
-  const check = openCheck(operator, checkedFor(ReloadPolicy.parse(policy), contentOf('one'), 'Deployment web'));
+  const check = createCheck(operator, checkedFor(ReloadPolicy.parse(policy), contentOf('one'), 'Deployment web'));
   assert.deepEqual(await check.look(), { kind: 'running' });
   const { items } = await admin.list(at('configmaps'), { query: { labelSelector: `${KEPT}=check` } });
   assert.equal(items.length, 1);
@@ -130,7 +130,7 @@ test('the operator records rollouts, and deletes the records of those that have 
   assert.ok(await operator.remove(`${reloads}/web-1`));
 });
 
-const RELEASED = {
+const DETACHED = {
   labels: { 'pod-template-hash': 'released-5d9c7b' },
   annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
   ownerReferences: [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'a', controller: true }],
@@ -139,10 +139,10 @@ const RELEASED = {
 test('the operator releases a pod from its ReplicaSet, gives it back, and says when it ends', async () => {
   const pod = `${at('pods')}/web-5d9c7b-x1`;
   const dry = (body: object) => operator.patch(pod, body, 'merge', DRY);
-  await dry({ metadata: RELEASED, spec: { activeDeadlineSeconds: 600 } });
+  await dry({ metadata: DETACHED, spec: { activeDeadlineSeconds: 600 } });
   // Made as it is then: the garbage collector would delete a pod whose Deployment is not there.
-  const released = { ...RELEASED, ownerReferences: [] };
-  await operator.patch(pod, { metadata: released }, 'merge');
+  const detached = { ...DETACHED, ownerReferences: [] };
+  await operator.patch(pod, { metadata: detached }, 'merge');
   await operator.patch(
     pod,
     { metadata: { labels: { 'pod-template-hash': '5d9c7b' }, annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': null } } },
@@ -167,7 +167,7 @@ test('the operator does not take a pod away from a controller that is no Replica
   const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'web', uid: metadata.uid, controller: true }];
   const pod = aPod('controlled') as { readonly metadata: object };
   await admin.create(at('pods'), { ...pod, metadata: { ...pod.metadata, ownerReferences } });
-  const change = { metadata: { labels: RELEASED.labels, ownerReferences: null } };
+  const change = { metadata: { labels: DETACHED.labels, ownerReferences: null } };
   assert.match(
     await refusalOf(() => operator.patch(`${at('pods')}/controlled`, change, 'merge', DRY)),
     /takes away only a ReplicaSet or a Deployment/,
@@ -183,11 +183,11 @@ const CHANGES_OF_PODS: readonly (readonly [what: string, change: object])[] = [
   ['whether it has that hash', { metadata: { labels: { 'pod-template-hash': null } } }],
   ['another annotation', { metadata: { annotations: { a: 'b' } } }],
   ['its finalizers', { metadata: { finalizers: ['a/b'] } }],
-  ['its owner, to another Deployment', { metadata: { ownerReferences: [{ ...RELEASED.ownerReferences[0], name: 'api' }] } }],
-  ['its owner, to another kind', { metadata: { ownerReferences: [{ ...RELEASED.ownerReferences[0], kind: 'DaemonSet' }] } }],
+  ['its owner, to another Deployment', { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], name: 'api' }] } }],
+  ['its owner, to another kind', { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], kind: 'DaemonSet' }] } }],
   [
     'its owner, to one that cannot be deleted before it',
-    { metadata: { ownerReferences: [{ ...RELEASED.ownerReferences[0], blockOwnerDeletion: true }] } },
+    { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], blockOwnerDeletion: true }] } },
   ],
 ];
 
@@ -223,7 +223,7 @@ const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>]
       return await operator.patch(CONFIGURATION, [{ op: 'replace', path: '/webhooks/0/rules', value }], 'json', DRY);
     },
   ],
-  ["wish for a revision in a person's name", () => operator.create(reloads, aReload('wish', { by: 'alice' }), DRY)],
+  ["request for a revision in a person's name", () => operator.create(reloads, aReload('request', { by: 'alice' }), DRY)],
   [
     'take the Lease of another program',
     () => operator.create(`/apis/coordination.k8s.io/v1/namespaces/${OWN}/leases`, { metadata: { name: 'other' } }, DRY),
@@ -262,7 +262,7 @@ const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>]
   ],
   [
     'have the garbage collector delete its webhook',
-    () => operator.patch(CONFIGURATION, { metadata: { ownerReferences: RELEASED.ownerReferences } }, 'merge', DRY),
+    () => operator.patch(CONFIGURATION, { metadata: { ownerReferences: DETACHED.ownerReferences } }, 'merge', DRY),
   ],
   ['delete a pod of its own namespace', () => operator.remove(OWN_POD, DRY_BODY)],
   [

@@ -14,12 +14,12 @@ import { connect } from '../../lib/kube/client.ts';
 import { keepAuthority, keepServing } from '../../lib/pki/authority.ts';
 import { certificatesIn } from '../../lib/pki/certificates.ts';
 import { claimsOf } from '../../operator/link/authenticate.ts';
-import { openLink } from '../../operator/link/link.ts';
+import { createLink } from '../../operator/link/link.ts';
 import { anAssignment, aPod as aKnownPod, managed, tokenOf } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 import { HUP } from '../../sidecar/test/operator-double.ts';
 import { aPod } from '../../sidecar/test/pod.ts';
-import { openFaultProxy } from '../support/fault-proxy.ts';
+import { createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 
 const MINUTE = 60_000;
@@ -33,32 +33,32 @@ const ROUND_MS = 9 * LOOK_MS;
 test('certificates of a minute and their CA are changed under load: no dial meets an old one, each assignment is acked once, each app told once', async (t) => {
   const operator = await anOperator(t);
   const { clock } = operator;
-  const members = await Promise.all(['1', '2', '3'].map((uid) => aMember(t, uid, operator)));
+  const pods = await Promise.all(['1', '2', '3'].map((uid) => aTargetPod(t, uid, operator)));
   const rounds: { readonly bundle: string; readonly met: string }[] = [];
 
   for (const end = clock.now() + CA_LIFE_MS + MINUTE; clock.now() < end; ) {
     const revision = `r${rounds.length + 1}`;
-    for (const member of members) member.assign(revision);
+    for (const pod of pods) pod.assign(revision);
     // While they stage it, tell their apps, and prove it.
     for (let turned = 0; turned < ROUND_MS; turned += LOOK_MS) await operator.turn(LOOK_MS);
     const bundle = operator.bundle();
-    // Not while the next CA is yet to sign: of that, members hear without a dial.
+    // Not while the next CA is yet to sign: of that, pods hear without a dial.
     const isTold = certificatesIn(bundle).length === 2 && bundle.startsWith(rounds[0]?.bundle ?? '');
     if (!isTold && (bundle !== rounds.at(-1)?.bundle || rounds.length % 12 === 0)) operator.cut();
     const { goodUntil, fingerprint } = await certificateAt(operator.port, bundle);
     assert.ok(goodUntil > clock.now(), `who dials in the round of ${revision} meets what has expired`);
     rounds.push({ bundle, met: fingerprint });
-    await until(`all have acked ${revision}`, () => members.every(({ acked }) => acked().at(-1) === revision), 30_000);
+    await until(`all have acked ${revision}`, () => pods.every(({ acked }) => acked().at(-1) === revision), 30_000);
   }
 
   const all = ['r0', ...rounds.map((_, n) => `r${n + 1}`)];
-  for (const { acked, told } of members) assert.deepEqual({ acked: acked(), told: told() }, { acked: all, told: all });
+  for (const { acked, told } of pods) assert.deepEqual({ acked: acked(), told: told() }, { acked: all, told: all });
   assert.equal(new Set(rounds.map(({ met }) => met)).size, rounds.length, 'each round meets another certificate');
   const bundles = [...new Set(rounds.map(({ bundle }) => bundle))].map(certificatesIn);
   const [[old = ''] = [], , [next = ''] = []] = bundles;
   assert.notEqual(next, old);
   assert.deepEqual(bundles, [[old], [old, next], [next, old], [next]], 'told of the next, signed by it, and rid of the old one');
-  t.diagnostic(`${all.length} assignments to each of ${members.length}, ${rounds.length} certificates, ${operator.dials()} dials`);
+  t.diagnostic(`${all.length} assignments to each of ${pods.length}, ${rounds.length} certificates, ${operator.dials()} dials`);
 });
 
 /** Its CA is in the API server. Its link has the machine's clock, as sidecars have. */
@@ -77,7 +77,7 @@ async function anOperator(t: TestContext) {
     onServing: (serving) => link.serve(serving),
     onBundle: (bundle) => link.trust(bundle),
   });
-  const link = await openLink({
+  const link = await createLink({
     host: '127.0.0.1',
     port: 0,
     serving: ca.serving,
@@ -89,7 +89,7 @@ async function anOperator(t: TestContext) {
   });
   link.lead(1);
   link.trust(ca.trusted.bundle);
-  const proxy = await openFaultProxy({ host: '127.0.0.1', port: link.port });
+  const proxy = await createFaultProxy({ host: '127.0.0.1', port: link.port });
   t.after(async () => {
     ca.stop();
     await proxy.close();
@@ -116,7 +116,7 @@ async function anOperator(t: TestContext) {
 }
 
 /** What the kubelet mounts for it is the first CA for ever: of the next one it hears by its stream alone. */
-async function aMember(t: TestContext, uid: string, { link, address, bundle, acked }: Awaited<ReturnType<typeof anOperator>>) {
+async function aTargetPod(t: TestContext, uid: string, { link, address, bundle, acked }: Awaited<ReturnType<typeof anOperator>>) {
   const pod = await aPod();
   t.after(() => pod.close());
   writeFileSync(join(pod.root, 'ca/ca.crt'), bundle());
@@ -134,7 +134,7 @@ async function aMember(t: TestContext, uid: string, { link, address, bundle, ack
   return { assign, told: () => app.told(), acked: () => acked(uid) };
 }
 
-/** As somebody meets it who dials now, and trusts what members are told to trust. */
+/** As somebody meets it who dials now, and trusts what pods are told to trust. */
 async function certificateAt(port: number, ca: string): Promise<{ readonly goodUntil: number; readonly fingerprint: string }> {
   const socket = dial({ host: '127.0.0.1', port, ca, servername: 'localhost' });
   await once(socket, 'secureConnect');

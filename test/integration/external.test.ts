@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import type { ExternalConfig } from '../../crds/external-config.ts';
-import { openExternal } from '../../external/external.ts';
+import { createExternal } from '../../external/external.ts';
 import { configAt } from '../../external/target.ts';
 import { aSource } from '../../external/testing/a-shop.ts';
 import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
@@ -56,7 +56,7 @@ test('a file is copied into a ConfigMap and a Secret, kept while the server is a
   server.answers((_, to) => to.writeHead(200, { etag: '"v1"' }).end('limit: 5'));
   const ending = new AbortController();
   const silent = () => {};
-  const external = openExternal({
+  const external = createExternal({
     kube: program,
     log: { debug: silent, info: silent, warn: silent, error: silent },
     signal: ending.signal,

@@ -5,20 +5,20 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
-import { openLink } from '../../operator/link/link.ts';
+import { createLink } from '../../operator/link/link.ts';
 import { anAssignment, aPod as aKnownPod, managed, tokenOf } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 import { PING_MS } from '../../lib/protocol/protocol.ts';
 import type { App } from '../../sidecar/test/app.ts';
 import { HUP } from '../../sidecar/test/operator-double.ts';
 import { aPod } from '../../sidecar/test/pod.ts';
-import { openFaultProxy } from '../support/fault-proxy.ts';
+import { createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 
 const UID = '1';
 
 test('partitioned before it hears what it is asked: it is away, and when it is back it is asked again, and its app told once', async (t) => {
-  const { link, clock, proxy, app, assign } = await aMember(t);
+  const { link, clock, proxy, app, assign } = await aTargetPod(t);
   proxy.stall();
   assign('two', '2.1');
   assert.equal(link.report(UID)?.asked?.attempt, '2.1');
@@ -32,7 +32,7 @@ test('partitioned before it hears what it is asked: it is away, and when it is b
 });
 
 test('partitioned after its app was told: nobody takes it for done until it says so itself, and it is told nothing twice', async (t) => {
-  const { link, clock, proxy, app, assign } = await aMember(t);
+  const { link, clock, proxy, app, assign } = await aTargetPod(t);
   assign('two', '2.1');
   await until('its app is told', () => app.told().length === 2);
   proxy.stall();
@@ -49,12 +49,12 @@ test('partitioned after its app was told: nobody takes it for done until it says
 });
 
 /** Connected through the proxy, and its app runs on `one`. */
-async function aMember(t: TestContext) {
+async function aTargetPod(t: TestContext) {
   const clock = turnedClock(Date.now());
   const authority = await makeAuthority(Date.now());
   const known = aKnownPod(UID);
   const silent = () => {};
-  const link = await openLink({
+  const link = await createLink({
     host: '127.0.0.1',
     port: 0,
     serving: await issue(authority, ['localhost'], Date.now()),
@@ -65,7 +65,7 @@ async function aMember(t: TestContext) {
     clock,
   });
   link.lead(1);
-  const proxy = await openFaultProxy({ host: '127.0.0.1', port: link.port });
+  const proxy = await createFaultProxy({ host: '127.0.0.1', port: link.port });
   const pod = await aPod();
   t.after(async () => {
     await pod.close();

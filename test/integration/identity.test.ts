@@ -10,10 +10,10 @@ import { type ClientOptions, WebSocket } from 'ws';
 import { connect, type Kube } from '../../lib/kube/client.ts';
 import { keepAuthority } from '../../lib/pki/authority.ts';
 import { issue } from '../../lib/pki/certificates.ts';
-import { type Link, openLink, tokenReview } from '../../operator/link/link.ts';
+import { type Link, createLink, tokenReview } from '../../operator/link/link.ts';
 import { aHello, aSidecar, refusal } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
-import { openMetrics } from '../../operator/report/metrics/registry.ts';
+import { createMetrics } from '../../operator/report/metrics/registry.ts';
 import { LINK_PATH, type SourcePath, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { anAssignment } from '../../sidecar/test/operator-double.ts';
 import { type BoundPod, makeNamespace, makePod, removePod, resigned, tokenOf, tokenOfPod } from '../support/bound-tokens.ts';
@@ -22,7 +22,7 @@ const HERE = '127.0.0.1';
 const ELSEWHERE = '127.0.0.2';
 const POLICIES = ['web', 'api'] as const;
 const namespaces = ['a', 'b'].map((name) => `identity-${name}-${randomBytes(4).toString('hex')}`) as [string, string];
-const metrics = openMetrics();
+const metrics = createMetrics();
 const clock = turnedClock(Date.now());
 const pods = new Map<string, BoundPod & { readonly managed: boolean; readonly ip: string }>();
 let kube: Kube;
@@ -35,7 +35,7 @@ before(async () => {
   const { authority } = await keepAuthority(kube, namespaces[0], clock.now());
   ca = authority.cert;
   const quiet = () => {};
-  link = await openLink({
+  link = await createLink({
     host: '0.0.0.0',
     port: 0,
     serving: await issue(authority, ['link.test'], clock.now()),
@@ -59,10 +59,10 @@ test('of all revisions of all policies each pod gets the one that it is assigned
   const revisions = namespaces.flatMap((namespace) =>
     POLICIES.flatMap((policy) => ['r1', 'r2'].map((name) => aRevision(namespace, policy, name))),
   );
-  const members = await Promise.all(
-    namespaces.flatMap((namespace) => POLICIES.map(async (policy) => ({ policy, ...(await aMember(namespace, policy)) }))),
+  const pods = await Promise.all(
+    namespaces.flatMap((namespace) => POLICIES.map(async (policy) => ({ policy, ...(await aTargetPod(namespace, policy)) }))),
   );
-  for (const { pod, token, policy } of members) {
+  for (const { pod, token, policy } of pods) {
     const heard: string[] = [];
     const own = revisions.filter((it) => it.namespace === pod.namespace && it.policy === policy);
     for (const assigned of own) {
@@ -98,12 +98,12 @@ test('of all revisions of all policies each pod gets the one that it is assigned
 });
 
 /** What is wrong with a token that a pod shows, made of its own; how that is answered, and counted. */
-const REFUSED: readonly (readonly [what: string, token: (its: Member) => Promise<string> | string, answer: RegExp, reason: string])[] = [
+const REFUSED: readonly (readonly [what: string, token: (its: TargetPod) => Promise<string> | string, answer: RegExp, reason: string])[] = [
   ['has expired', ({ token }) => resigned(token, (claims) => ({ ...claims, ...over(61) })), /^401 the token is not valid/, 'invalid_token'],
   ['is for another audience', ({ pod }) => tokenOfPod(kube, pod, 'other.dev'), /^401 the token is not valid/, 'invalid_token'],
   ['is for the API server', ({ pod }) => tokenOfPod(kube, pod, 'https://kubernetes.default.svc'), /^401 the token/, 'invalid_token'],
   ['says to be for us as well, unsigned', ({ token }) => unsigned(token), /^401 the token is not valid/, 'invalid_token'],
-  ['claims the uid of another pod', async ({ token }) => claiming(token, (await aMember()).pod.uid), /^401 the token/, 'invalid_token'],
+  ['claims the uid of another pod', async ({ token }) => claiming(token, (await aTargetPod()).pod.uid), /^401 the token/, 'invalid_token'],
   ['is bound to nothing', ({ pod }) => tokenOf(kube, pod.namespace, null), /^403 the token is not bound to a pod/, 'not_a_pod'],
   ['is bound to a Secret', ({ pod }) => boundToSecret(pod.namespace), /^403 the token is not bound to a pod/, 'not_a_pod'],
   ['is bound to a node', ({ pod }) => boundToNode(pod.namespace), /^403 the token is not bound to a pod/, 'not_a_pod'],
@@ -119,14 +119,14 @@ const REFUSED: readonly (readonly [what: string, token: (its: Member) => Promise
 ];
 for (const [what, make, answer, reason] of REFUSED)
   test(`a token that ${what} is refused, and counted as ${reason}`, async () => {
-    const token = await make(await aMember());
+    const token = await make(await aTargetPod());
     const before = await counted('link_refused_total', reason);
     assert.match(await refusal(dial(token)), answer);
     assert.equal(await counted('link_refused_total', reason), before + 1);
   });
 
 test('a token that is replayed from elsewhere while its pod is connected is refused and counted, and the pod keeps its stream', async () => {
-  const { token } = await aMember();
+  const { token } = await aTargetPod();
   const sidecar = aSidecar(dial(token));
   await sidecar.opened;
   const before = await counted('link_refused_total', 'replayed');
@@ -136,7 +136,7 @@ test('a token that is replayed from elsewhere while its pod is connected is refu
 });
 
 test('the token of a pod whose name another one has now is refused, and opens nothing of that', async () => {
-  const { pod, token } = await aMember();
+  const { pod, token } = await aTargetPod();
   await removePod(kube, pod);
   const next = await makePod(kube, pod.namespace, pod.name);
   pods.delete(pod.uid);
@@ -145,9 +145,9 @@ test('the token of a pod whose name another one has now is refused, and opens no
   assert.equal(link.report(next.uid), undefined);
 });
 
-type Member = { readonly pod: BoundPod; readonly token: string };
+type TargetPod = { readonly pod: BoundPod; readonly token: string };
 
-async function aMember(namespace = namespaces[0], policy = 'web'): Promise<Member> {
+async function aTargetPod(namespace = namespaces[0], policy = 'web'): Promise<TargetPod> {
   const pod = await makePod(kube, namespace, `${policy}-${randomBytes(3).toString('hex')}`);
   pods.set(pod.uid, { ...pod, managed: true, ip: HERE });
   return { pod, token: await tokenOfPod(kube, pod) };

@@ -10,7 +10,7 @@ import { WebSocket } from 'ws';
 import { connect, type Kube } from '../../lib/kube/client.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
 import { issue } from '../../lib/pki/certificates.ts';
-import { type Link, openLink, tokenReview } from '../../operator/link/link.ts';
+import { type Link, createLink, tokenReview } from '../../operator/link/link.ts';
 import { aHello, anAssignment, aSidecar, refusal } from '../../operator/link/testing/a-link.ts';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { type BoundPod, makeNamespace, makePod, removePod, resigned, tokenOf, tokenOfPod } from '../support/bound-tokens.ts';
@@ -30,7 +30,7 @@ before(async () => {
   const { authority, bundle } = await keepAuthority(kube, namespace, Date.now());
   await publishCa(kube, namespace, bundle);
   const quiet = () => {};
-  link = await openLink({
+  link = await createLink({
     host: '127.0.0.1',
     port: 0,
     serving: await issue(authority, [serverName, 'localhost'], Date.now()),

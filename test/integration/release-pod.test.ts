@@ -10,7 +10,7 @@ import { after, test } from 'node:test';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { release } from '../../operator/act/restart.ts';
 import { testCa } from '../../sidecar/test/certificate.ts';
-import { openCluster } from '../support/cluster.ts';
+import { createCluster } from '../support/cluster.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { machine } from '../support/machine.ts';
 import { podsAreLetIn } from '../support/pods-let-in.ts';
@@ -21,7 +21,7 @@ const PODS = `/api/v1/namespaces/${NAME}/pods`;
 const SETS = `/apis/apps/v1/namespaces/${NAME}/replicasets`;
 const WEBHOOKS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
 
-const { kube, follow, close } = await openCluster();
+const { kube, follow, close } = await createCluster();
 after(async () => {
   await kube.remove(`${WEBHOOKS}/${NAME}`);
   await kubectl(['delete', 'namespace', NAME, '--wait=false']);
@@ -38,14 +38,14 @@ test('a ReplicaSet whose pod is released while it deletes that pod goes on makin
   await until('the pod is there', () => pods.list().length === 1, 60_000);
   const pod = stripPod(pods.list()[0] as RawPod);
 
-  let isReleased = false;
+  let isDetached = false;
   await beforeEachDeletion(pod.name, async () => {
     await release(pod, kube);
-    isReleased = true;
+    isDetached = true;
   });
   await scale(0);
   await until('the pod is gone', () => pods.list().length === 0, 60_000);
-  assert.ok(isReleased);
+  assert.ok(isDetached);
 
   await scale(1);
   await until('the ReplicaSet has made another pod', () => pods.list().length === 1, 60_000);

@@ -7,8 +7,8 @@ for (const told of OUTAGES.map(tell)) {
   const { outage, byDefault, remedied } = told;
   console.log(`${outage.who}, ${outage.when}: ${outage.what}.`);
   console.log(`  our defaults   ${sayDefault(told)}`);
-  console.log(`                 ${byDefault.because}`);
+  console.log(`                 ${byDefault.message}`);
   if (outage.remedy !== undefined) console.log(`  what else      ${sayRemedy(told)}`);
-  if (remedied !== null) console.log(`                 ${remedied.because}`);
+  if (remedied !== null) console.log(`                 ${remedied.message}`);
   console.log();
 }

@@ -1,10 +1,10 @@
 import { parse } from 'yaml';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { planned } from '../../lib/policy/planned-policy.ts';
-import type { Member } from '../../operator/plan/situation.ts';
+import type { TargetPod } from '../../operator/plan/situation.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
-import { aFleet, apply, askedMembers, change, type Fleet, measureGates } from '../fleet/index.ts';
+import { aFleet, apply, askedPods, change, type Fleet, measureGates } from '../fleet/index.ts';
 
 /** What the edit does to a pod that has it for so long. */
 export type Harm = {
@@ -23,7 +23,7 @@ export type Played = {
   readonly had: number;
   readonly isStopped: boolean;
   /** The operator's own words. */
-  readonly because: string;
+  readonly message: string;
 };
 
 export const PODS = 20;
@@ -37,10 +37,10 @@ export function play({ before, after, harm }: Edit, settings = ''): Played {
   runFor(fleet, 1, null);
 
   const held = compareWithStable([sourceOf(before)], [sourceOf(after)], spec.preflight);
-  if (held !== null) fleet.source = { kind: 'held', reason: 'PreflightFailed', because: held };
+  if (held !== null) fleet.source = { kind: 'held', reason: 'PreflightFailed', message: held };
   else if (before !== after) fleet.source = { kind: 'present', revision: 'edit' };
   const had = runFor(fleet, 24, harm);
-  return { had, isStopped: harm !== null && had < PODS, because: sayReasons(fleet.progress?.reasons ?? []) };
+  return { had, isStopped: harm !== null && had < PODS, message: sayReasons(fleet.progress?.reasons ?? []) };
 }
 
 /** Answers how many pods had the edit in that time. */
@@ -48,21 +48,21 @@ function runFor(fleet: Fleet, hours: number, harm: Harm | null): number {
   const had = new Set<string>();
   for (const end = fleet.now + hours * 3_600_000; fleet.now < end; fleet.now += STEP_MS) {
     fleet.reconcile();
-    for (const member of askedMembers(fleet)) apply(fleet, member);
-    const isHarmed = (member?: Member) => member !== undefined && harm !== null && suffers(member, harm, fleet.now);
-    for (const member of fleet.members.values()) {
-      if (member.running?.revision === 'edit') had.add(member.name);
-      const isDown = harm?.kind === 'crashes' && isHarmed(member);
-      if (isDown && member.ready) change(fleet, member.name, { ready: false, unreadySince: fleet.now, endedAt: [fleet.now] });
-      if (!isDown && !member.ready)
-        change(fleet, member.name, { ready: true, unreadySince: null, startedAt: [...member.startedAt, fleet.now], endedAt: [] });
+    for (const pod of askedPods(fleet)) apply(fleet, pod);
+    const isHarmed = (pod?: TargetPod) => pod !== undefined && harm !== null && suffers(pod, harm, fleet.now);
+    for (const pod of fleet.scriptedPods.values()) {
+      if (pod.running?.revision === 'edit') had.add(pod.name);
+      const isDown = harm?.kind === 'crashes' && isHarmed(pod);
+      if (isDown && pod.ready) change(fleet, pod.name, { ready: false, unreadySince: fleet.now, endedAt: [fleet.now] });
+      if (!isDown && !pod.ready)
+        change(fleet, pod.name, { ready: true, unreadySince: null, startedAt: [...pod.startedAt, fleet.now], endedAt: [] });
     }
-    measureGates(fleet, (uid) => isHarmed(fleet.members.get(uid)), harm?.measured ?? 1);
+    measureGates(fleet, (uid) => isHarmed(fleet.scriptedPods.get(uid)), harm?.measured ?? 1);
   }
   return had.size;
 }
 
-function suffers({ running }: Member, { afterMinutes }: Harm, now: number): boolean {
+function suffers({ running }: TargetPod, { afterMinutes }: Harm, now: number): boolean {
   return running?.revision === 'edit' && now - running.at >= afterMinutes * 60_000;
 }
 

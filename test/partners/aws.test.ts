@@ -7,7 +7,7 @@ import { createAssumeRole } from '../../external/aws-roles.ts';
 import { located } from '../../external/locate.ts';
 import { aProgram } from '../../external/testing/a-program.ts';
 import { aConfig, aShop } from '../../external/testing/a-shop.ts';
-import { openAsk } from '../../lib/http/ask.ts';
+import { createAsk } from '../../lib/http/ask.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { until } from '../support/until.ts';
 import { AWS, ministack, send } from './aws.ts';
@@ -37,7 +37,7 @@ test('an object of S3 and a deployment of AppConfig are copied, and so are their
   const { files } = JSON.parse(shop.read('configmaps', 'model')?.data?.['model.json'] ?? '') as { readonly files: readonly object[] };
   assert.deepEqual(files, [{ path: '1/model.onnx', uri: `${AWS}/config/fraud.onnx`, sha256, size: 7 }]);
 
-  const deploy = await openAppConfig();
+  const deploy = await createAppConfig();
   await deploy('limit: 1');
   apply(
     named('profile', aConfig({ appConfig: { ...both, application: 'shop', environment: 'prod', profile: 'main' } }, { refresh: '1s' })),
@@ -56,7 +56,7 @@ test('an object of S3 is copied with the role of a ServiceAccount', async (t) =>
   accounts.put('serviceaccounts', 'reader', { metadata: { name: 'reader', annotations } });
   // The host of STS leads to ministack.
   const locate = async () => located(new URL(AWS), () => true);
-  const { apply, shop, statuses } = aProgram(t, createAssumeRole({ kube: accounts.kube, ask: openAsk(machineClock), locate }));
+  const { apply, shop, statuses } = aProgram(t, createAssumeRole({ kube: accounts.kube, ask: createAsk(machineClock), locate }));
   const object = { address: AWS, region: 'us-east-1', bucket: 'config', key: 'app.yaml', file: 'app.yaml' };
   apply(aConfig({ s3: { ...object, credentials: { serviceAccount: { name: 'reader' } } } }));
   await until('there is a status', () => statuses.length > 0);
@@ -71,7 +71,7 @@ function named(name: string, config: ReturnType<typeof aConfig>) {
 }
 
 /** The application shop with the environment prod and the profile main. */
-async function openAppConfig(): Promise<(content: string) => Promise<void>> {
+async function createAppConfig(): Promise<(content: string) => Promise<void>> {
   const make = async (path: string, body: object) =>
     (await send('appconfig', 'POST', path, JSON.stringify(body))) as { readonly Id: string };
   const { Id: app } = await make('/applications', { Name: 'shop' });

@@ -13,7 +13,7 @@ import { installed, startServer } from './servers.ts';
 
 test('a message of Kafka has the server asked, also behind a login, and others do not', async (t) => {
   await startServer(t, kafka);
-  const say = openProducer(t, 'config');
+  const say = createProducer(t, 'config');
   const login = (mechanism: string) => ({ address: 'tcp://127.0.0.1:19094', mechanism, login: { secret: { name: 'broker' } } });
   for (const by of [{ address: KAFKA }, login('PLAIN'), login('SCRAM-SHA-512')])
     await hears(
@@ -28,7 +28,7 @@ test('a compressed batch of Kafka is read: a message with the text has the serve
   await startServer(t, kafka);
   for (const codec of ['gzip', 'snappy', 'lz4', 'zstd'])
     await t.test(codec, async (one) => {
-      const say = openProducer(one, codec, '--compression-codec', codec);
+      const say = createProducer(one, codec, '--compression-codec', codec);
       await hears(
         one,
         { kafka: { address: KAFKA, topic: codec, contains: 'shop/app.yaml' } },
@@ -39,7 +39,7 @@ test('a compressed batch of Kafka is read: a message with the text has the serve
 });
 
 /** Kafka's own producer. The function sends one message. */
-function openProducer(t: TestContext, topic: string, ...flags: readonly string[]): (text: string) => void {
+function createProducer(t: TestContext, topic: string, ...flags: readonly string[]): (text: string) => void {
   const args = ['org.apache.kafka.tools.ConsoleProducer', '--topic', topic, '--bootstrap-server', new URL(KAFKA).host, ...flags];
   const shell = spawn(installed('kafka'), args, { stdio: ['pipe', 'ignore', 'ignore'] });
   t.after(() => shell.kill());

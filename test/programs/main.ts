@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { after, before, suite, test } from 'node:test';
-import { type Cluster, openCluster } from '../support/cluster.ts';
+import { type Cluster, createCluster } from '../support/cluster.ts';
 import { importImagesOf, typePage } from '../support/example-page.ts';
 import { applyOperator } from '../support/operator.ts';
 
@@ -18,7 +18,7 @@ suite('programs', { concurrency: 2 }, () => {
   let cluster: Cluster;
 
   before(async () => {
-    cluster = await openCluster();
+    cluster = await createCluster();
     await applyOperator(['jobGate=true', 'podLogs=true', 'externalConfig.enabled=true']);
   });
   after(() => cluster.close());

@@ -28,7 +28,7 @@ story('a bad edit reaches one pod, is refused with what was seen of nginx, and i
   assert.deepEqual([...served], ['v1']);
   assert.equal(reload.status?.outcome, 'RolledBack');
   assert.match(
-    reload.status?.because ?? '',
+    reload.status?.message ?? '',
     /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; kubectl logs \S/,
   );
   assert.deepEqual(
@@ -66,7 +66,7 @@ story('a slow poison is taken by nginx and found in the bake: only the canary ev
   await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze=we look into it']);
   const reload = await fleet.ended(rollout);
   assert.equal(reload.status?.outcome, 'RolledBack');
-  assert.match(reload.status?.because ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
+  assert.match(reload.status?.message ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
   assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
   await fleet.serves('v1');
 });
@@ -77,7 +77,7 @@ story('while the namespace is frozen the fix reaches nobody, and the policy says
   const before = fleet.told();
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(page('v5'));
-  await fleet.until('it waits', ({ phase, because }) => phase === 'Paused' && /is frozen: we look into it/.test(because ?? ''));
+  await fleet.until('it waits', ({ phase, message }) => phase === 'Paused' && /is frozen: we look into it/.test(message ?? ''));
   await fleet.quiet(before);
   await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze-']);
   const reload = await fleet.ended(rollout);

@@ -5,13 +5,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
-import { type Link, openLink } from '../../operator/link/link.ts';
+import { type Link, createLink } from '../../operator/link/link.ts';
 import { anAssignment, aPod as aKnownPod, managed, tokenOf } from '../../operator/link/testing/a-link.ts';
-import { openMetrics } from '../../operator/report/metrics/registry.ts';
+import { createMetrics } from '../../operator/report/metrics/registry.ts';
 import type { Assign, Handle } from '../../lib/protocol/protocol.ts';
 import { anAssignment as aFrame } from '../../sidecar/test/operator-double.ts';
 import { aPod, type Pod } from '../../sidecar/test/pod.ts';
-import { openFaultProxy } from '../support/fault-proxy.ts';
+import { createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 
 const UID = '1';
@@ -49,12 +49,12 @@ test('what is said late is refused by the sidecar with the epoch that it has see
   assert.deepEqual(app.told(), ['one', 'two']);
 });
 
-test('a leader of before that a member of the next one dials says nothing to it, counts it, and asks again when its Lease is raised', async (t) => {
+test('a leader of before that a pod of the next one dials says nothing to it, counts it, and asks again when its Lease is raised', async (t) => {
   const pod = await aPod();
   const authority = await makeAuthority(Date.now());
   const [old, next] = [await aLeader(t, authority, 5), await aLeader(t, authority, 6)];
   const reached = { host: '127.0.0.1', port: next.link.port };
-  const proxy = await openFaultProxy(reached);
+  const proxy = await createFaultProxy(reached);
   t.after(async () => {
     await pod.close();
     await proxy.close();
@@ -80,12 +80,12 @@ test('a leader of before that a member of the next one dials says nothing to it,
   assert.deepEqual(app.told(), ['one', 'late']);
 });
 
-/** What both leaders think of the member is theirs alone: each has its link and its metrics. */
+/** What both leaders think of the pod is theirs alone: each has its link and its metrics. */
 async function aLeader(t: TestContext, authority: Awaited<ReturnType<typeof makeAuthority>>, transitions: number) {
   const known = aKnownPod(UID);
   const silent = () => {};
-  const metrics = openMetrics();
-  const link = await openLink({
+  const metrics = createMetrics();
+  const link = await createLink({
     host: '127.0.0.1',
     port: 0,
     serving: await issue(authority, ['localhost'], Date.now()),

@@ -23,7 +23,7 @@ story('apps that watch their files see one swap each, and every ack is Confirmed
   const start = await atRest(fleet);
   await fleet.edit(appConfig('v2'));
   await succeeds(fleet, start, 'v2');
-  assert.equal(fleet.status().members?.confirmed, 3);
+  assert.equal(fleet.status().pods?.confirmed, 3);
 });
 
 story('a canary that keeps its old config is swapped back and proved to be back, and nobody else sees anything', async (fleet) => {
@@ -52,8 +52,8 @@ const REFUSED = /GET 127\.0\.0\.1:8080\/version answered "v\d" for 6s, not "v\d"
 /** Once for the candidate, and once for the way back. */
 async function goesBack(fleet: Fleet, start: Start, canary: string): Promise<void> {
   const reload = await fleet.ended(start.rollout);
-  assert.equal(reload.status?.outcome, 'RolledBack', reload.status?.because);
-  assert.match(reload.status?.because ?? '', REFUSED);
+  assert.equal(reload.status?.outcome, 'RolledBack', reload.status?.message);
+  assert.match(reload.status?.message ?? '', REFUSED);
   await fleet.whole(3);
   await fleet.serves('v1');
   assert.equal(since(start.old, fleet.told())[canary], 2);

@@ -1,14 +1,14 @@
 /** The smallest policy: `targets` alone. */
 
 import assert from 'node:assert/strict';
-import { openStartingFleet } from '../support/starting-fleet.ts';
+import { createStartingFleet } from '../support/starting-fleet.ts';
 import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 story(
   'targets alone is a policy: in a labelled namespace, the first pods are pinned to what they refer to, and a bad edit stops at one',
   async ({ namespace, cluster }) => {
-    const fleet = await openStartingFleet(namespace, { replicas: 3, smallest: true }, cluster);
+    const fleet = await createStartingFleet(namespace, { replicas: 3, smallest: true }, cluster);
     for (const pod of fleet.pods()) assert.match(JSON.stringify(pod), /"name":"web-config-[0-9a-f]{16}"/, `${pod.metadata.name} is pinned`);
     await fleet.edit('bad');
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');

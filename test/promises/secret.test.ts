@@ -23,14 +23,14 @@ story('a good edit of a Secret is Confirmed by every app, told once each', async
   assert.equal(reload.status?.outcome, 'Succeeded');
   assert.deepEqual(since(old, fleet.told()), each(old, 1));
   await fleet.serves('v2');
-  await fleet.until('all three are confirmed', ({ members }) => members?.confirmed === 3);
+  await fleet.until('all three are confirmed', ({ pods }) => pods?.confirmed === 3);
 });
 
 story('an app that answers 500 and repeats its password refuses with the status alone, and goes back', async (fleet) => {
   const old = fleet.told();
   const reload = await fleet.rollOut(BAD);
   assert.equal(reload.status?.outcome, 'RolledBack');
-  assert.match(reload.status?.because ?? '', /^web-\S+ refused \S+: POST 127\.0\.0\.1:8080\/-\/reload answered 500; back on \S+$/);
+  assert.match(reload.status?.message ?? '', /^web-\S+ refused \S+: POST 127\.0\.0\.1:8080\/-\/reload answered 500; back on \S+$/);
   assert.deepEqual(counts(since(old, fleet.told())), [0, 0, 2]);
   await fleet.serves('v1');
 });

@@ -29,7 +29,7 @@ story('a good edit goes through the waves, and every pod is signalled exactly on
   await fleet.serves('v2');
   assert.equal(reload.status?.outcome, 'Succeeded');
   assert.deepEqual(
-    reload.status?.waves?.map(({ upTo, members }) => [upTo, members]),
+    reload.status?.waves?.map(({ upTo, pods }) => [upTo, pods]),
     [
       ['1', 1],
       ['50%', 2],
@@ -57,7 +57,7 @@ story('a deleted source pauses and says so, the fleet keeps what it has, and the
   const { rollout } = fleet.status();
   await kubectl(['delete', 'configmap', 'web-config', '-n', fleet.namespace]);
   await fleet.until('the policy is Paused', ({ phase }) => phase === 'Paused');
-  assert.match(fleet.status().because ?? '', /ConfigMap web-config is not there/);
+  assert.match(fleet.status().message ?? '', /ConfigMap web-config is not there/);
   await fleet.serves('v1');
 
   await fleet.edit(page('v1'));
@@ -83,9 +83,8 @@ story('the metrics say what a rollout does: two revisions alive in its canary, a
   const canary = await measured(fleet);
   assert.equal(canary('policy_phase', 'phase="Paused",outcome=""'), 1);
   assert.ok(canary('config_skew_seconds') > 0);
-  const members = (metrics: Measured) =>
-    ['total', 'managed', 'connected', 'applied'].map((it) => metrics('fleet_members', `state="${it}"`));
-  assert.deepEqual(members(canary), [4, 4, 4, 1]);
+  const pods = (metrics: Measured) => ['total', 'managed', 'connected', 'applied'].map((it) => metrics('fleet_members', `state="${it}"`));
+  assert.deepEqual(pods(canary), [4, 4, 4, 1]);
   const follower = fleet.operator.pods().find(({ metadata }) => metadata.name !== fleet.operator.leader().metadata.name);
   const others = await (await fetch(`http://${follower?.status?.podIP}:9090/metrics`)).text();
   assert.match(others, /^leader 0$/m);
@@ -96,7 +95,7 @@ story('the metrics say what a rollout does: two revisions alive in its canary, a
   await fleet.until('one revision is alive', async () => (await measured(fleet))('config_revisions_running') === 1);
   const after = await measured(fleet);
   assert.equal(after('config_skew_seconds'), 0);
-  assert.deepEqual(members(after), [4, 4, 4, 4]);
+  assert.deepEqual(pods(after), [4, 4, 4, 4]);
   const succeeded = (metrics: Measured) => metrics('rollouts_total', 'outcome="Succeeded"');
   assert.deepEqual([succeeded(before) || 0, succeeded(after)], [0, 1]);
 });

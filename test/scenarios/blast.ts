@@ -1,17 +1,17 @@
 import type { Fleet } from '../fleet/index.ts';
 
-/** Remembers which members were ever given a revision, be it that they refused it. */
-export function openBlast() {
+/** Remembers which pods were ever given a revision, be it that they refused it. */
+export function createBlast() {
   const seen = new Set<string>();
   const reached = new Map<string, Set<string>>();
   return {
-    note({ members }: Fleet): void {
-      for (const { name, asked, running, refused } of members.values()) {
+    note({ scriptedPods }: Fleet): void {
+      for (const { name, asked, running, refused } of scriptedPods.values()) {
         seen.add(name);
         for (const it of [asked, running, refused])
           if (it?.revision) reached.set(it.revision, (reached.get(it.revision) ?? new Set()).add(name));
       }
     },
-    tell: (revision: string) => `  ${revision} reached ${reached.get(revision)?.size ?? 0} of ${seen.size} members`,
+    tell: (revision: string) => `  ${revision} reached ${reached.get(revision)?.size ?? 0} of ${seen.size} pods`,
   };
 }

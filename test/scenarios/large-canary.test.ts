@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, apply, askedMembers } from '../fleet/index.ts';
+import { aFleet, aPolicy, apply, askedPods } from '../fleet/index.ts';
 
-// A story of 600 members is none that anybody would read.
+// A story of 600 pods is none that anybody would read.
 const policy = aPolicy({
   waves: [
     { upTo: 300, bakeMs: 10_000, approval: false, spread: null },
@@ -21,7 +21,7 @@ for (const [asked, kind, why] of [
     fleet.reconcile();
     fleet.source = { kind: 'present', revision: 'r2' };
     fleet.reconcile();
-    for (const member of askedMembers(fleet)) apply(fleet, member);
+    for (const pod of askedPods(fleet)) apply(fleet, pod);
     const { measure, progress } = fleet.reconcile();
     assert.ok(measure);
     const answers = { kind: 'answers', at: fleet.now, asked: measure.canary.slice(0, asked), wrong: [] } as const;

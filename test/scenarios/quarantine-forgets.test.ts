@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, askedMembers, refuse } from '../fleet/index.ts';
+import { aFleet, askedPods, refuse } from '../fleet/index.ts';
 
 // Twenty-one times the same is no story.
 test('twenty failed revisions are remembered; of one more, the oldest is forgotten', () => {
@@ -11,7 +11,7 @@ test('twenty failed revisions are remembered; of one more, the oldest is forgott
     fleet.source = { kind: 'present', revision };
     for (let passes = 0; passes < 6; passes++) {
       fleet.reconcile();
-      for (const member of askedMembers(fleet)) refuse(fleet, member, 'no');
+      for (const pod of askedPods(fleet)) refuse(fleet, pod, 'no');
       fleet.now += 10_000;
     }
   }

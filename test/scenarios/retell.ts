@@ -1,20 +1,20 @@
 import { sayReasons } from '../../operator/plan/reasons.ts';
-import type { Member, Plan } from '../../operator/plan/situation.ts';
-import { openBlast } from './blast.ts';
+import type { TargetPod, Plan } from '../../operator/plan/situation.ts';
+import { createBlast } from './blast.ts';
 import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
 import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';
-import { aFleet, apply, askedMembers, change, join, recordMeasurement, refuse } from '../fleet/index.ts';
+import { aFleet, apply, askedPods, change, join, recordMeasurement, refuse } from '../fleet/index.ts';
 
 /** Of a pod that is made from an older template again. */
-function templateOf(spec: string): Pick<Member, 'template'> {
+function templateOf(spec: string): Pick<TargetPod, 'template'> {
   return spec === '' ? {} : { template: { owner: 'Deployment web', spec } };
 }
 
 /** Plays the lines that start with '> ' and puts the planner's answers, indented, after each. */
 export function retell(script: string): string {
   let fleet = aFleet(0);
-  let truth = new Map<string, Member>();
-  const blast = openBlast();
+  let truth = new Map<string, TargetPod>();
+  const blast = createBlast();
   let last: Pick<Plan, 'measure' | 'gates'> = { measure: null, gates: [] };
   const lines = script.split('\n').filter((line) => !line.startsWith('  '));
   return lines.flatMap((line) => [line, ...(line.startsWith('> ') ? perform(line.slice(2)) : [])]).join('\n');
@@ -26,10 +26,10 @@ export function retell(script: string): string {
   }
 
   function performOne(line: string): string[] {
-    const [verb = '', ...args] = line.split(' ');
+    const [action = '', ...args] = line.split(' ');
     const name = args[0] ?? '';
     const rest = args.slice(1).join(' ');
-    switch (verb) {
+    switch (action) {
       case 'fleet':
         fleet = aFleet(Number(name), fleet.policy);
         return [];
@@ -54,8 +54,8 @@ export function retell(script: string): string {
       case 'source':
         fleet.source =
           name === 'unknown'
-            ? { kind: name, because: rest }
-            : { kind: 'held', reason: name === 'preflight' ? 'PreflightFailed' : 'SourceMissing', because: rest };
+            ? { kind: name, message: rest }
+            : { kind: 'held', reason: name === 'preflight' ? 'PreflightFailed' : 'SourceMissing', message: rest };
         return [];
       case 'tick':
         fleet.now += Number(name) * 1000;
@@ -87,16 +87,16 @@ export function retell(script: string): string {
         join(fleet, name, { managed: false });
         return [];
       case 'leave':
-        fleet.members.delete(name);
+        fleet.scriptedPods.delete(name);
         return [];
       case 'files':
         change(fleet, name, { running: { revision: rest, at: fleet.now, proof: 'Booted' } });
         return [];
       case 'ack':
-        for (const member of named(args)) apply(fleet, member);
+        for (const pod of named(args)) apply(fleet, pod);
         return [];
       case 'refuse':
-        for (const member of askedMembers(fleet)) refuse(fleet, member, args.join(' '));
+        for (const pod of askedPods(fleet)) refuse(fleet, pod, args.join(' '));
         return [];
       case 'unready':
         for (const it of args) change(fleet, it, { ready: false, unreadySince: fleet.now, readySince: undefined });
@@ -105,7 +105,7 @@ export function retell(script: string): string {
         for (const it of args) change(fleet, it, { ready: true, unreadySince: null, readySince: fleet.now });
         return [];
       case 'exit':
-        change(fleet, name, { ready: false, unreadySince: fleet.members.get(name)?.unreadySince ?? fleet.now, endedAt: [fleet.now] });
+        change(fleet, name, { ready: false, unreadySince: fleet.scriptedPods.get(name)?.unreadySince ?? fleet.now, endedAt: [fleet.now] });
         return [];
       case 'restart':
         again(name);
@@ -117,7 +117,7 @@ export function retell(script: string): string {
         change(fleet, name, { link: { kind: 'connected' } });
         return [];
       case 'leader':
-        truth = new Map(fleet.members);
+        truth = new Map(fleet.scriptedPods);
         fleet.takeOver();
         return [];
       case 'report':
@@ -148,7 +148,7 @@ export function retell(script: string): string {
         return [];
       case 'release':
       case 'undo':
-        fleet.release(name, verb === 'undo');
+        fleet.release(name, action === 'undo');
         return [];
       case 'zone':
         for (const it of args.slice(1)) change(fleet, it, { topology: { zone: name } });
@@ -181,21 +181,25 @@ export function retell(script: string): string {
   }
 
   function again(name: string): void {
-    const { startedAt = [] } = fleet.members.get(name) ?? {};
+    const { startedAt = [] } = fleet.scriptedPods.get(name) ?? {};
     change(fleet, name, { startedAt: [...startedAt, fleet.now], endedAt: [] });
   }
 
   /** Such as `say approve wave=2 by=alice too late at night`. */
-  function say(verb: string, words: string[]): void {
+  function say(action: string, words: string[]): void {
     const wave = words.find((word) => word.startsWith('wave='))?.slice(5);
     const by = words.find((word) => word.startsWith('by='))?.slice(3) ?? 'alice';
     const reason = words.filter((word) => !/^(wave|by)=/.test(word)).join(' ') || null;
-    const said = { by, reason, ...(verb === 'approve' || verb === 'promote' ? { wave: wave === undefined ? null : Number(wave) } : {}) };
-    fleet.say({ [verb]: said });
+    const said = {
+      by,
+      reason,
+      ...(action === 'approve' || action === 'promote' ? { wave: wave === undefined ? null : Number(wave) } : {}),
+    };
+    fleet.say({ [action]: said });
   }
 
-  function named(names: string[]): Member[] {
-    return askedMembers(fleet).filter((member) => names.length === 0 || names.includes(member.name));
+  function named(names: string[]): TargetPod[] {
+    return askedPods(fleet).filter((pod) => names.length === 0 || names.includes(pod.name));
   }
 
   /** The sidecar says hello to the new leader; an assignment under way is not part of it. */
@@ -208,7 +212,7 @@ export function retell(script: string): string {
   function promote(): void {
     for (let i = 0; i < 50; i++) {
       fleet.reconcile();
-      for (const member of askedMembers(fleet)) apply(fleet, member);
+      for (const pod of askedPods(fleet)) apply(fleet, pod);
       fleet.now += 30_000;
     }
   }
@@ -217,17 +221,17 @@ export function retell(script: string): string {
     const before = fleet.progress;
     const { progress, news, wakeAt, answer, measure, gates, restarts, holding } = fleet.reconcile();
     last = { measure, gates };
-    const heard = progress.heard.filter((it) => !before?.heard.includes(it));
+    const acknowledged = progress.heard.filter((it) => !before?.heard.includes(it));
     const { candidate, stable, wave, phase, reasons, outcome } = progress;
     const what = candidate === null ? `stable ${stable ?? 'none'}${outcome ? ` (${outcome})` : ''}` : `${candidate} in wave ${wave + 1}`;
     return [
       ...(answer === null ? [] : [`  ${answer.reload}: ${answer.refused === null ? 'taken up' : `refused: ${answer.refused}`}`]),
-      ...heard.map(({ verb, refused }) => `  ${verb}: ${refused === null ? 'taken up' : `refused: ${refused}`}`),
+      ...acknowledged.map(({ verb, refused }) => `  ${verb}: ${refused === null ? 'taken up' : `refused: ${refused}`}`),
       `  ${phase}, ${what}: ${sayReasons(reasons)}`,
-      ...news.map(({ member, revision, attempt }) => `  ${member} <- ${revision} (${attempt})`),
-      ...(holding?.start ?? []).map((member) => `  ${member} starts`),
-      ...(holding?.remove ?? []).map((member) => `  ${member} is deleted`),
-      ...(restarts?.replace ?? []).map(({ member }) => `  ${member} is replaced`),
+      ...news.map(({ pod, revision, attempt }) => `  ${pod} <- ${revision} (${attempt})`),
+      ...(holding?.start ?? []).map((pod) => `  ${pod} starts`),
+      ...(holding?.remove ?? []).map((pod) => `  ${pod} is deleted`),
+      ...(restarts?.replace ?? []).map(({ pod }) => `  ${pod} is replaced`),
       wakeAt === null ? '  look again when something changes' : `  look again in ${(wakeAt - fleet.now) / 1000}s`,
     ];
   }

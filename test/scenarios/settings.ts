@@ -86,16 +86,14 @@ export function measurementOf(kind: string, words: readonly string[], at: number
       return { kind, at, values: words.map(Number) };
     case 'answers': {
       const answers = words.map((word) => word.split('='));
-      const wrong = answers.flatMap(([member = '', status]) =>
-        status === undefined ? [] : [{ member, because: `${member} answered ${status}` }],
-      );
-      return { kind, at, asked: answers.map(([member = '']) => member), wrong };
+      const wrong = answers.flatMap(([pod = '', status]) => (status === undefined ? [] : [{ pod, message: `${pod} answered ${status}` }]));
+      return { kind, at, asked: answers.map(([pod = '']) => pod), wrong };
     }
     case 'job':
       return { kind, at, state: words[0] as 'running' | 'succeeded' | 'failed', words: words.slice(1).join(' ') };
     case 'unknown':
     case 'mistake':
-      return { kind: 'unknown', at, because: words.join(' '), mistake: kind === 'mistake' };
+      return { kind: 'unknown', at, message: words.join(' '), mistake: kind === 'mistake' };
     default:
       throw new Error(`unknown measurement: ${kind}`);
   }

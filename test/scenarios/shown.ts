@@ -16,17 +16,17 @@ export function gateLines({ gates }: Pick<Plan, 'gates'>): readonly string[] {
 /** What was recorded of each wave, by the time since the rollout began. */
 export function waveLines({ waves, startedAt }: Progress): readonly string[] {
   const since = (at: Millis) => `${(at - (startedAt ?? 0)) / 1000}s`;
-  return waves.map(({ upTo, members, openedAt, passedAt, approvedBy }) => {
+  return waves.map(({ upTo, pods, openedAt, passedAt, approvedBy }) => {
     const passed = passedAt === null ? 'not passed' : `passed at ${since(passedAt)}`;
-    return `  up to ${upTo}: ${members} members, opened at ${since(openedAt)}${approvedBy === null ? '' : ` by ${approvedBy}`}, ${passed}`;
+    return `  up to ${upTo}: ${pods} pods, opened at ${since(openedAt)}${approvedBy === null ? '' : ` by ${approvedBy}`}, ${passed}`;
   });
 }
 
 /** What may not be assigned, and since which rollout. */
 export function quarantineLines({ quarantined }: Progress): readonly string[] {
-  return quarantined.map(({ revision, rollout, because }) => `  ${revision} since rollout ${rollout}: ${because}`);
+  return quarantined.map(({ revision, rollout, message }) => `  ${revision} since rollout ${rollout}: ${message}`);
 }
 
-function some(members: readonly string[]): string {
-  return members.length === 0 ? 'nobody' : members.join(', ');
+function some(pods: readonly string[]): string {
+  return pods.length === 0 ? 'nobody' : pods.join(', ');
 }

@@ -90,7 +90,7 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
 
   fleet.checkPlan = (situation, plan, pods) => {
     checkPlan(situation, plan, pods);
-    const { progress: before, verbs, measured, policy } = situation;
+    const { progress: before, actions, measured, policy } = situation;
     const after = plan.progress;
     // A policy that lost its status has forgotten the quarantine.
     if (before === null) return aborted.clear();
@@ -100,23 +100,26 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
     promise(after.candidate === null || !aborted.has(after.candidate), 'an aborted revision does not roll out again without a retry');
     const isSameRollout = after.rollout === before.rollout;
     const opened = isSameRollout ? before.waves.length : 0;
-    const isPromoted = isSameRollout && verbs?.promote != null && (verbs.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
+    const isPromoted = isSameRollout && actions?.promote != null && (actions.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
     const newWave = after.waves[opened];
     if (policy.waves.some(({ upTo, approval }) => approval && upTo === newWave?.upTo))
-      promise(isPromoted || (isSameRollout && verbs?.approve?.wave === opened + 1), 'a wave that needs approval does not open without one');
+      promise(
+        isPromoted || (isSameRollout && actions?.approve?.wave === opened + 1),
+        'a wave that needs approval does not open without one',
+      );
 
     if (before.candidate === null) return;
-    if (verbs?.abort != null) {
+    if (actions?.abort != null) {
       promise(after.candidate === null && after.stable === before.stable, 'an abort ends the rollout at once');
       aborted.add(before.candidate);
     }
     if (!isSameRollout) return;
     const isForward = newWave !== undefined || after.outcome === 'Succeeded';
-    if (verbs?.pause != null || situation.freeze !== null || after.failed !== null) {
+    if (actions?.pause != null || situation.freeze !== null || after.failed !== null) {
       // A renewal may replace a pod that has the candidate. Its successor gets the candidate, too.
-      const { places = 0, replace = [] } = plan.restarts ?? {};
+      const { slots = 0, replace = [] } = plan.restarts ?? {};
       const successors = replace.filter(({ uid }) => fleet.files.get(uid)?.revision === before.candidate).length;
-      promise(!isForward && places <= successors, 'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)');
+      promise(!isForward && slots <= successors, 'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)');
     }
     const isMeasured = measured?.rollout === before.rollout && measured.wave === before.wave && measured.since === before.bakeStartedAt;
     if (isForward && opened > 0)

@@ -37,7 +37,7 @@ export const POLICY = 'web';
 export const SOURCE = 'web';
 export const STABLE = 'web-stable';
 
-export function openApi(): Api {
+export function createApi(): Api {
   const tables: Api['tables'] = {
     policies: new Map(),
     reloads: new Map(),

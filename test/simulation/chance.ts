@@ -3,7 +3,7 @@ import { TEMPERS } from './content.ts';
 import { due, nextDue, operatorsOf } from './due.ts';
 import { FINDINGS } from './gates.ts';
 import type { Random } from './random.ts';
-import type { World } from './world.ts';
+import type { Context } from './world.ts';
 
 const MAX_PODS = 9;
 
@@ -14,7 +14,7 @@ export type Luck = {
   readonly outside: readonly Line[];
   readonly settings: readonly Setting[];
 };
-type Line = (world: World, random: Random) => string;
+type Line = (context: Context, random: Random) => string;
 type Setting = (random: Random) => string;
 
 /** Shares of happenings that come from outside: quiet stories get far, wild ones into corners. */
@@ -34,94 +34,94 @@ export function beginning({ random, settings }: Luck): readonly string[] {
 }
 
 /** What happens next. Most of it goes on by itself; now and then, by `unrest`, the outside has a say. */
-export function nextLine(world: World, luck: Luck): string {
+export function nextLine(context: Context, luck: Luck): string {
   const { random, unrest } = luck;
   if (random.chance(0.003)) return 'rest';
-  if (random.chance(unrest)) return outside(world, luck);
-  const lines = due(world);
+  if (random.chance(unrest)) return outside(context, luck);
+  const lines = due(context);
   // Where all wait for the clock, it goes on to what comes next, unless somebody turns up first.
   if (lines.length === 0) {
-    const next = nextDue(world);
-    return next === null || random.chance(0.2) ? outside(world, luck) : `tick ${next - world.time.now()}`;
+    const next = nextDue(context);
+    return next === null || random.chance(0.2) ? outside(context, luck) : `tick ${next - context.time.now()}`;
   }
   return random.chance(0.05) ? `tick ${random.pick([1, 50, 400, 400, 1_000, 6_000])}` : random.pick(lines);
 }
 
-function outside(world: World, { random, outside: lines, settings }: Luck): string {
+function outside(context: Context, { random, outside: lines, settings }: Luck): string {
   if (random.chance(0.1)) return `policy ${random.pick(settings)(random)}`;
-  return random.pick(lines)(world, random);
+  return random.pick(lines)(context, random);
 }
 
 const edit: Line = (_, random) => `edit ${random.pick(['good', 'good', ...TEMPERS])}-${random.below(12)}`;
-const podOf = (world: World, random: Random) => (world.pods.size > 0 ? random.pick([...world.pods.keys()]) : 'pod-1');
-const operatorOf = (world: World, random: Random) => random.pick([...operatorsOf(world), ['leader'] as const])[0];
+const podOf = (context: Context, random: Random) => (context.pods.size > 0 ? random.pick([...context.pods.keys()]) : 'pod-1');
+const operatorOf = (context: Context, random: Random) => random.pick([...operatorsOf(context), ['leader'] as const])[0];
 /** Most often it is the present rollout's. */
-const reloadOf = (world: World, random: Random) =>
-  random.chance(0.8) || world.api.tables.reloads.size === 0 ? 'present' : random.pick([...world.api.tables.reloads.keys()]);
+const reloadOf = (context: Context, random: Random) =>
+  random.chance(0.8) || context.api.tables.reloads.size === 0 ? 'present' : random.pick([...context.api.tables.reloads.keys()]);
 
 const ALWAYS: readonly Line[] = [
   edit,
   edit,
   edit,
-  (world, random) => `answer ${operatorOf(world, random)} ${random.pick(['outage', 'lost', 'ok'])}`,
-  (world, random) => `pass ${operatorOf(world, random)}`,
+  (context, random) => `answer ${operatorOf(context, random)} ${random.pick(['outage', 'lost', 'ok'])}`,
+  (context, random) => `pass ${operatorOf(context, random)}`,
   () => 'policy paused=no',
   () => 'source readable',
 ];
 
 /** Each group is in a story or not. */
 const SOMETIMES: readonly (readonly Line[])[] = [
-  [() => 'touch source', () => 'touch policy', (world, random) => random.pick(['delete', 'source unreadable', edit(world, random)])],
+  [() => 'touch source', () => 'touch policy', (context, random) => random.pick(['delete', 'source unreadable', edit(context, random)])],
   [() => 'policy paused=yes', () => 'policy paused=no'],
   // Pods.
   [
     (_, random) => `join pod-${1 + random.below(MAX_PODS)}${random.chance(0.1) ? ' unmanaged' : ''}`,
-    (world, random) => `${random.pick(['leave', 'terminate'])} ${podOf(world, random)}`,
+    (context, random) => `${random.pick(['leave', 'terminate'])} ${podOf(context, random)}`,
   ],
-  [(world, random) => `${random.pick(['unready', 'exit'])} ${podOf(world, random)}`],
+  [(context, random) => `${random.pick(['unready', 'exit'])} ${podOf(context, random)}`],
   [() => 'unready all'],
   [(_, random) => (random.chance(0.3) ? 'roll' : 'tick 6000')],
   // Sidecars and streams.
   [
-    (world, random) => `kill ${podOf(world, random)} now`,
-    (world, random) => `kill ${podOf(world, random)} after-work`,
-    (world, random) => `kill ${podOf(world, random)} after-record`,
+    (context, random) => `kill ${podOf(context, random)} now`,
+    (context, random) => `kill ${podOf(context, random)} after-work`,
+    (context, random) => `kill ${podOf(context, random)} after-record`,
   ],
-  [(world, random) => `break ${podOf(world, random)}`, (world, random) => `hear ${podOf(world, random)} last`],
-  [(world, random) => `${random.pick(['stop', 'continue'])} ${podOf(world, random)}`],
-  [(world, random) => `replay ${podOf(world, random)} ${1 + random.below(4)}`],
+  [(context, random) => `break ${podOf(context, random)}`, (context, random) => `hear ${podOf(context, random)} last`],
+  [(context, random) => `${random.pick(['stop', 'continue'])} ${podOf(context, random)}`],
+  [(context, random) => `replay ${podOf(context, random)} ${1 + random.below(4)}`],
   // Operators and their watches.
   [
     (_, random) => random.pick(['crash leader', 'elect']),
     (_, random) => random.pick(['elect', 'elect stale', 'crash old', 'notice']),
-    (world, random) => `dial ${podOf(world, random)} old`,
+    (context, random) => `dial ${podOf(context, random)} old`,
   ],
   [() => 'elect anew'],
-  [(world, random) => `show ${operatorOf(world, random)} ${random.pick(TABLES)} ${random.pick(['again', 'anew', 'all'])}`],
+  [(context, random) => `show ${operatorOf(context, random)} ${random.pick(TABLES)} ${random.pick(['again', 'anew', 'all'])}`],
   [(_, random) => `clock ${random.pick([500, 5_000, 60_000, -500, -5_000, -60_000])}`],
-  [(world, random) => (random.chance(0.3) ? 'tick 3600000' : `collect ${operatorOf(world, random)}`)],
+  [(context, random) => (random.chance(0.3) ? 'tick 3600000' : `collect ${operatorOf(context, random)}`)],
   // Persons.
   [
-    (world, random) => `say ${reloadOf(world, random)} ${random.pick(['abort', 'pause', '-pause', '-pause', 'pause=lunch', '-abort'])}`,
-    (world, random) =>
-      `say ${reloadOf(world, random)} ${random.pick(['promote', 'promote=1', 'promote=2', 'promote=3', '-promote', 'promote=16'])}`,
-    (world, random) =>
-      `say ${reloadOf(world, random)} ${random.pick(['pause promote', 'abort promote', 'pause approve=2', 'promote approve=2', '-pause promote=2'])}`,
+    (context, random) => `say ${reloadOf(context, random)} ${random.pick(['abort', 'pause', '-pause', '-pause', 'pause=lunch', '-abort'])}`,
+    (context, random) =>
+      `say ${reloadOf(context, random)} ${random.pick(['promote', 'promote=1', 'promote=2', 'promote=3', '-promote', 'promote=16'])}`,
+    (context, random) =>
+      `say ${reloadOf(context, random)} ${random.pick(['pause promote', 'abort promote', 'pause approve=2', 'promote approve=2', '-pause promote=2'])}`,
   ],
   [
-    (world, random) => `say ${reloadOf(world, random)} approve=${1 + random.below(4)}`,
-    (world, random) => `say ${reloadOf(world, random)} approve=${1 + random.below(4)}`,
+    (context, random) => `say ${reloadOf(context, random)} approve=${1 + random.below(4)}`,
+    (context, random) => `say ${reloadOf(context, random)} approve=${1 + random.below(4)}`,
   ],
-  [(world, random) => `say ${reloadOf(world, random)} retry=${random.pick(['mended', 'again', 'please'])}`],
-  [(_, random) => `wish web-undo-${random.below(40)} ${random.pick(['good', 'good', 'bad', 'poison'])}-${random.below(12)}`],
-  [(world, random) => `unwish ${reloadOf(world, random)}`],
+  [(context, random) => `say ${reloadOf(context, random)} retry=${random.pick(['mended', 'again', 'please'])}`],
+  [(_, random) => `request web-undo-${random.below(40)} ${random.pick(['good', 'good', 'bad', 'poison'])}-${random.below(12)}`],
+  [(context, random) => `unwish ${reloadOf(context, random)}`],
   [(_, random) => `${random.pick(['freeze', 'thaw', 'thaw'])} ${random.pick(['shop', 'fleet-reload-system'])}`],
   [(_, random) => random.pick(['forget', 'create', 'create'])],
   [() => 'wipe'],
   [(_, random) => `rival ${random.pick(['there', 'gone', 'gone'])}`],
   [
-    (world, random) => `measure ${operatorOf(world, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
-    (world, random) => `measure ${operatorOf(world, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
+    (context, random) => `measure ${operatorOf(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
+    (context, random) => `measure ${operatorOf(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
     (_, random) => `policy ${GATES(random)}`,
   ],
 ];

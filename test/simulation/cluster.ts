@@ -1,16 +1,16 @@
 import { put, SYSTEM, NAMESPACE } from './api.ts';
 import { isAsTold, isReady, kubePod } from './pod.ts';
-import type { World } from './world.ts';
+import type { Context } from './world.ts';
 
 /** What is there from the beginning. */
-export function tellCluster({ api }: World): void {
+export function tellCluster({ api }: Context): void {
   for (const namespace of [NAMESPACE, SYSTEM]) put(api, 'namespaces', namespace, { annotations: {} });
   for (const node of ['node-1', 'node-2', 'node-3'])
     put(api, 'nodes', node, { 'topology.kubernetes.io/zone': node === 'node-3' ? 'b' : 'a' });
 }
 
 /** The kubelets and the controllers tell the API server how things are by now. */
-export function tellPods({ api, pods, wall }: World): void {
+export function tellPods({ api, pods, wall }: Context): void {
   const { tables } = api;
   for (const { uid, name } of tables.pods.values()) if (pods.get(name)?.uid !== uid) put(api, 'pods', uid, null);
   for (const { app } of pods.values()) {

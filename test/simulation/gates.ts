@@ -4,7 +4,7 @@ import { type Gates, keepMeasuring } from '../../operator/gates/measuring.ts';
 import type { Measure } from '../../operator/plan/situation.ts';
 import type { Operator } from './operator.ts';
 import { logOf } from './operator-context.ts';
-import type { World } from './world.ts';
+import type { Context } from './world.ts';
 
 /** A measurement under way: the story says what it finds, and when. */
 export type Asking = {
@@ -17,14 +17,14 @@ export type Asking = {
 const EVERY_MS = 5_000;
 
 /** The real rounds, over measurements that the story ends. */
-export function gatesOf(world: World, self: () => Operator): Gates {
+export function gatesOf(context: Context, self: () => Operator): Gates {
   return keepMeasuring({
     gatesOf: (spec) => all(spec, self),
     onNews: () => {
       self().isTouched = true;
     },
-    clock: { now: world.wall, after: world.time.after, every: world.time.after },
-    log: logOf(world, self),
+    clock: { now: context.wall, after: context.time.after, every: context.time.after },
+    log: logOf(context, self),
   });
 }
 
@@ -67,7 +67,7 @@ export const FINDINGS = ['holds', 'fails', 'nothing', 'unknown', 'mistake', 'run
 
 export function end({ kind, measure, end: tell }: Asking, finding: Finding): void {
   if (finding === 'unknown' || finding === 'mistake')
-    return tell({ kind: 'unknown', because: 'nobody answers', mistake: finding === 'mistake' });
+    return tell({ kind: 'unknown', message: 'nobody answers', mistake: finding === 'mistake' });
   switch (kind) {
     case 'metrics':
       return tell({ kind: 'values', values: finding === 'nothing' ? [] : [finding === 'fails' ? 2 : 0] });
@@ -75,7 +75,7 @@ export function end({ kind, measure, end: tell }: Asking, finding: Finding): voi
       return tell({
         kind: 'answers',
         asked: finding === 'nothing' ? [] : measure.canary,
-        wrong: finding === 'fails' ? measure.canary.map((member) => ({ member, because: `${member} says no` })) : [],
+        wrong: finding === 'fails' ? measure.canary.map((pod) => ({ pod, message: `${pod} says no` })) : [],
       });
     case 'job':
       return tell({

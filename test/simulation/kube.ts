@@ -2,27 +2,27 @@ import { isDeepStrictEqual } from 'node:util';
 import { Reload } from '../../crds/reload.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import type { World as OperatorWorld } from '../../operator/runtime/context.ts';
+import type { Context as OperatorContext } from '../../operator/runtime/context.ts';
 import { type ConfigMap, metadataIn, NAMESPACE, put } from './api.ts';
 import type { Answer, Operator } from './operator.ts';
-import type { World } from './world.ts';
+import type { Context } from './world.ts';
 
-type Kube = OperatorWorld['kube'];
+type Kube = OperatorContext['kube'];
 
 /** The API server, as one operator speaks to it: what is read comes at once; how a write ends, the story says. */
-export function kubeOf(world: World, self: () => Operator): Kube {
-  const { api } = world;
+export function kubeOf(context: Context, self: () => Operator): Kube {
+  const { api } = context;
   return {
     server: '',
     namespace: NAMESPACE,
     get: async <T>(path: string) => {
       const { plural, name } = placeOf(path);
-      answered(world, `GET ${path}`);
-      return (tableOf(world, plural).get(name ?? '') ?? null) as T | null;
+      answered(context, `GET ${path}`);
+      return (tableOf(context, plural).get(name ?? '') ?? null) as T | null;
     },
     list: async <T>(path: string) => {
       const { plural } = placeOf(path);
-      answered(world, `LIST ${path}`);
+      answered(context, `LIST ${path}`);
       // Only revisions are listed, by their label; and pods, for what they mount, which is nothing here.
       const items =
         plural === 'configmaps'
@@ -32,27 +32,27 @@ export function kubeOf(world: World, self: () => Operator): Kube {
     },
     create: async <T>(path: string, body: object) => {
       const { plural } = placeOf(path);
-      world.promises.speaks(self(), body, plural);
+      context.promises.speaks(self(), body, plural);
       if (plural === 'events') return body as T;
-      return (await ask(self(), `create ${plural}`, () => create(world, self(), plural, copyOf(body)))) as T;
+      return (await ask(self(), `create ${plural}`, () => create(context, self(), plural, copyOf(body)))) as T;
     },
     replace: async <T>(path: string, body: object) => {
       const { plural } = placeOf(path);
-      world.promises.speaks(self(), body, plural);
-      return (await ask(self(), `replace ${plural}`, () => replace(world, copyOf(body)))) as T;
+      context.promises.speaks(self(), body, plural);
+      return (await ask(self(), `replace ${plural}`, () => replace(context, copyOf(body)))) as T;
     },
     patch: async <T>(path: string, body: object) => {
       const { plural, name } = placeOf(path);
-      world.promises.speaks(self(), body, plural);
+      context.promises.speaks(self(), body, plural);
       if (plural === 'reloadpolicies')
-        return (await ask(self(), 'record', () => record(world, self(), name ?? '', copyOf(body) as readonly Operation[]))) as T;
-      return (await ask(self(), `patch ${plural}`, () => patchReload(world, self(), name ?? '', copyOf(body)))) as T;
+        return (await ask(self(), 'record', () => record(context, self(), name ?? '', copyOf(body) as readonly Operation[]))) as T;
+      return (await ask(self(), `patch ${plural}`, () => patchReload(context, self(), name ?? '', copyOf(body)))) as T;
     },
     remove: (path) => {
       const { plural, name } = placeOf(path);
       return ask(self(), `remove ${plural}`, () => {
-        if (!tableOf(world, plural).has(name ?? '')) return false;
-        world.promises.removes(self(), plural, name ?? '');
+        if (!tableOf(context, plural).has(name ?? '')) return false;
+        context.promises.removes(self(), plural, name ?? '');
         put(api, plural === 'reloads' ? 'reloads' : 'configmaps', name ?? '', null);
         return true;
       });
@@ -78,16 +78,16 @@ export function ask<T>(operator: Operator, what: string, run: () => T): Promise<
   });
 }
 
-function create(world: World, operator: Operator, plural: string, body: object): object {
-  const { api } = world;
+function create(context: Context, operator: Operator, plural: string, body: object): object {
+  const { api } = context;
   const { metadata } = body as { metadata: { name: string } };
   const { name } = metadata;
-  if (tableOf(world, plural).has(name)) throw refused(`${plural} ${name} exists`, 409, 'AlreadyExists');
-  const made = { ...body, metadata: { ...metadata, namespace: NAMESPACE, ...metadataIn(api, world.wall()) } };
+  if (tableOf(context, plural).has(name)) throw refused(`${plural} ${name} exists`, 409, 'AlreadyExists');
+  const made = { ...body, metadata: { ...metadata, namespace: NAMESPACE, ...metadataIn(api, context.wall()) } };
   if (plural === 'reloads') {
     const reload = Reload.parse(made);
     put(api, 'reloads', name, reload);
-    world.promises.created(operator, reload);
+    context.promises.created(operator, reload);
   } else put(api, 'configmaps', name, made as unknown as ConfigMap);
   return made;
 }
@@ -95,8 +95,8 @@ function create(world: World, operator: Operator, plural: string, body: object):
 type Operation = { readonly op: 'test' | 'add'; readonly path: string; readonly value?: unknown };
 
 /** A JSON patch of a policy's status: what it tests has to be so, and what the CRD does not allow is refused. */
-function record(world: World, operator: Operator, name: string, operations: readonly Operation[]): object {
-  const { api } = world;
+function record(context: Context, operator: Operator, name: string, operations: readonly Operation[]): object {
+  const { api } = context;
   const before = api.tables.policies.get(name);
   if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
   const valueAt = (path: string) =>
@@ -110,14 +110,14 @@ function record(world: World, operator: Operator, name: string, operations: read
   const status = operations.find(({ op }) => op === 'add')?.value;
   const written = ReloadPolicy.parse({ ...before, metadata: { ...before.metadata, resourceVersion: String(++api.version) }, status });
   put(api, 'policies', name, written);
-  world.promises.recorded(operator, before, written);
+  context.promises.recorded(operator, before, written);
   operator.wrote = written;
   operator.observed = { ...operator.observed, policy: written };
   return written;
 }
 
 /** PUT of a ConfigMap: a compare-and-swap. */
-function replace({ api }: World, body: object): object {
+function replace({ api }: Context, body: object): object {
   const { metadata } = body as { metadata: { name: string; resourceVersion: string } };
   const before = api.tables.configmaps.get(metadata.name);
   if (before === undefined) throw refused(`${metadata.name} is not there`, 404, 'NotFound');
@@ -129,8 +129,8 @@ function replace({ api }: World, body: object): object {
   return written;
 }
 
-function patchReload(world: World, operator: Operator, name: string, body: object): object {
-  const { api } = world;
+function patchReload(context: Context, operator: Operator, name: string, body: object): object {
+  const { api } = context;
   const before = api.tables.reloads.get(name);
   if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
   const { status } = body as { status: object };
@@ -138,7 +138,7 @@ function patchReload(world: World, operator: Operator, name: string, body: objec
   // A merge patch: what it does not name stays.
   const after = Reload.parse({ ...before, metadata, status: { ...before.status, ...status } });
   put(api, 'reloads', name, after);
-  world.promises.answered(operator, before, after);
+  context.promises.answered(operator, before, after);
   return after;
 }
 
@@ -148,7 +148,7 @@ function placeOf(path: string): { readonly plural: string; readonly name: string
   return { plural, name, subresource };
 }
 
-function tableOf({ api }: World, plural: string): ReadonlyMap<string, object> {
+function tableOf({ api }: Context, plural: string): ReadonlyMap<string, object> {
   switch (plural) {
     case 'configmaps':
       return api.tables.configmaps;
@@ -160,12 +160,12 @@ function tableOf({ api }: World, plural: string): ReadonlyMap<string, object> {
   return new Map();
 }
 
-function answered({ api }: World, what: string): void {
+function answered({ api }: Context, what: string): void {
   if (!api.readable) throw new KubeError(`${what}: no answer`, { status: null, reason: 'NoAnswer' });
 }
 
-function refused(because: string, status: number, reason: string): KubeError {
-  return new KubeError(because, { status, reason });
+function refused(message: string, status: number, reason: string): KubeError {
+  return new KubeError(message, { status, reason });
 }
 
 function copyOf(body: object): object {

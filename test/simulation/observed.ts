@@ -4,7 +4,7 @@ import type { Pod as KubePod } from '../../lib/kube/pods.ts';
 import type { Report } from '../../operator/link/report.ts';
 import type { Measured } from '../../operator/plan/situation.ts';
 
-/** What a pass looked at, taken as it looked. */
+/** What a reconcile looked at, taken as it looked. */
 export type Observed = {
   readonly policy: ReloadPolicy | null;
   /** Of the selector. */

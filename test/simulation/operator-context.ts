@@ -3,28 +3,28 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Report } from '../../operator/link/report.ts';
 import { freezeIn, freezeOf } from '../../lib/policy/windows.ts';
-import { openRecall } from '../../operator/runtime/leader-cache.ts';
-import { openPlaces } from '../../operator/webhook/slots/slots.ts';
+import { createLeaderCache } from '../../operator/runtime/leader-cache.ts';
+import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../operator/observe/rights.ts';
 import { sourceReader, type SourceReader } from '../../lib/sources/read.ts';
-import { openRevisions } from '../../lib/sources/revisions.ts';
-import { openStables } from '../../lib/sources/stable.ts';
-import type { World as OperatorWorld } from '../../operator/runtime/context.ts';
+import { createRevisions } from '../../lib/sources/revisions.ts';
+import { createStables } from '../../lib/sources/stable.ts';
+import type { Context as OperatorContext } from '../../operator/runtime/context.ts';
 import { POLICY, SYSTEM } from './api.ts';
 import { DIGEST_KEY, textOfBytes } from './content.ts';
 import { ask, kubeOf } from './kube.ts';
 import type { Operator } from './operator.ts';
-import type { World } from './world.ts';
+import type { Context } from './world.ts';
 
 export const RAISE = 'raise the Lease';
 
-/** All that a pass may touch, made of the little that there is. */
-export function worldOf(
-  world: World,
+/** All that a reconcile may touch, made of the little that there is. */
+export function contextOf(
+  context: Context,
   self: () => Operator,
   gates: Gates,
-): OperatorWorld & { readonly sources: Pick<SourceReader, 'forget'> } {
-  const kube = kubeOf(world, self);
+): OperatorContext & { readonly sources: Pick<SourceReader, 'forget'> } {
+  const kube = kubeOf(context, self);
   const versionOf = (kind: string, _: string, name: string) =>
     kind === 'ConfigMap' ? (self().watches.configmaps.known.get(name)?.metadata.resourceVersion ?? null) : null;
   const freezes = { get: (name: string) => freezeIn(self().watches.namespaces.known.get(name)?.annotations) };
@@ -38,7 +38,7 @@ export function worldOf(
     templatesOf: () => [],
     isLabelled: () => false,
     discovery: { sourcesFor: async () => [] },
-    places: openPlaces({ now: world.wall }),
+    slots: createSlots({ now: context.wall }),
     namespace: SYSTEM,
     rights: ALL_RIGHTS,
     sees: SEES_ALL,
@@ -58,7 +58,7 @@ export function worldOf(
     pods: {
       get: (key) => [...self().watches.pods.known.values()].find(({ name }) => name === key.split('/')[1]),
       list: () => {
-        look(world, self(), freezes.get);
+        look(context, self(), freezes.get);
         return [...self().watches.pods.known.values()];
       },
     },
@@ -79,7 +79,7 @@ export function worldOf(
     link: {
       report: (uid) => self().roster.report(uid),
       assign: (uid, assignment, bytes) => {
-        world.promises.assigns(self(), assignment);
+        context.promises.assigns(self(), assignment);
         self().isPublishing = true;
         self().roster.assign(uid, assignment, bytes);
         self().isPublishing = false;
@@ -92,22 +92,22 @@ export function worldOf(
         const reading = await reader.read(namespace, sources);
         const text = reading.kind === 'present' ? textOfBytes(reading.revision.sources[0]?.files[0]?.bytes) : null;
         self().observed = { ...self().observed, text, isGone: reading.kind === 'held' };
-        world.promises.reads(self(), text);
+        context.promises.reads(self(), text);
         return reading;
       },
     },
     revisions: {
-      ...openRevisions(kube, DIGEST_KEY, (kind, namespace, name) => versionOf(kind, namespace, name) !== null, world.wall),
-      ...openStables(kube, DIGEST_KEY, versionOf),
+      ...createRevisions(kube, DIGEST_KEY, (kind, namespace, name) => versionOf(kind, namespace, name) !== null, context.wall),
+      ...createStables(kube, DIGEST_KEY, versionOf),
     },
-    recall: openRecall(),
+    cache: createLeaderCache(),
     receivers: [],
     traces: { add() {} },
     publishCa: async () => {},
-    metrics: { stands() {}, rolledOut() {}, heard() {} } as unknown as OperatorWorld['metrics'],
-    log: logOf(world, self) as unknown as OperatorWorld['log'],
-    now: world.wall,
-    // A pass that yields by the clock of this machine would make another story of the same seed.
+    metrics: { stands() {}, rolledOut() {}, heard() {} } as unknown as OperatorContext['metrics'],
+    log: logOf(context, self) as unknown as OperatorContext['log'],
+    now: context.wall,
+    // A reconcile that yields by the clock of this machine would make another story of the same seed.
     turns: () => async () => {},
     get lead() {
       return {
@@ -125,21 +125,21 @@ export function worldOf(
     const operator = self();
     if (seen < operator.epoch) return;
     operator.epoch = await ask(operator, RAISE, () => {
-      if (world.leader !== operator) throw new KubeError('the Lease is held by another', { status: 409, reason: 'Conflict' });
-      world.transitions = Math.max(world.transitions, seen) + 1;
-      return world.transitions;
+      if (context.leader !== operator) throw new KubeError('the Lease is held by another', { status: 409, reason: 'Conflict' });
+      context.transitions = Math.max(context.transitions, seen) + 1;
+      return context.transitions;
     });
     operator.roster.lead(operator.epoch);
   }
 }
 
 /** All that it says goes into a log that people read. */
-export function logOf(world: World, self: () => Operator): Log {
-  const say = (fields: object, message: string) => world.promises.speaks(self(), { ...fields, message }, 'log');
+export function logOf(context: Context, self: () => Operator): Log {
+  const say = (fields: object, message: string) => context.promises.speaks(self(), { ...fields, message }, 'log');
   return { debug: say, info: say, warn: say, error: say };
 }
 
-/** The pass takes the newer one of what the watch says and what it wrote. */
+/** The reconcile takes the newer one of what the watch says and what it wrote. */
 function newest({ watches, wrote }: Operator): NonNullable<Operator['wrote']> | null {
   const known = watches.policies.known.get(POLICY);
   if (known === undefined || wrote === null || wrote.metadata.uid !== known.metadata.uid) return known ?? null;
@@ -147,7 +147,7 @@ function newest({ watches, wrote }: Operator): NonNullable<Operator['wrote']> | 
 }
 
 /** Taken together with the pods: between these looks nothing happens. */
-function look(world: World, operator: Operator, frozenBy: (name: string) => string | null): void {
+function look(context: Context, operator: Operator, frozenBy: (name: string) => string | null): void {
   const { watches, roster, observed } = operator;
   const selected = [...watches.pods.known.values()];
   const pods = selected.filter(({ terminating }) => !terminating);
@@ -158,7 +158,7 @@ function look(world: World, operator: Operator, frozenBy: (name: string) => stri
     reports: new Map(pods.flatMap(({ uid }) => [[uid, roster.report(uid)] as const]).filter(isReported)),
     reloads: new Map(watches.reloads.known),
     freeze: freezeOf('shop', SYSTEM, frozenBy),
-    at: world.wall(),
+    at: context.wall(),
   };
 }
 

@@ -2,7 +2,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Gates } from '../../operator/gates/measuring.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { NO_COUNTERS } from '../../operator/link/counters.ts';
-import { openRoster, type Roster } from '../../operator/link/roster.ts';
+import { createRoster, type Roster } from '../../operator/link/roster.ts';
 import { converse } from '../../operator/link/pod-stream.ts';
 import { reconcile } from '../../operator/runtime/reconcile.ts';
 import { collectRevisions } from '../../operator/report/history/collect.ts';
@@ -10,12 +10,12 @@ import { type Objects, POLICY, NAMESPACE, type Table } from './api.ts';
 import { gatesOf, type Asking } from './gates.ts';
 import { never } from './kube.ts';
 import { nothingObserved, type Observed } from './observed.ts';
-import { logOf, RAISE, worldOf } from './operator-context.ts';
+import { logOf, RAISE, contextOf } from './operator-context.ts';
 import type { Pod } from './pod.ts';
 import { sayHello } from './sidecar.ts';
 import { asWebSocket, openStream } from './stream.ts';
-import { goBack, listAgain, nextChange, openWatches, type Told, type Watches } from './watches.ts';
-import type { World } from './world.ts';
+import { goBack, listAgain, nextChange, createWatches, type Told, type Watches } from './watches.ts';
+import type { Context } from './world.ts';
 
 /** One operator process: the real pass, the real roster, the real rounds of gates. It sees what its watches have told it, and waits for answers. */
 export type Operator = {
@@ -24,7 +24,7 @@ export type Operator = {
   readonly since: number;
   readonly roster: Roster;
   readonly gates: Gates;
-  readonly world: ReturnType<typeof worldOf>;
+  readonly context: ReturnType<typeof contextOf>;
   watches: Watches;
   /** Writes under way; the story says how each ends. */
   readonly calls: Call[];
@@ -40,9 +40,9 @@ export type Operator = {
   isPassing: boolean;
   isCollecting: boolean;
   isPublishing: boolean;
-  /** What the pass under way, or the last one, looked at; the policy is the newest that it knows to be recorded. */
+  /** What the reconcile under way, or the last one, looked at; the policy is the newest that it knows to be recorded. */
   observed: Observed;
-  /** By the pass under way, or since the last one: revisions that it named, and the content that it asked of members. */
+  /** By the reconcile under way, or since the last one: revisions that it named, and the content that it asked of pods. */
   readonly stated: Set<string>;
   readonly asked: Map<string, string>;
   /** What it wrote last. */
@@ -57,22 +57,22 @@ export const KEY = `${NAMESPACE}/${POLICY}`;
 const BACKOFF_MS = 1_000;
 
 /** A process that takes the Lease: its first lists are whole and fresh. */
-export function openOperator(world: World, epoch: number): Operator {
+export function createOperator(context: Context, epoch: number): Operator {
   const touch = () => {
     operator.isTouched = true;
     // As lead.ts does it: an epoch above ours was seen, since the Lease was deleted or restored.
-    const seen = members.outrankedBy();
-    if (seen !== null && !operator.calls.some(({ what }) => what === RAISE)) operator.world.lead.raiseAbove(seen[0]).catch(touch);
+    const seen = pods.outrankedBy();
+    if (seen !== null && !operator.calls.some(({ what }) => what === RAISE)) operator.context.lead.raiseAbove(seen[0]).catch(touch);
   };
   const self = () => operator;
-  const members = openRoster({ clock: { now: world.wall }, log: logOf(world, self), onChange: touch });
-  const gates = gatesOf(world, self);
+  const pods = createRoster({ clock: { now: context.wall }, log: logOf(context, self), onChange: touch });
+  const gates = gatesOf(context, self);
   const operator: Operator = {
     epoch,
-    since: world.wall(),
-    roster: members,
+    since: context.wall(),
+    roster: pods,
     gates,
-    watches: openWatches(world.api),
+    watches: createWatches(context.api),
     calls: [],
     asking: [],
     leads: true,
@@ -83,48 +83,48 @@ export function openOperator(world: World, epoch: number): Operator {
     isPassing: false,
     isCollecting: false,
     isPublishing: false,
-    observed: nothingObserved(world.wall()),
+    observed: nothingObserved(context.wall()),
     stated: new Set(),
     asked: new Map(),
     wrote: null,
-    world: worldOf(world, self, gates),
+    context: contextOf(context, self, gates),
   };
-  members.lead(epoch);
+  pods.lead(epoch);
   return operator;
 }
 
-/** Starts a pass. It goes on with each answer of the API server. */
-export function pass(world: World, operator: Operator): void {
-  if (!isPassDue(world, operator)) return;
+/** Starts a reconcile. It goes on with each answer of the API server. */
+export function reconcileOnce(context: Context, operator: Operator): void {
+  if (!isReconcileDue(context, operator)) return;
   operator.isTouched = false;
   operator.isPassing = true;
   operator.wakeAt = null;
-  world.promises.passes(operator);
-  void reconcile(KEY, operator.world)
+  context.promises.passes(operator);
+  void reconcile(KEY, operator.context)
     .then((wakeAt) => {
-      if (wakeAt !== null) operator.wakeAt = world.time.now() + Math.max(0, wakeAt - world.wall());
+      if (wakeAt !== null) operator.wakeAt = context.time.now() + Math.max(0, wakeAt - context.wall());
     })
     .catch((error: unknown) => {
-      if (!(error instanceof KubeError)) world.failed(error);
+      if (!(error instanceof KubeError)) context.failed(error);
       operator.isTouched = true;
-      operator.notBefore = world.time.now() + BACKOFF_MS;
+      operator.notBefore = context.time.now() + BACKOFF_MS;
     })
     .finally(() => {
       operator.isPassing = false;
     });
 }
 
-export function isPassDue({ time }: World, { isPassing, isTouched, wakeAt, notBefore }: Operator): boolean {
+export function isReconcileDue({ time }: Context, { isPassing, isTouched, wakeAt, notBefore }: Operator): boolean {
   return !isPassing && time.now() >= notBefore && (isTouched || (wakeAt !== null && time.now() >= wakeAt));
 }
 
 /** Revisions that nothing names any more go, in a loop of its own. */
-export function collect(world: World, operator: Operator): void {
+export function collect(context: Context, operator: Operator): void {
   if (operator.isCollecting) return;
   operator.isCollecting = true;
-  void collectRevisions(operator.world)
+  void collectRevisions(operator.context)
     .catch((error: unknown) => {
-      if (!(error instanceof KubeError)) world.failed(error);
+      if (!(error instanceof KubeError)) context.failed(error);
     })
     .finally(() => {
       operator.isCollecting = false;
@@ -132,19 +132,19 @@ export function collect(world: World, operator: Operator): void {
 }
 
 /** A sidecar is let in: its pod must be in our own copy. */
-export function accept(world: World, operator: Operator, pod: Pod): void {
+export function accept(context: Context, operator: Operator, pod: Pod): void {
   if (!operator.watches.pods.known.has(pod.uid) || pod.sidecar === null) return;
   const stream = openStream(pod.name, operator);
   pod.stream = stream;
-  world.streams.push(stream);
+  context.streams.push(stream);
   const its = { uid: pod.uid, namespace: NAMESPACE, name: pod.name };
   operator.roster.welcome(its, (told) => {
     const session = converse({
       pod: its,
       hear: () => null,
       stream: asWebSocket(stream),
-      clock: { now: world.wall, after: world.time.after, every: never },
-      log: logOf(world, () => operator),
+      clock: { now: context.wall, after: context.time.after, every: never },
+      log: logOf(context, () => operator),
       counters: NO_COUNTERS,
       turn: async () => () => {},
       listOf: () => null,
@@ -154,16 +154,16 @@ export function accept(world: World, operator: Operator, pod: Pod): void {
     return {
       ...session,
       state: (assign, since, bytes) => {
-        world.promises.sends(operator, pod, assign);
+        context.promises.sends(operator, pod, assign);
         return session.state(assign, since, bytes);
       },
     };
   });
-  sayHello(world, pod);
+  sayHello(context, pod);
 }
 
 /** Its watch tells of the next change in that table, of all there are, lists again, or is told old ones once more. */
-export function show({ api }: World, operator: Operator, table: Table, how: string): void {
+export function show({ api }: Context, operator: Operator, table: Table, how: string): void {
   const { watches } = operator;
   if (how === 'again') return goBack(watches, table, 3);
   if (how === 'anew') return listAgain(api, watches, table).forEach((change) => hear(operator, change));
@@ -184,8 +184,8 @@ function hear(operator: Operator, { table, before, object }: Told): void {
 
 function policyTold(operator: Operator, before: ReloadPolicy | undefined, after: ReloadPolicy | null): void {
   if (before === undefined || before.metadata.uid === after?.metadata.uid) return;
-  operator.world.recall.forget(before.metadata.uid);
+  operator.context.cache.forget(before.metadata.uid);
   operator.gates.forget(before.metadata.uid);
-  operator.world.sources.forget(KEY);
+  operator.context.sources.forget(KEY);
   if (after === null) for (const { uid } of operator.watches.pods.known.values()) operator.roster.forget(uid);
 }

@@ -1,6 +1,6 @@
 import { attempts } from './promises/attempts.ts';
 import { hooked } from './promises/hooks.ts';
-import { roomAndReach } from './promises/i01-budget-and-reach.ts';
+import { budgetAndReach } from './promises/i01-budget-and-reach.ts';
 import { recordedFirst } from './promises/i02-recorded-first.ts';
 import { epochsRise } from './promises/i03-epochs-rise.ts';
 import { filesAreWhole } from './promises/i04-files-are-whole.ts';
@@ -14,22 +14,22 @@ import { oneEffect } from './promises/i11-one-effect.ts';
 import { appsRunOn } from './promises/i12-apps-run-on.ts';
 import { claimsAreProved } from './promises/i13-claims-are-proved.ts';
 import { rolloutsEnd } from './promises/i14-rollouts-end.ts';
-import { openJudge } from './promises/judge.ts';
+import { createJudge } from './promises/judge.ts';
 import { quarantineLasts } from './promises/quarantine.ts';
 import { rolloutsAreCounted } from './promises/rollouts.ts';
-import { verbsAreHeardOnce } from './promises/actions.ts';
-import { wishesAreAnswered } from './promises/requests.ts';
-import type { World } from './world.ts';
+import { actionsAreAcknowledgedOnce } from './promises/actions.ts';
+import { requestsAreAnswered } from './promises/requests.ts';
+import type { Context } from './world.ts';
 
 /** Told of everything as it happens; each says when it is broken. The numbers are those of docs/promises.md. */
-export type Promises = ReturnType<typeof openPromises>;
+export type Promises = ReturnType<typeof createPromises>;
 
-export function openPromises(world: () => World) {
-  const judge = openJudge(world);
+export function createPromises(context: () => Context) {
+  const judge = createJudge(context);
   return {
     heardBy: judge.heardBy,
     ...hooked([
-      roomAndReach(judge),
+      budgetAndReach(judge),
       recordedFirst(judge),
       epochsRise(judge),
       filesAreWhole(judge),
@@ -46,8 +46,8 @@ export function openPromises(world: () => World) {
       rolloutsAreCounted(judge),
       attempts(judge),
       quarantineLasts(judge),
-      verbsAreHeardOnce(judge),
-      wishesAreAnswered(judge),
+      actionsAreAcknowledgedOnce(judge),
+      requestsAreAnswered(judge),
     ]),
   };
 }

@@ -68,22 +68,22 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   /** Templates that got no test because older pods were not Ready. Only actions lead there: a promotion, or a retry during a release. */
   const untested = new Set<string | null>();
   fleet.check = () => {
-    const { pods, workload, serving, verbs, progress } = fleet;
-    if (verbs?.promote != null) promoted.add(fleet.contents.get(progress?.candidate ?? '')?.text);
-    for (const { spec, state, because } of progress?.releases ?? [])
-      if (reached !== null && state === 'Passed' && because?.startsWith('some older pods')) untested.add(spec);
+    const { pods, workload, serving, actions, progress } = fleet;
+    if (actions?.promote != null) promoted.add(fleet.contents.get(progress?.candidate ?? '')?.text);
+    for (const { spec, state, message } of progress?.releases ?? [])
+      if (reached !== null && state === 'Passed' && message?.startsWith('some older pods')) untested.add(spec);
     const started = pods.filter((pod) => pod.isHeld !== true && !pod.terminating);
-    const most = (what: string) => {
+    const max = (what: string) => {
       const its = started.filter(
         (pod) => fleet.textOf(pod).startsWith(what) && !promoted.has(fleet.textOf(pod)) && !untested.has(pod.templateHash),
       );
       return Math.max(0, ...[...Map.groupBy(its, ({ templateHash }) => templateHash).values()].map(({ length }) => length));
     };
     // The first pod may have a broken node, so that another one tries.
-    promise(most('bad') <= 2, `${most('bad')} pods of a version have config on which none gets Ready`);
+    promise(max('bad') <= 2, `${max('bad')} pods of a version have config on which none gets Ready`);
     // After a retry, no pod gets Ready on that config. Then another one tries, too.
     const isRetried = progress?.startedBy?.kind === 'Retry';
-    promise(most('sick') <= (isRetried ? 2 : 1), `${most('sick')} pods of a version have config on which none stays Ready`);
+    promise(max('sick') <= (isRetried ? 2 : 1), `${max('sick')} pods of a version have config on which none stays Ready`);
     const sick = started.find((pod) => pod.readySince !== undefined && fleet.textOf(pod).startsWith('sick'));
     if (sick !== undefined) fleet.app.poison = fleet.textOf(sick);
     if (!isDisturbed) promise(serving.length >= workload.wanted - 1, `${serving.length} of ${workload.wanted} serve`);
@@ -144,6 +144,6 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   fleet.text = 'good at last';
   fleet.release('last');
   const isOut = () => fleet.pods.length === fleet.workload.wanted && fleet.pods.every((pod) => fleet.textOf(pod) === 'good at last');
-  promise(await fleet.runs(300, isOut), `a good release ends: ${fleet.because}`);
+  promise(await fleet.runs(300, isOut), `a good release ends: ${fleet.message}`);
   promise(!fleet.pods.some(({ isHeld }) => isHeld), 'nobody waits');
 }

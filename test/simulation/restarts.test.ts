@@ -131,8 +131,8 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
       (secret) => secret,
     );
     if (!isDisturbed) {
-      const most = Math.max(0, ...Object.values(spoilt).map((pods = []) => pods.length));
-      promise(most <= 2, 'each time a machine renews something to rubbish, this reaches one pod, and the canary of an edit');
+      const max = Math.max(0, ...Object.values(spoilt).map((pods = []) => pods.length));
+      promise(max <= 2, 'each time a machine renews something to rubbish, this reaches one pod, and the canary of an edit');
       const away = kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
       const serving = fleet.serving.length;
       promise(serving >= workload.wanted - away, `${serving} of ${workload.wanted} serve (I1)`);
@@ -147,8 +147,8 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     taken.push(...Array<number>(lost).fill(Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000));
     const away = countWithoutSuccessor(taken, fleet);
     const { wanted, owner } = fleet.workload;
-    const most = owner.startsWith('StatefulSet') ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
-    promise(away <= most || fleet.serving.length >= wanted - most, `the operator has taken ${away} Ready pods of ${wanted} away (I15)`);
+    const max = owner.startsWith('StatefulSet') ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
+    promise(away <= max || fleet.serving.length >= wanted - max, `the operator has taken ${away} Ready pods of ${wanted} away (I15)`);
   };
 
   fleet.reconcile();
@@ -196,7 +196,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
         fleet.takeOver(another(2) === 0);
         break;
       case 'leader':
-        // The last pods that the leader gave places are yet to appear.
+        // The last pods that the leader gave slots are yet to appear.
         fleet.cluster.lateMs = 1_000 * another(5);
         await fleet.runs(another(4));
         fleet.takeOver(another(2) === 0);
@@ -254,7 +254,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     // A known gap: `pin` does nothing while the sources have a revision in quarantine. A pod without a pin that is Ready on an aborted edit stays on it.
     const { stable = null, quarantined = [] } = fleet.progress ?? {};
     const isQuarantined = quarantined.some(({ revision }) => fleet.contents.get(revision)?.text === fleet.text);
-    const arePinned = fleet.pods.every(({ place }) => place !== undefined);
+    const arePinned = fleet.pods.every(({ slot }) => slot !== undefined);
     if (actions !== null && !arePinned && isQuarantined && stable !== null) fleet.source = { kind: 'present', revision: stable };
     return arePinned;
   });
@@ -265,14 +265,14 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   const { progress } = fleet;
   promise(
     progress !== null && progress.candidate === null && (progress.rollout === 0 || progress.outcome !== null),
-    `every rollout ends (I14): ${fleet.because}`,
+    `every rollout ends (I14): ${fleet.message}`,
   );
   const stable = fleet.contents.get(progress?.stable ?? '')?.text ?? '';
   promise(fleet.with(stable) === fleet.workload.wanted, `all are on stable (I5): ${fleet.pods.map((pod) => fleet.textOf(pod)).join(', ')}`);
   promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
   promise(
     fleet.pods.every(({ uid }) => fleet.startedWith.get(uid) === fleet.secret),
-    `all started with what was renewed last: ${fleet.because}`,
+    `all started with what was renewed last: ${fleet.message}`,
   );
   const replaced = fleet.told.length;
   fleet.takeOver();
@@ -282,7 +282,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   actions?.calmDown('pass');
   fleet.text = 'good at last';
   await fleet.runs(900, () => fleet.progress?.outcome !== null && fleet.with(fleet.text) === fleet.workload.wanted);
-  promise(fleet.with(fleet.text) === fleet.workload.wanted, `in a calm fleet a good edit reaches all: ${fleet.because}`);
+  promise(fleet.with(fleet.text) === fleet.workload.wanted, `in a calm fleet a good edit reaches all: ${fleet.message}`);
 }
 
 /** How many of the pods that were taken away at these times have no Ready successor yet. */

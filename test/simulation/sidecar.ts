@@ -11,9 +11,9 @@ import { resume } from '../../sidecar/decide/resume.ts';
 import type { Result, Work } from '../../sidecar/state/work.ts';
 import { boots, type Pod, startApp, type tell } from './pod.ts';
 import { move, resultOf } from './work.ts';
-import type { World } from './world.ts';
+import type { Context } from './world.ts';
 
-/** The real member and its driver, over a disk and an app that are a few fields. Work ends when the story says so. */
+/** The real pod and its driver, over a disk and an app that are a few fields. Work ends when the story says so. */
 export type Sidecar = {
   readonly startedAt: number;
   driver: Driver;
@@ -22,18 +22,18 @@ export type Sidecar = {
   fate: 'lives' | 'dies after record' | 'dead';
 };
 
-export const BOOT_PATIENCE_MS = 3_000;
+export const BOOT_TIMEOUT_MS = 3_000;
 
-export function startSidecar(world: World, pod: Pod): void {
-  const now = world.time.now();
-  const journal = recover(world, pod);
+export function startSidecar(context: Context, pod: Pod): void {
+  const now = context.time.now();
+  const journal = recover(context, pod);
   const sidecar: Sidecar = { startedAt: now, driver: UNBORN, inFlight: null, fate: 'lives' };
   pod.sidecar = sidecar;
   sidecar.driver = drive(resume(journal, now), {
-    now: world.time.now,
+    now: context.time.now,
     write: (kept) => {
       if (sidecar.fate === 'dead') return;
-      world.promises.wrote(pod, kept);
+      context.promises.wrote(pod, kept);
       pod.disk.journal = JSON.stringify(kept);
       if (sidecar.fate === 'dies after record') sidecar.fate = 'dead';
     },
@@ -41,7 +41,7 @@ export function startSidecar(world: World, pod: Pod): void {
       if (sidecar.fate === 'dead') return;
       switch (effect.do) {
         case 'work':
-          sidecar.inFlight = { ticket: effect.ticket, work: effect.work, since: world.time.now(), answer: null };
+          sidecar.inFlight = { ticket: effect.ticket, work: effect.work, since: context.time.now(), answer: null };
           if (effect.work.kind === 'receive') {
             const files = effect.work.lacking.map(({ source, key }) => ({ source, key }));
             say(pod, { type: 'want', epoch: effect.work.assign.epoch, files });
@@ -51,7 +51,7 @@ export function startSidecar(world: World, pod: Pod): void {
           sidecar.inFlight = null;
           return;
         case 'ack':
-          world.promises.acked(pod, effect.ack);
+          context.promises.acked(pod, effect.ack);
           return say(pod, effect.ack);
         case 'collect':
           return;
@@ -68,30 +68,30 @@ export function killSidecar(pod: Pod): void {
   pod.stream = null;
 }
 
-export function sayHello(world: World, pod: Pod): void {
+export function sayHello(context: Context, pod: Pod): void {
   if (!pod.sidecar) return;
-  const frame = hello(pod.sidecar.driver.member().journal, world.time.now(), null);
-  world.promises.greets(pod, frame);
+  const frame = hello(pod.sidecar.driver.pod().journal, context.time.now(), null);
+  context.promises.greets(pod, frame);
   say(pod, frame);
 }
 
 /** The sidecar hears the next frame of its stream. */
-export function listen(world: World, pod: Pod): void {
+export function listen(context: Context, pod: Pod): void {
   const frame = pod.stream?.down.shift();
   const { sidecar } = pod;
   if (frame === undefined || sidecar === null) return;
   if (frame === null) return lose(pod);
-  if (typeof frame !== 'string') return take(world, pod, frame);
-  assigned(world, pod, frame);
+  if (typeof frame !== 'string') return take(context, pod, frame);
+  assigned(context, pod, frame);
 }
 
 /** A frame of the operator, be it one that was heard before. */
-export function assigned(world: World, pod: Pod, text: string): void {
+export function assigned(context: Context, pod: Pod, text: string): void {
   const frame = fromOperator(text);
   if (frame?.type !== 'assign' || pod.sidecar === null) return;
   const before = pod.disk.journal;
   pod.sidecar.driver.post({ kind: 'assign', assign: frame });
-  world.promises.heard(pod, frame, before);
+  context.promises.heard(pod, frame, before);
 }
 
 function lose(pod: Pod): void {
@@ -100,10 +100,10 @@ function lose(pod: Pod): void {
   pod.sidecar?.driver.post({ kind: 'linkLost' });
 }
 
-function take(world: World, pod: Pod, piece: Uint8Array): void {
+function take(context: Context, pod: Pod, piece: Uint8Array): void {
   const flight = pod.sidecar?.inFlight;
   if (flight?.work.kind !== 'receive') return;
-  world.promises.received(pod, createHash('sha256').update(piece).digest('hex') === flight.work.lacking[0]?.sha256);
+  context.promises.received(pod, createHash('sha256').update(piece).digest('hex') === flight.work.lacking[0]?.sha256);
   end(pod, { kind: 'received' });
 }
 
@@ -119,31 +119,31 @@ function say({ stream }: Pod, frame: FromSidecar): void {
 }
 
 /** Does what is in flight and, unless the sidecar is killed in between, ends it. */
-export function work(world: World, pod: Pod, isKilledBetween = false): void {
-  const result = resultOf(world, pod);
+export function work(context: Context, pod: Pod, isKilledBetween = false): void {
+  const result = resultOf(context, pod);
   if (result !== null && !isKilledBetween) end(pod, result);
 }
 
 /** As boot.ts does it: the last good is in place where nothing was under way. */
-function recover(world: World, pod: Pod): Journal {
+function recover(context: Context, pod: Pod): Journal {
   const { disk } = pod;
   const read = disk.journal === null ? null : (JSON.parse(disk.journal) as Journal);
   if (read === null) return { ...EMPTY_JOURNAL, booted: disk.inPlace !== null };
   if (read.good === null || read.try !== null || disk.inPlace === read.good.content) return read;
-  move(world, pod, read.good);
+  move(context, pod, read.good);
   return { ...read, unsure: read.booted };
 }
 
-export function mayBootstrap(world: World, { sidecar }: Pod): boolean {
-  if (sidecar === null || world.time.now() < sidecar.startedAt + BOOT_PATIENCE_MS) return false;
-  const { good, try: t } = sidecar.driver.member().journal;
-  return good === null && t === null && world.api.tables.configmaps.has(STABLE);
+export function mayBootstrap(context: Context, { sidecar }: Pod): boolean {
+  if (sidecar === null || context.time.now() < sidecar.startedAt + BOOT_TIMEOUT_MS) return false;
+  const { good, try: t } = sidecar.driver.pod().journal;
+  return good === null && t === null && context.api.tables.configmaps.has(STABLE);
 }
 
 /** Nobody answered: the files of `<source>-stable`. The operator was told that there are none, and hears of it. */
-export function bootstrap(world: World, pod: Pod): void {
-  if (!pod.sidecar || !mayBootstrap(world, pod)) return;
-  const text = textOfBytes(world.api.tables.configmaps.get(STABLE)?.data?.['app.conf']);
+export function bootstrap(context: Context, pod: Pod): void {
+  if (!pod.sidecar || !mayBootstrap(context, pod)) return;
+  const text = textOfBytes(context.api.tables.configmaps.get(STABLE)?.data?.['app.conf']);
   const { content, files } = revisionFor(text ?? '');
   pod.disk.inPlace = content;
   pod.disk.folder = '..boot';
@@ -151,39 +151,39 @@ export function bootstrap(world: World, pod: Pod): void {
     kind: 'bootstrapped',
     placed: { content, revision: null, files, folders: [{ volume: 'configmaps/web', name: '..boot' }] },
   });
-  sayHello(world, pod);
+  sayHello(context, pod);
 }
 
 export function mayBoot({ sidecar, app }: Pod): boolean {
-  return sidecar !== null && app.startedAt === null && mayStart(sidecar.driver.member().journal);
+  return sidecar !== null && app.startedAt === null && mayStart(sidecar.driver.pod().journal);
 }
 
 /** The startup probe passes, and the app's container starts. */
-export function boot(world: World, pod: Pod): void {
+export function boot(context: Context, pod: Pod): void {
   if (!mayBoot(pod)) return;
   pod.sidecar?.driver.post({ kind: 'started' });
-  startApp(pod.app, world.textOf(pod.disk.inPlace), world.wall());
+  startApp(pod.app, context.textOf(pod.disk.inPlace), context.wall());
 }
 
 /**
  * Its container, by the kubelet. That takes a second at least, and the sidecar milliseconds from its swap to the handle, or back: an app
  * that starts in between, unseen, does not happen here. Nor does one that starts while a sidecar is dead that was on its way back.
  */
-export function mayRestart(world: World, { app, disk, sidecar, managed }: Pod): boolean {
+export function mayRestart(context: Context, { app, disk, sidecar, managed }: Pod): boolean {
   if (app.alive || app.startedAt === null) return false;
   if (!managed) return true;
-  const journal = sidecar?.driver.member().journal ?? (JSON.parse(disk.journal ?? '{"try":null}') as Pick<Journal, 'try'>);
+  const journal = sidecar?.driver.pod().journal ?? (JSON.parse(disk.journal ?? '{"try":null}') as Pick<Journal, 'try'>);
   const step = journal.try?.step ?? 'stage';
   const isUnseen =
     sidecar === null ? ['back', 'leave'].includes(step) : !['stage', 'receive', 'look', 'verify', 'verifyBack'].includes(step);
-  return !isUnseen && boots(world.textOf(disk.inPlace));
+  return !isUnseen && boots(context.textOf(disk.inPlace));
 }
 
 const UNBORN: Driver = {
   post: () => {
     throw new Error('the sidecar has not started');
   },
-  member: () => {
+  pod: () => {
     throw new Error('the sidecar has not started');
   },
 };

@@ -1,7 +1,7 @@
 import { beginning, luckOf, nextLine } from './chance.ts';
 import { happen } from './happenings.ts';
 import { seeded } from './random.ts';
-import { openWorld, type World } from './world.ts';
+import { createContext, type Context } from './world.ts';
 
 export type Story = {
   readonly lines: readonly string[];
@@ -18,22 +18,22 @@ export type Story = {
 /** What happens by the luck of this seed, for so many steps; then all comes to rest, and calm must stay calm. */
 export async function tell(seed: number, steps: number): Promise<Story> {
   const luck = luckOf(seeded(seed));
-  const world = openWorld();
+  const context = createContext();
   const lines: string[] = [];
   const next = async (line: string) => {
     lines.push(line);
-    await happen(world, line);
+    await happen(context, line);
   };
-  for (const line of beginning(luck)) if (world.failure === null) await next(line);
-  while (world.failure === null && world.steps < steps) await next(nextLine(world, luck));
-  return { lines, ...(await end(world)) };
+  for (const line of beginning(luck)) if (context.failure === null) await next(line);
+  while (context.failure === null && context.steps < steps) await next(nextLine(context, luck));
+  return { lines, ...(await end(context)) };
 }
 
 /** The same lines again, or some of them; without what is done at the end where that is not in question. */
 export async function retell(lines: readonly string[], isEnded: boolean): Promise<Story> {
-  const world = openWorld();
-  for (const line of lines) if (world.failure === null) await happen(world, line);
-  return { lines, ...(isEnded ? await end(world) : storyOf(world, true)) };
+  const context = createContext();
+  for (const line of lines) if (context.failure === null) await happen(context, line);
+  return { lines, ...(isEnded ? await end(context) : storyOf(context, true)) };
 }
 
 /** Whatever a person holds is let go. */
@@ -54,24 +54,24 @@ const CALM = [
   'collect leader',
 ];
 
-async function end(world: World): Promise<Omit<Story, 'lines'>> {
-  if (world.failure !== null) return storyOf(world, true);
-  const names = [...world.pods.keys()];
-  await happenAll(world, ['rest', ...names.map((pod) => `continue ${pod}`), 'rest', ...LET_GO, 'rest']);
-  world.promises.isCalm(true);
+async function end(context: Context): Promise<Omit<Story, 'lines'>> {
+  if (context.failure !== null) return storyOf(context, true);
+  const names = [...context.pods.keys()];
+  await happenAll(context, ['rest', ...names.map((pod) => `continue ${pod}`), 'rest', ...LET_GO, 'rest']);
+  context.promises.isCalm(true);
   const pods = names.flatMap((pod) => [`kill ${pod} now`, `break ${pod}`]);
   await happenAll(
-    world,
+    context,
     [...CALM, ...pods].flatMap((line) => [line, 'rest']),
   );
-  world.promises.isCalm(false);
-  return storyOf(world, false);
+  context.promises.isCalm(false);
+  return storyOf(context, false);
 }
 
-function storyOf({ steps, told, failure }: World, isBrokenBefore: boolean): Omit<Story, 'lines'> {
+function storyOf({ steps, told, failure }: Context, isBrokenBefore: boolean): Omit<Story, 'lines'> {
   return { steps, told, failure, isBrokenBefore };
 }
 
-async function happenAll(world: World, lines: readonly string[]): Promise<void> {
-  for (const line of lines) if (world.failure === null) await happen(world, line);
+async function happenAll(context: Context, lines: readonly string[]): Promise<void> {
+  for (const line of lines) if (context.failure === null) await happen(context, line);
 }

@@ -7,7 +7,7 @@ export type Time = {
   readonly next: () => number | null;
 };
 
-export function openTime(): Time {
+export function createTime(): Time {
   let now = 0;
   const timers = new Set<{ readonly at: number; readonly run: () => void }>();
   const first = () => [...timers].reduce<{ at: number; run: () => void } | null>((a, b) => (a === null || b.at < a.at ? b : a), null);

@@ -4,25 +4,25 @@ import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { metadataIn, NAMESPACE, POLICY, policyIn, put, SOURCE, sourceText } from './api.ts';
 import { dataOf, revisionFor, type Text } from './content.ts';
 import { specOf } from './settings.ts';
-import type { World } from './world.ts';
+import type { Context } from './world.ts';
 
 /** kubectl apply of the source. */
-export function edit(world: World, text: Text): void {
-  world.say(text);
-  writeSource(world, text);
+export function edit(context: Context, text: Text): void {
+  context.say(text);
+  writeSource(context, text);
 }
 
 /** An annotation, or a re-sync: the same content again. */
-export function touchSource(world: World): void {
-  const text = sourceText(world.api);
-  if (text !== null) writeSource(world, text);
+export function touchSource(context: Context): void {
+  const text = sourceText(context.api);
+  if (text !== null) writeSource(context, text);
 }
 
-export function deleteSource({ api }: World): void {
+export function deleteSource({ api }: Context): void {
   if (api.tables.configmaps.has(SOURCE)) put(api, 'configmaps', SOURCE, null);
 }
 
-function writeSource({ api, wall }: World, text: string): void {
+function writeSource({ api, wall }: Context, text: string): void {
   const fresh = metadataIn(api, wall());
   const before = api.tables.configmaps.get(SOURCE)?.metadata;
   const metadata = { ...fresh, ...before, resourceVersion: fresh.resourceVersion, name: SOURCE, namespace: NAMESPACE };
@@ -30,7 +30,7 @@ function writeSource({ api, wall }: World, text: string): void {
 }
 
 /** A policy with the defaults of the API. */
-export function createPolicy({ api, wall }: World): void {
+export function createPolicy({ api, wall }: Context): void {
   if (policyIn(api) !== undefined) return;
   const policy = ReloadPolicy.parse({
     apiVersion: API_VERSION,
@@ -46,7 +46,7 @@ export function createPolicy({ api, wall }: World): void {
 }
 
 /** A new spec is a new generation; annotations alone are not. A spec that the API server refuses changes nothing. */
-export function editPolicy({ api }: World, settings: readonly string[]): void {
+export function editPolicy({ api }: Context, settings: readonly string[]): void {
   const policy = policyIn(api);
   if (policy === undefined) return;
   const { metadata } = policy;
@@ -62,40 +62,41 @@ export function editPolicy({ api }: World, settings: readonly string[]): void {
   if (edited.success) put(api, 'policies', POLICY, edited.data);
 }
 
-export function deletePolicy({ api }: World): void {
+export function deletePolicy({ api }: Context): void {
   if (policyIn(api) !== undefined) put(api, 'policies', POLICY, null);
 }
 
 /** Somebody restores a backup of the manifests alone. */
-export function wipeStatus(world: World): void {
-  const { api } = world;
+export function wipeStatus(context: Context): void {
+  const { api } = context;
   const policy = policyIn(api);
   if (policy === undefined) return;
   const { status: _, ...rest } = policy;
   put(api, 'policies', POLICY, { ...rest, metadata: { ...policy.metadata, resourceVersion: String(++api.version) } });
-  world.promises.wiped();
+  context.promises.wiped();
 }
 
 const MANAGER = 'kubectl-edit';
-const VERBS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
-type Verb = (typeof VERBS)[number];
+const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
+type Action = (typeof ACTIONS)[number];
 
 /** Such as `pause`, `promote=2`, `retry=mended`, `-pause`; `present` is the Reload of the rollout that is recorded. What the API server refuses is not said. */
-export function say(world: World, who: string, items: readonly string[]): void {
-  const { api, wall } = world;
+export function say(context: Context, who: string, items: readonly string[]): void {
+  const { api, wall } = context;
   const name = who === 'present' ? `${POLICY}-${policyIn(api)?.status?.rollout}` : who;
   const reload = api.tables.reloads.get(name);
   if (reload === undefined) return;
   let { spec } = reload;
   for (const item of items) {
-    const [verb = '', value = ''] = item.replace(/^-/, '').split('=');
-    if (!isVerb(verb)) throw new Error(`unknown verb: ${verb}`);
-    const { [verb]: _, ...without } = spec;
-    spec = item.startsWith('-') ? without : { ...without, [verb]: spokenOf(verb, value) };
+    const [action = '', value = ''] = item.replace(/^-/, '').split('=');
+    if (!isAction(action)) throw new Error(`unknown action: ${action}`);
+    const { [action]: _, ...without } = spec;
+    spec = item.startsWith('-') ? without : { ...without, [action]: spokenOf(action, value) };
   }
   if (reload.spec.rollout === undefined) return;
   const hasEnded = reload.status?.outcome !== undefined;
-  if (hasEnded && VERBS.some((verb) => verb !== 'retry' && JSON.stringify(spec[verb]) !== JSON.stringify(reload.spec[verb]))) return;
+  if (hasEnded && ACTIONS.some((action) => action !== 'retry' && JSON.stringify(spec[action]) !== JSON.stringify(reload.spec[action])))
+    return;
   const fields = Object.fromEntries(items.map((item) => [`f:${item.replace(/^-/, '').split('=')[0]}`, {}]));
   const managedFields = [{ manager: MANAGER, time: new Date(wall()).toISOString(), fieldsV1: { 'f:spec': fields } }];
   const said = Reload.safeParse({
@@ -105,15 +106,15 @@ export function say(world: World, who: string, items: readonly string[]): void {
   });
   if (!said.success) return;
   put(api, 'reloads', name, said.data);
-  world.promises.said(said.data);
+  context.promises.said(said.data);
 }
 
-function isVerb(verb: string): verb is Verb {
-  return VERBS.some((it) => it === verb);
+function isAction(action: string): action is Action {
+  return ACTIONS.some((it) => it === action);
 }
 
-function spokenOf(verb: Verb, value: string): object {
-  switch (verb) {
+function spokenOf(action: Action, value: string): object {
+  switch (action) {
     case 'abort':
     case 'pause':
       return { by: 'alice', ...(value !== '' && { reason: value }) };
@@ -127,8 +128,8 @@ function spokenOf(verb: Verb, value: string): object {
 }
 
 /** The fleet should go to what that text said. */
-export function wish(world: World, name: string, text: Text): void {
-  const { api, wall } = world;
+export function request(context: Context, name: string, text: Text): void {
+  const { api, wall } = context;
   if (api.tables.reloads.has(name)) return;
   const reload = Reload.parse({
     apiVersion: API_VERSION,
@@ -137,23 +138,23 @@ export function wish(world: World, name: string, text: Text): void {
     spec: { policy: POLICY, revision: revisionFor(text).name, because: 'so it shall be' },
   });
   put(api, 'reloads', name, reload);
-  world.promises.said(reload);
+  context.promises.said(reload);
 }
 
-export function deleteReload({ api }: World, who: string): void {
+export function deleteReload({ api }: Context, who: string): void {
   const name = who === 'present' ? `${POLICY}-${policyIn(api)?.status?.rollout}` : who;
   if (api.tables.reloads.has(name)) put(api, 'reloads', name, null);
 }
 
 /** An annotation on a Namespace. */
-export function freeze({ api }: World, namespace: string, isFrozen: boolean): void {
+export function freeze({ api }: Context, namespace: string, isFrozen: boolean): void {
   const before = api.tables.namespaces.get(namespace);
   if (before === undefined || Object.keys(before.annotations).length > 0 === isFrozen) return;
   put(api, 'namespaces', namespace, { annotations: isFrozen ? { 'fleetreload.dev/freeze': 'holidays' } : {} });
 }
 
 /** An older policy that claims the same pods. */
-export function rival({ api, wall }: World, isThere: boolean): void {
+export function rival({ api, wall }: Context, isThere: boolean): void {
   const own = policyIn(api);
   if (api.tables.policies.has('elder') === isThere || (isThere && own === undefined)) return;
   if (!isThere) return put(api, 'policies', 'elder', null);

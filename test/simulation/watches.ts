@@ -5,7 +5,7 @@ export type Watches = { readonly [T in Table]: Watch<Objects[T]> };
 export type Watch<O> = { readonly known: Map<string, O>; seen: number };
 
 /** After the first lists, which are whole and fresh. */
-export function openWatches(api: Api): Watches {
+export function createWatches(api: Api): Watches {
   return Object.fromEntries(
     TABLES.map((table) => [table, { known: new Map<string, unknown>(api.tables[table]), seen: api.changes[table].length }]),
   ) as unknown as Watches;

@@ -1,16 +1,16 @@
 import { keptName } from '../../lib/sources/revisions.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
-import { type Api, openApi, SOURCE } from './api.ts';
+import { type Api, createApi, SOURCE } from './api.ts';
 import { revisionFor, type Text } from './content.ts';
 import { tellCluster } from './cluster.ts';
 import type { Operator } from './operator.ts';
 import type { Pod } from './pod.ts';
-import { openPromises, type Promises } from './promises.ts';
+import { createPromises, type Promises } from './promises.ts';
 import type { Stream } from './stream.ts';
-import { openTime, type Time } from './time.ts';
+import { createTime, type Time } from './time.ts';
 
 /** Everything that there is: an API server, pods with their sidecars, streams, and one operator that leads and maybe one that did. */
-export type World = {
+export type Context = {
   readonly time: Time;
   /** The operators' and the kubelet's clock, in ms since 1970. */
   readonly wall: () => number;
@@ -48,16 +48,16 @@ export type World = {
 
 const START = Date.parse('2026-11-24T12:00:00Z');
 
-export function openWorld(): World {
-  const time = openTime();
+export function createContext(): Context {
+  const time = createTime();
   const texts = new Map<string, string>();
   const names = new Map<string, string>();
   const revisions = new Map<string, RevisionContent>();
-  const world: World = {
+  const context: Context = {
     time,
-    wall: () => START + time.now() + world.clockStep,
+    wall: () => START + time.now() + context.clockStep,
     clockStep: 0,
-    api: openApi(),
+    api: createApi(),
     pods: new Map(),
     streams: [],
     leader: null,
@@ -65,12 +65,12 @@ export function openWorld(): World {
     transitions: 0,
     born: 0,
     template: 1,
-    promises: openPromises(() => world),
+    promises: createPromises(() => context),
     steps: 0,
     told: [],
     failure: null,
     failed: (error) => {
-      world.failure ??= error;
+      context.failure ??= error;
     },
     textOf: (content) => {
       const text = texts.get(content ?? '');
@@ -90,6 +90,6 @@ export function openWorld(): World {
       names.set(revision.content, revision.name);
     },
   };
-  tellCluster(world);
-  return world;
+  tellCluster(context);
+  return context;
 }

@@ -1,4 +1,4 @@
-/** An app that reads its config only as it starts: `bad` ends it, `ill` is never Ready. It is Ready only while its database answers, if it has one. */
+/** An app that reads its config only as it starts: `bad` ends it, `unhealthy` is never Ready. It is Ready only while its database answers, if it has one. */
 
 import { readFileSync } from 'node:fs';
 import { createServer, get } from 'node:http';
@@ -19,6 +19,6 @@ const isThere = () =>
     request.on('timeout', () => request.destroy()).on('error', () => resolve(false));
   });
 createServer((_request, response) => {
-  void isThere().then((is) => response.writeHead(is && !text.startsWith('ill') ? 200 : 503, { connection: 'close' }).end(text));
+  void isThere().then((is) => response.writeHead(is && !text.startsWith('unhealthy') ? 200 : 503, { connection: 'close' }).end(text));
 }).listen(8080);
 process.once('SIGTERM', () => process.exit(0));

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { openCluster } from '../support/cluster.ts';
+import { createCluster } from '../support/cluster.ts';
 import { isReady, type Pod } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { installOperator } from '../support/operator.ts';
@@ -15,7 +15,7 @@ const APPS = Number(process.env['APPS'] ?? 50);
 const NAMESPACE = 'soak-fifty';
 
 test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and a good one reaches all of them', async (t) => {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   t.after(() => cluster.close());
   await installOperator(cluster);
   await makeAnew(NAMESPACE);
@@ -33,7 +33,7 @@ test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and
     await until('their pods are Ready', () => pods.list().filter(isReady).length >= Math.min(i + 10, APPS), 300_000);
   }
   const stables = () => policies.list().map(({ status }) => status?.stableRevision);
-  const statuses = () => JSON.stringify(policies.list().map(({ metadata, status }) => [metadata.name, status?.phase, status?.because]));
+  const statuses = () => JSON.stringify(policies.list().map(({ metadata, status }) => [metadata.name, status?.phase, status?.message]));
   await until('each policy has a stable revision', () => stables().every((it) => it !== undefined), 60_000);
   const [before] = stables();
 

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
-import { openCluster } from '../support/cluster.ts';
+import { createCluster } from '../support/cluster.ts';
 import { isReady, linesOf, type Pod } from '../support/containers.ts';
 import { makeAnew } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
@@ -30,12 +30,12 @@ const KNOWN_MS = 1_000;
 /** Who is Ready, after each change. The watch tells changes in the order in which they were written. */
 type Moment = { readonly at: number; readonly ready: ReadonlySet<string> };
 /** A pod that served was told to end. `others`: how many pods of the app served beside it. */
-type Taken = { readonly at: number; readonly member: string; readonly others: number };
+type Taken = { readonly at: number; readonly pod: string; readonly others: number };
 type Mounting = Pod & { readonly spec: { readonly volumes?: readonly { readonly configMap?: { readonly name: string } }[] } };
 type Data = KubeObject & { readonly data?: { readonly text?: string } };
 
 test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs in two pods at once, and the operator takes no more pods away than allowed`, async (t) => {
-  const cluster = await openCluster();
+  const cluster = await createCluster();
   t.after(() => cluster.close());
   const operator = await installOperator(cluster);
   await makeAnew(NAMESPACE);
@@ -55,7 +55,7 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   const statuses = () =>
     policies
       .list()
-      .map(({ metadata, status }) => `${metadata.name}: ${status?.phase}, ${status?.because}`)
+      .map(({ metadata, status }) => `${metadata.name}: ${status?.phase}, ${status?.message}`)
       .join('\n');
 
   await apply(
@@ -78,7 +78,7 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   const happenings: Readonly<Record<string, () => Promise<unknown>>> = {
     'a good edit': () => edit('good'),
     'an edit that ends the app': () => edit('bad'),
-    'an edit with which no pod is Ready': () => edit('ill'),
+    'an edit with which no pod is Ready': () => edit('unhealthy'),
     'a pod is killed': async () => {
       const pod = random.pick(pods.list().filter(isReady));
       await kubectl(['delete', 'pod', '-n', NAMESPACE, '--wait=false', pod.metadata.name]);
@@ -142,11 +142,11 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   function look({ metadata: { name: changed, deletionTimestamp } }: Pod): void {
     const now = Date.now();
     if (deletionTimestamp !== undefined && moments.at(-1)?.ready.has(changed))
-      taken.push({ at: now, member: changed, others: othersOf(changed, now) });
+      taken.push({ at: now, pod: changed, others: othersOf(changed, now) });
     const present = pods.list().filter((pod) => isApp(pod) && pod.metadata.deletionTimestamp === undefined);
     moments.push({ at: now, ready: new Set(present.filter(isReady).map(({ metadata }) => metadata.name)) });
     const onBad = Map.groupBy(
-      present.filter((pod) => /^(bad|ill)/.test(textOf(pod))),
+      present.filter((pod) => /^(bad|unhealthy)/.test(textOf(pod))),
       textOf,
     );
     for (const [text, its] of onBad) {
@@ -158,8 +158,8 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   }
 
   /** The operator cannot know that a pod stopped being Ready a moment ago. */
-  function othersOf(member: string, now: number): number {
-    const [app] = member.split('-');
+  function othersOf(pod: string, now: number): number {
+    const [app] = pod.split('-');
     const lately = moments.slice(
       Math.max(
         0,
@@ -167,20 +167,20 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
       ),
     );
     const ready = new Set(lately.flatMap((moment) => [...moment.ready]));
-    return [...ready].filter((name) => name.startsWith(`${app}-`) && name !== member).length;
+    return [...ready].filter((name) => name.startsWith(`${app}-`) && name !== pod).length;
   }
 
   /** A line of the operator's log: it took away a pod that served, and too few others did. While somebody else takes pods away, nobody can say whose fault that is. */
   function tooMany(line: string): readonly string[] {
     if (!line.includes('"pod is being replaced"')) return [];
-    const { ts, namespace, member } = JSON.parse(line) as Readonly<Record<'ts' | 'namespace' | 'member', string>>;
-    const name = NAMES.find((each) => member.startsWith(`${each}-`));
+    const { ts, namespace, pod } = JSON.parse(line) as Readonly<Record<'ts' | 'namespace' | 'pod', string>>;
+    const name = NAMES.find((each) => pod.startsWith(`${each}-`));
     const at = Date.parse(ts);
     if (namespace !== NAMESPACE || name === undefined || disturbed.some((time) => Math.abs(time - at) < 2_000)) return [];
     // A pod of a StatefulSet has the name of the one before it.
-    const its = taken.find((each) => each.member === member && Math.abs(each.at - at) < 2_000);
+    const its = taken.find((each) => each.pod === pod && Math.abs(each.at - at) < 2_000);
     const { replicas, away } = APPS[name];
-    return its === undefined || its.others >= replicas - away ? [] : [`${ts} ${member}: ${its.others} others of ${replicas} are Ready`];
+    return its === undefined || its.others >= replicas - away ? [] : [`${ts} ${pod}: ${its.others} others of ${replicas} are Ready`];
   }
 });
 

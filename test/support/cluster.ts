@@ -13,7 +13,7 @@ export type Cluster = {
   readonly close: () => Promise<void>;
 };
 
-export async function openCluster(): Promise<Cluster> {
+export async function createCluster(): Promise<Cluster> {
   // Without it we would go to whatever cluster the user has.
   assert.ok(process.env.KUBECONFIG, 'set KUBECONFIG, KUBECTL and CLUSTER: see test/cluster/up.sh');
   const kube = asStory(await connect({ version: 'e2e' }));

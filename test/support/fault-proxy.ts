@@ -23,7 +23,7 @@ export type FaultProxy = {
   readonly close: () => Promise<void>;
 };
 
-export async function openFaultProxy(target: { readonly host: string; readonly port: number }): Promise<FaultProxy> {
+export async function createFaultProxy(target: { readonly host: string; readonly port: number }): Promise<FaultProxy> {
   const pairs = new Set<Pair>();
   const stuck = new WeakSet<Socket>();
   let stalled = false;

@@ -30,16 +30,16 @@ export type Fleet = {
   readonly ended: (rollout: number) => Promise<Reload>;
   readonly reload: (rollout: number) => Promise<Reload | null>;
   readonly events: () => Promise<readonly Event[]>;
-  /** Members that are not on their way out, by name. */
+  /** Pods that are not on their way out, by name. */
   readonly pods: () => readonly Pod[];
   readonly pod: (name: string) => Pod;
-  /** How often each member's app was told to reload since it started first, by its own log. */
+  /** How often each pod's app was told to reload since it started first, by its own log. */
   readonly told: () => Told;
   /** For a second nobody is told anything. */
   readonly quiet: (before: Told) => Promise<void>;
-  /** The version that each member's app serves at this moment. */
+  /** The version that each pod's app serves at this moment. */
   readonly serving: () => Promise<Serving>;
-  /** Every member serves that version, at the latest in a moment: nginx's old workers take one more connection while they quit. */
+  /** Every pod serves that version, at the latest in a moment: nginx's old workers take one more connection while they quit. */
   readonly serves: (version: string) => Promise<void>;
   /** `kubectl apply` of the policy as it was made. */
   readonly applyPolicy: () => Promise<void>;
@@ -67,7 +67,7 @@ export type Kind = {
 };
 
 /** In a namespace that is made anew, or (`isThere`) by `makeAnew` before. */
-export async function openFleet(
+export async function createFleet(
   namespace: string,
   kind: Kind,
   cluster: Cluster,
@@ -120,7 +120,7 @@ export async function openFleet(
     events: async () => (await cluster.kube.list<Event>(`/api/v1/namespaces/${namespace}/events`, { query: OURS })).items,
     pod: (name) => {
       const pod = pods().find(({ metadata }) => metadata.name === name);
-      if (!pod) throw new Error(`there is no member ${name}`);
+      if (!pod) throw new Error(`there is no pod ${name}`);
       return pod;
     },
     told: () =>
@@ -133,7 +133,7 @@ export async function openFleet(
         await Promise.all(pods().map(async ({ metadata, status: of }) => [metadata.name, await kind.serves(of?.podIP ?? '')] as const)),
       ),
     serves: (version) =>
-      until(`every member serves ${version}`, async () => Object.values(await fleet.serving()).every((it) => it === version), 5_000),
+      until(`every pod serves ${version}`, async () => Object.values(await fleet.serving()).every((it) => it === version), 5_000),
     applyPolicy: async () => void (await apply(kind.manifests.policy)),
     patch: async (spec) =>
       void (await kubectl(['patch', 'reloadpolicy', 'web', '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec })])),
@@ -176,12 +176,12 @@ function namespaceOf(name: string): object {
   };
 }
 
-/** The same for every member: `each(told, 1)`. */
-export function each<T>(members: Readonly<Record<string, unknown>>, value: T): Readonly<Record<string, T>> {
-  return Object.fromEntries(Object.keys(members).map((name) => [name, value]));
+/** The same for every pod: `each(told, 1)`. */
+export function each<T>(pods: Readonly<Record<string, unknown>>, value: T): Readonly<Record<string, T>> {
+  return Object.fromEntries(Object.keys(pods).map((name) => [name, value]));
 }
 
-/** How much was added to each count since `before`; a member that is new had none. */
+/** How much was added to each count since `before`; a pod that is new had none. */
 export function since(before: Told, now: Told): Told {
   return Object.fromEntries(Object.entries(now).map(([name, count]) => [name, count - (before[name] ?? 0)]));
 }

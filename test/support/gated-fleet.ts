@@ -17,12 +17,12 @@ export function gated(fleet: Fleet, gates: object): Promise<void> {
 }
 
 /** An edit that the canary takes and that is then taken back: it is told twice, and the other pod never. */
-export async function comesBack(fleet: Fleet, content: string): Promise<{ readonly because: string; readonly canary: string }> {
+export async function comesBack(fleet: Fleet, content: string): Promise<{ readonly message: string; readonly canary: string }> {
   const before = fleet.told();
   const reload = await fleet.rollOut(content);
   assert.equal(reload.status?.outcome, 'RolledBack');
   const told = since(before, fleet.told());
   assert.deepEqual(counts(told), [0, 2]);
   const [canary = ''] = Object.entries(told).flatMap(([name, count]) => (count > 0 ? [name] : []));
-  return { because: reload.status?.because ?? '', canary };
+  return { message: reload.status?.message ?? '', canary };
 }

@@ -22,7 +22,7 @@ export type Listener = {
   readonly comeBack: () => Promise<void>;
 };
 
-export async function openListener(answer = '{}'): Promise<Listener> {
+export async function createListener(answer = '{}'): Promise<Listener> {
   const heard: Heard[] = [];
   let isAnswering = true;
   const server = createServer(({ url: path = '', headers: sent, socket }, response) => {

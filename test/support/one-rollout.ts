@@ -33,14 +33,14 @@ export function canaryBakeStarts(fleet: Fleet): readonly string[] {
   return [...new Set(fleet.statuses().flatMap(({ wave, bakeStartedAt }) => (wave === 1 && bakeStartedAt ? [bakeStartedAt] : [])))];
 }
 
-/** An edit, and the name of the one member that runs it. */
+/** An edit, and the name of the one pod that runs it. */
 export async function canaryBakes(fleet: Fleet, { old, rollout }: Start, version: string): Promise<string> {
   await fleet.edit(appConfig(version));
   await fleet.until('the canary bakes', (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined);
   return canaryOf(fleet, old);
 }
 
-/** An edit, and the name of the one member whose app was told of it. */
+/** An edit, and the name of the one pod whose app was told of it. */
 export async function canaryIsTold(fleet: Fleet, { old }: Start, version: string, more: object = {}): Promise<string> {
   await fleet.edit(appConfig(version, more));
   await until('the canary is told', () => counts(since(old, fleet.told())).at(-1) === 1);
@@ -56,7 +56,7 @@ function canaryOf(fleet: Fleet, old: Told): string {
 /** And every app was told exactly once. */
 export async function succeeds(fleet: Fleet, { old, rollout }: Start, version: string): Promise<void> {
   const reload = await fleet.ended(rollout);
-  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.because);
+  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.serves(version);
   assert.deepEqual(since(old, fleet.told()), each(old, 1));
   await fleet.quiet(fleet.told());
@@ -64,11 +64,11 @@ export async function succeeds(fleet: Fleet, { old, rollout }: Start, version: s
 }
 
 /** How often the apps of the others were told since. */
-export function toldBeside(member: string, fleet: Fleet, { old }: Start): readonly number[] {
-  return Object.entries(since(old, fleet.told())).flatMap(([name, count]) => (name === member ? [] : [count]));
+export function toldBeside(pod: string, fleet: Fleet, { old }: Start): readonly number[] {
+  return Object.entries(since(old, fleet.told())).flatMap(([name, count]) => (name === pod ? [] : [count]));
 }
 
-/** The sidecars of these members are there, hold their connections, and do nothing. */
+/** The sidecars of these pods are there, hold their connections, and do nothing. */
 export async function whileSilent(fleet: Fleet, names: readonly string[], act: () => Promise<void>): Promise<void> {
   const pids = names.map((name) => pidOf(fleet.pod(name), 'fleet-reload'));
   for (const pid of pids) process.kill(pid, 'SIGSTOP');

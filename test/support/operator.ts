@@ -20,7 +20,7 @@ export type Operator = {
   readonly killLeader: () => void;
   /** When another process than `identity` holds the Lease. */
   readonly otherLeads: (identity: string) => Promise<void>;
-  /** Members of that namespace whose streams the leader has, by its log. */
+  /** Pods of that namespace whose streams the leader has, by its log. */
   readonly connected: (namespace: string) => ReadonlySet<string>;
   /** What the leader answers at /metrics. */
   readonly metrics: () => Promise<string>;
@@ -126,13 +126,13 @@ export function helm(verb: string, ...args: readonly string[]): Promise<string> 
 }
 
 function connectedIn(log: readonly string[], namespace: string): ReadonlySet<string> {
-  const members = new Set<string>();
+  const pods = new Set<string>();
   for (const line of log) {
-    if (!line.includes('"member connected"') && !line.includes('"member away"')) continue;
-    const said = JSON.parse(line) as { readonly namespace: string; readonly member: string; readonly msg: string };
+    if (!line.includes('"pod connected"') && !line.includes('"pod away"')) continue;
+    const said = JSON.parse(line) as { readonly namespace: string; readonly pod: string; readonly msg: string };
     if (said.namespace !== namespace) continue;
-    if (said.msg === 'member connected') members.add(said.member);
-    else members.delete(said.member);
+    if (said.msg === 'pod connected') pods.add(said.pod);
+    else pods.delete(said.pod);
   }
-  return members;
+  return pods;
 }

@@ -29,5 +29,5 @@ test('a command that is given up is killed', async () => {
 });
 
 test('a command that does not end in time is killed', async () => {
-  assert.equal((await plugin(TEN_SECONDS, { mostMs: 1_000 })).status, null);
+  assert.equal((await plugin(TEN_SECONDS, { maxMs: 1_000 })).status, null);
 });

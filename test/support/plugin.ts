@@ -12,7 +12,7 @@ type How = {
   readonly until?: (stdout: string) => boolean;
   /** Nobody waits for it any more. */
   readonly givenUp?: AbortSignal;
-  readonly mostMs?: number;
+  readonly maxMs?: number;
   /** On stdin. */
   readonly input?: string;
   /** As another user: a file in place of $KUBECONFIG. */
@@ -36,11 +36,11 @@ export function program(): Promise<string> {
 /** `kubectl reload ARGS`, as a user runs it. One that is given up, or is not there in time, is killed: its status is null. */
 export async function plugin(
   args: readonly string[],
-  { until, givenUp, mostMs = 120_000, input = '', kubeconfig }: How = {},
+  { until, givenUp, maxMs = 120_000, input = '', kubeconfig }: How = {},
 ): Promise<Ended> {
   const env = { ...process.env, ...(kubeconfig !== undefined && { KUBECONFIG: kubeconfig }) };
   const file = await program();
-  const timed = { timeout: mostMs, killSignal: 'SIGKILL' } as const;
+  const timed = { timeout: maxMs, killSignal: 'SIGKILL' } as const;
   const child = spawn(process.execPath, [file, ...args], { ...timed, stdio: ['pipe', 'pipe', 'pipe'], env });
   // Who ends before it has read that is no matter of the story: how it ended says enough.
   child.stdin.on('error', () => {}).end(input);

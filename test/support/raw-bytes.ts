@@ -1,7 +1,7 @@
 /** Objects with bytes that are no UTF-8. Only a client that speaks protobuf can send them. */
 
 import { findCredentials } from '../../lib/kube/credentials.ts';
-import { openTransport } from '../../lib/kube/transport.ts';
+import { createTransport } from '../../lib/kube/transport.ts';
 
 /**
  * Creates a pod that never runs. One key in its volume has the byte 0xff. The API server cleans the key in `spec`, and repeats the raw byte in `managedFields`.
@@ -19,7 +19,7 @@ export async function createPodWithRawByte(namespace: string, name: string, as?:
   const pod = [field(1, field(1, name)), field(2, volume, container, schedulerName)];
   const body = Buffer.concat([Buffer.from('k8s\0'), field(1, field(1, 'v1'), field(2, 'Pod')), field(2, ...pod)]);
 
-  const transport = openTransport(await findCredentials(undefined, process.env), 'test');
+  const transport = createTransport(await findCredentials(undefined, process.env), 'test');
   try {
     const answer = await transport.send({
       method: 'POST',

@@ -38,7 +38,7 @@ export type Shape = { readonly values?: Values; readonly policy?: object };
 const CHART = `${import.meta.dirname}/release-chart`;
 const HANDLES = { restart: { restart: { timeout: '30s' } }, hot: { http: { port: 8080, path: '/-/reload' }, timeout: '5s' } };
 
-export async function openReleasedFleet(way: Way, namespace: string, { values = {}, policy = {} }: Shape, cluster: Cluster) {
+export async function createReleasedFleet(way: Way, namespace: string, { values = {}, policy = {} }: Shape, cluster: Cluster) {
   await makeAnew(namespace);
   const policies = await cluster.follow<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
   const all = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, keepLogs);

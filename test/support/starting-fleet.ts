@@ -44,7 +44,7 @@ export type Shape = {
   readonly filesAlone?: boolean;
 };
 
-export async function openStartingFleet(namespace: string, shape: Shape, cluster: Cluster): Promise<StartingFleet> {
+export async function createStartingFleet(namespace: string, shape: Shape, cluster: Cluster): Promise<StartingFleet> {
   await makeAnew(namespace);
   if (shape.smallest) await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
   const seen = new Map<string, Pod>();

@@ -5,14 +5,14 @@ import { basename } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
-import { type Cluster, openCluster } from './cluster.ts';
+import { type Cluster, createCluster } from './cluster.ts';
 import { linesOf } from './containers.ts';
-import { type Fleet, type Kind, openFleet } from './fleet.ts';
+import { type Fleet, type Kind, createFleet } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { installOperator, type Operator } from './operator.ts';
 import { keepWords } from './said.ts';
 
-/** What a story gets. The story creates the namespace, usually with `openFleet`. It is deleted after the story, as is each `NAMESPACE-…`. */
+/** What a story gets. The story creates the namespace, usually with `createFleet`. It is deleted after the story, as is each `NAMESPACE-…`. */
 export type Stage = { readonly namespace: string; readonly cluster: Cluster; readonly operator: Operator; readonly t: TestContext };
 
 /** `values` are for the chart, as `--set` takes them. Only stories in test/disruptive can have values. */
@@ -23,7 +23,7 @@ export function story(title: string, act: (stage: Stage) => Promise<void>, { val
   void test(title, async (t) => {
     const file = basename(t.filePath ?? 'story', '.test.ts');
     const namespace = `${file}-${createHash('sha256').update(title).digest('hex').slice(0, 5)}`;
-    const cluster = await openCluster();
+    const cluster = await createCluster();
     t.after(() => cluster.close());
     const operator = await installOperator(cluster, values);
     const stage = { namespace, cluster, operator, t };
@@ -46,7 +46,7 @@ export function story(title: string, act: (stage: Stage) => Promise<void>, { val
  */
 export function storiesOf(kind: Kind, options: StoryOptions = {}) {
   return (title: string, act: (fleet: Fleet, t: TestContext) => Promise<void>): void =>
-    story(title, async ({ namespace, cluster, operator, t }) => act(await openFleet(namespace, kind, cluster, operator), t), options);
+    story(title, async ({ namespace, cluster, operator, t }) => act(await createFleet(namespace, kind, cluster, operator), t), options);
 }
 
 async function removeNamespaces({ namespace, cluster: { kube }, operator }: Stage): Promise<void> {
@@ -64,9 +64,9 @@ async function describeState({ namespace, cluster, operator }: Stage): Promise<s
   const log = () => operator.pods().flatMap((pod) => linesOf(pod, 'operator'));
   const statuses = async () => {
     const { items } = await cluster.kube.list<ReloadPolicy>(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`);
-    return items.flatMap(({ metadata, status: { phase, outcome, because, rollout, wave, members, ...rest } = {} }) => [
-      `${metadata.name}: ${JSON.stringify({ phase, outcome, rollout, wave, members })}`,
-      `${metadata.name}: ${because}`,
+    return items.flatMap(({ metadata, status: { phase, outcome, message, rollout, wave, pods, ...rest } = {} }) => [
+      `${metadata.name}: ${JSON.stringify({ phase, outcome, rollout, wave, pods })}`,
+      `${metadata.name}: ${message}`,
       `${metadata.name}: ${JSON.stringify(rest)}`,
     ]);
   };

@@ -31,7 +31,7 @@ test('a block that says why it is not run is left to the reader', () => {
   assert.deepEqual(stepsOf(`<!-- not run: it makes the cluster -->\n${block('sh', 'make cluster')}`), []);
 });
 
-for (const [says, printed, isSame, because] of [
+for (const [says, printed, isSame, message] of [
   ['web  1 of 4\n', 'web 1 of 4\n', true, 'columns are as wide as what is in them'],
   ['3bf1dfad069e78c9\n', '425c620ff0f6488c\n', true, 'revisions are named by a key of the cluster'],
   ['web-799d745b7b-fbw9s refused\n', 'web-6d5f7c9b84-8x2lq refused\n', true, 'pods are named by chance'],
@@ -43,7 +43,7 @@ for (const [says, printed, isSame, because] of [
   ['v2\n', 'v3\n', false, 'what is said is what is printed'],
   ['a.c\n', 'abc\n', false, 'a point is a point'],
 ] as const)
-  test(`${JSON.stringify(printed)} is ${isSame ? '' : 'not '}what a page says as ${JSON.stringify(says)}: ${because}`, () =>
+  test(`${JSON.stringify(printed)} is ${isSame ? '' : 'not '}what a page says as ${JSON.stringify(says)}: ${message}`, () =>
     assert.equal(difference(says, printed) === null, isSame));
 
 test('a page is walked to its end, each block in a shell of its own', async () => {

@@ -80,7 +80,7 @@ function programs(): string {
 
 function typed(commands: string, bin: string): Promise<{ readonly status: number; readonly stdout: string; readonly stderr: string }> {
   const env = { ...process.env, PATH: [bin, process.env.PATH].join(delimiter) };
-  const options = { env, timeout: MOST_MS, killSignal: 'SIGKILL', maxBuffer: 16 << 20 } as const;
+  const options = { env, timeout: MAX_MS, killSignal: 'SIGKILL', maxBuffer: 16 << 20 } as const;
   return new Promise((done) =>
     execFile('bash', ['-euo', 'pipefail', '-c', commands], options, (error, stdout, stderr) =>
       done({ status: error === null ? 0 : typeof error.code === 'number' ? error.code : -1, stdout, stderr }),
@@ -89,4 +89,4 @@ function typed(commands: string, bin: string): Promise<{ readonly status: number
 }
 
 /** No block of a page takes longer. */
-const MOST_MS = 180_000;
+const MAX_MS = 180_000;

@@ -37,13 +37,13 @@ spec:
           jsonPath: .status.wave
         - name: Up-to-date
           type: integer
-          jsonPath: .status.members.applied
+          jsonPath: .status.pods.applied
         - name: Pods
           type: integer
-          jsonPath: .status.members.total
-        - name: Because
+          jsonPath: .status.pods.total
+        - name: Message
           type: string
-          jsonPath: .status.because
+          jsonPath: .status.message
           priority: 1
         - name: Age
           type: date
@@ -162,11 +162,11 @@ spec:
                     - selector
                   properties:
                     selector:
-                      description: Which pods of the policy's own namespace are members.
+                      description: Which pods of the policy's own namespace are pods.
                       type: object
                       properties:
                         matchLabels:
-                          description: "Labels that a member must have, such as {app: checkout}."
+                          description: "Labels that a pod must have, such as {app: checkout}."
                           type: object
                           maxProperties: 16
                           additionalProperties:
@@ -179,7 +179,7 @@ spec:
                             - rule: self.all(key, key.size() <= 317 && key.matches("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"))
                               message: "matchLabels: a key must be a label's key such as app or example.com/app"
                         matchExpressions:
-                          description: Conditions on labels that a member must meet, besides matchLabels.
+                          description: Conditions on labels that a pod must meet, besides matchLabels.
                           type: array
                           maxItems: 16
                           items:
@@ -221,7 +221,7 @@ spec:
                         - rule: (has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)
                           message: "selector must not be empty: name the labels of the pods"
                 handle:
-                  description: "How the app of a member gets another revision: exactly one of restart, signal, http, fileWatch, model. Left out: restart."
+                  description: "How the app of a pod gets another revision: exactly one of restart, signal, http, fileWatch, model. Left out: restart."
                   type: object
                   properties:
                     restart:
@@ -1194,14 +1194,14 @@ spec:
                       - upTo
                     properties:
                       upTo:
-                        description: "How far the rollout reaches with this wave, counting the waves before it: a count of members such as 1, or a share of the fleet such as 10%, rounded up."
+                        description: "How far the rollout reaches with this wave, counting the waves before it: a count of pods such as 1, or a share of the fleet such as 10%, rounded up."
                         maxLength: 32
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
                           - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                             message: upTo must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                       bake:
-                        description: For how long the gates must hold after the wave's last member applied. A duration from 0s to 24h.
+                        description: For how long the gates must hold after the wave's last pod applied. A duration from 0s to 24h.
                         type: string
                         default: 30s
                         maxLength: 32
@@ -1214,7 +1214,7 @@ spec:
                         enum:
                           - Required
                       spread:
-                        description: "A label of nodes, such as topology.kubernetes.io/zone: the wave takes members of its values in turn."
+                        description: "A label of nodes, such as topology.kubernetes.io/zone: the wave takes pods of its values in turn."
                         type: string
                         maxLength: 317
                         x-kubernetes-validations:
@@ -1238,13 +1238,13 @@ spec:
                       default: {}
                       properties:
                         restarts:
-                          description: How often a member's app containers, taken together, may start again between its ack and the end of the bake.
+                          description: How often a pod's app containers, taken together, may start again between its ack and the end of the bake.
                           type: integer
                           default: 0
                           minimum: 0
                           maximum: 100
                     http:
-                      description: "Asked of every member on the candidate while the wave bakes: the answer must be as expected."
+                      description: "Asked of every pod on the candidate while the wave bakes: the answer must be as expected."
                       type: array
                       maxItems: 8
                       items:
@@ -1393,7 +1393,7 @@ spec:
                                   - rule: "''.matches(self) in [true, false]"
                                     message: matches must be a regular expression in RE2's syntax, without look-around and back references
                           interval:
-                            description: How often the members are asked. A duration from 1s to 10m.
+                            description: How often the pods are asked. A duration from 1s to 10m.
                             type: string
                             default: 10s
                             maxLength: 32
@@ -1583,7 +1583,7 @@ spec:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
                 maxUnavailable:
-                  description: "Members at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of the fleet, rounded down and at least 1."
+                  description: "Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of the fleet, rounded down and at least 1."
                   default: 25%
                   maxLength: 32
                   x-kubernetes-int-or-string: true
@@ -1591,7 +1591,7 @@ spec:
                     - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                       message: maxUnavailable must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                 maxFailures:
-                  description: "Members that may fail before the rollout does: a count, or a share of the fleet. With 0 the first failure rolls back."
+                  description: "Pods that may fail before the rollout does: a count, or a share of the fleet. With 0 the first failure rolls back."
                   default: 0
                   maxLength: 32
                   x-kubernetes-int-or-string: true
@@ -1677,7 +1677,7 @@ spec:
                   description: "With restart: replace pods that read the live objects, in waves, by pods that have a pin. Such pods are older than their policy, or came while the webhook did not answer. `kubectl reload pin` sets it, and takes it out at the end."
                   type: boolean
                 revisionHistoryLimit:
-                  description: How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of wishes. Besides, those of what is in quarantine.
+                  description: How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.
                   type: integer
                   default: 10
                   minimum: 0
@@ -1757,7 +1757,7 @@ spec:
                     - Progressing
                     - Paused
                     - Degraded
-                because:
+                message:
                   description: Why this phase, such as "wave 1 of 3 bakes".
                   type: string
                   maxLength: 512
@@ -1791,7 +1791,7 @@ spec:
                         type: integer
                         minimum: 0
                       names:
-                        description: "Members, gates, controllers or budgets that it is about: four of them at most, except for gates."
+                        description: "Pods, gates, controllers or budgets that it is about: four of them at most, except for gates."
                         type: array
                         maxItems: 20
                         items:
@@ -1825,7 +1825,7 @@ spec:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "stableRevision must be a revision's name: 16 hex digits"
                 stableSince:
-                  description: When it did. Members that run something older catch up with it; what is younger than it goes back to it.
+                  description: When it did. Pods that run something older catch up with it; what is younger than it goes back to it.
                   type: string
                   format: date-time
                 candidateRevision:
@@ -1841,7 +1841,7 @@ spec:
                   minimum: 0
                   maximum: 999999999
                 outcome:
-                  description: How the last rollout ended. Absent while it runs, and while its members return to stable.
+                  description: How the last rollout ended. Absent while it runs, and while its pods return to stable.
                   type: string
                   enum:
                     - Succeeded
@@ -1860,7 +1860,7 @@ spec:
                     - kind
                   properties:
                     kind:
-                      description: "Edit: the sources changed. Renewal: a machine renewed a source. SecondTry: the first try proved nothing, since pods on stable were ill, too, or a machine has renewed a source since. Retry and Undo: a person asked for it. Rollback: a workload went back to an older template, and gets the config of that time."
+                      description: "Edit: the sources changed. Renewal: a machine renewed a source. SecondTry: the first try proved nothing, since pods on stable were unhealthy, too, or a machine has renewed a source since. Retry and Undo: a person asked for it. Rollback: a workload went back to an older template, and gets the config of that time."
                       type: string
                       enum:
                         - Edit
@@ -1886,11 +1886,11 @@ spec:
                   type: string
                   format: date-time
                 trialStartedAt:
-                  description: "When two ill pods began to be replaced to compare them, one on stable and one on the candidate: no other pod was left on stable."
+                  description: "When two unhealthy pods began to be replaced to compare them, one on stable and one on the candidate: no other pod was left on stable."
                   type: string
                   format: date-time
                 bakeStartedAt:
-                  description: When the open wave's last member had applied and was Ready.
+                  description: When the open wave's last pod had applied and was Ready.
                   type: string
                   format: date-time
                 waves:
@@ -1901,15 +1901,15 @@ spec:
                     type: object
                     required:
                       - upTo
-                      - members
+                      - pods
                       - openedAt
                     properties:
                       upTo:
                         description: "How far the wave reached, as the policy said then: a count such as 1, or a share such as 10%."
                         type: string
                         maxLength: 6
-                      members:
-                        description: How many members it reached, counting the waves before it.
+                      pods:
+                        description: How many pods it reached, counting the waves before it.
                         type: integer
                         minimum: 0
                       openedAt:
@@ -1933,7 +1933,7 @@ spec:
                   type: string
                   maxLength: 64
                 forgiven:
-                  description: Failures of members that a person passed over by promote.
+                  description: Failures of pods that a person passed over by promote.
                   type: integer
                   minimum: 0
                 heard:
@@ -1948,7 +1948,7 @@ spec:
                       - at
                     properties:
                       verb:
-                        description: The verb.
+                        description: The action.
                         type: string
                         enum:
                           - abort
@@ -2066,7 +2066,7 @@ spec:
                         description: When the first pod was Ready. The others wait for two minutes more at most.
                         type: string
                         format: date-time
-                      because:
+                      message:
                         description: Why it failed, or why no pod waited.
                         type: string
                         maxLength: 180
@@ -2130,12 +2130,12 @@ spec:
                         description: The wave that would have stopped it.
                         type: integer
                         minimum: 1
-                      because:
+                      message:
                         description: Why pods failed on it.
                         type: string
                         maxLength: 180
                 request:
-                  description: "The Reload whose wish, or retry, was taken up last: its name, and the beginning of its uid."
+                  description: "The Reload whose request, or retry, was taken up last: its name, and the beginning of its uid."
                   type: string
                   maxLength: 253
                 gates:
@@ -2147,7 +2147,7 @@ spec:
                     required:
                       - name
                       - verdict
-                      - because
+                      - message
                     properties:
                       name:
                         description: The name of the gate; that of the job is job.
@@ -2162,7 +2162,7 @@ spec:
                           - Fail
                           - Unknown
                           - Pause
-                      because:
+                      message:
                         description: What was measured.
                         type: string
                         maxLength: 180
@@ -2220,7 +2220,7 @@ spec:
                       - revision
                       - at
                       - reason
-                      - because
+                      - message
                     properties:
                       revision:
                         description: The revision that failed a gate.
@@ -2237,7 +2237,7 @@ spec:
                         description: Why it failed, as a code, such as MemberRefused.
                         type: string
                         maxLength: 64
-                      because:
+                      message:
                         description: Why it failed, in words; of those that failed long ago, the beginning of it.
                         type: string
                         maxLength: 180
@@ -2249,8 +2249,8 @@ spec:
                       isFinal:
                         description: It was a second try. There is no third one by itself.
                         type: boolean
-                members:
-                  description: Counts of members, written only along with a transition.
+                pods:
+                  description: Counts of pods, written only along with a transition.
                   type: object
                   required:
                     - total
@@ -2377,7 +2377,7 @@ spec:
                       - at
                       - verdict
                       - cause
-                      - because
+                      - message
                     properties:
                       template:
                         description: The ReplicaSet or ControllerRevision that the pods are made from, such as web-5d9c7b.
@@ -2405,7 +2405,7 @@ spec:
                           - Refused
                           - NotStarted
                           - NoImage
-                      because:
+                      message:
                         description: What was seen.
                         type: string
                         maxLength: 180
@@ -2446,20 +2446,20 @@ spec:
                           type: integer
                           minimum: 0
                 offenders:
-                  description: "Members that refused or failed: 20 of them, and fewer where the status would grow beyond 16 KiB."
+                  description: "Pods that refused or failed: 20 of them, and fewer where the status would grow beyond 16 KiB."
                   type: array
                   maxItems: 20
                   items:
                     type: object
                     required:
                       - member
-                      - because
+                      - message
                     properties:
                       member:
                         description: The pod's name.
                         type: string
                         maxLength: 253
-                      because:
+                      message:
                         description: What it answered, or what was seen.
                         type: string
                         maxLength: 180

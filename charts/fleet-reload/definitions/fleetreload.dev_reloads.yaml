@@ -38,7 +38,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: "A Reload is the record of one rollout of a policy, and where verbs are said to it. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a wish: the fleet should go to that revision, or try it again."
+          description: "A Reload is the record of one rollout of a policy, and where actions are said to it. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the fleet should go to that revision, or try it again."
           type: object
           required:
             - spec
@@ -54,7 +54,7 @@ spec:
                   type: string
                   maxLength: 253
             spec:
-              description: What was rolled out, from where, and why, which does not change; and the verbs, which may.
+              description: What was rolled out, from where, and why, which does not change; and the actions, which may.
               type: object
               required:
                 - policy
@@ -70,14 +70,14 @@ spec:
                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                       message: "policy must be an object's name: lower case letters, digits, - and ."
                 revision:
-                  description: "The revision that was rolled out. In a wish: the one that the fleet should go to."
+                  description: "The revision that was rolled out. In a request: the one that the fleet should go to."
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "revision must be a revision's name: 16 hex digits"
                 rollout:
-                  description: "The number of the rollout that the Reload records, <policy>-<rollout>. The operator's: nobody else makes one with it, and a wish has none."
+                  description: "The number of the rollout that the Reload records, <policy>-<rollout>. The operator's: nobody else makes one with it, and a request has none."
                   type: integer
                   minimum: 1
                   maximum: 999999999
@@ -116,7 +116,7 @@ spec:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: digest must be 16 hex digits
                 sources:
-                  description: "What the revision is made of. A wish names none: the operator knows."
+                  description: "What the revision is made of. A request names none: the operator knows."
                   type: array
                   maxItems: 64
                   items:
@@ -255,13 +255,13 @@ spec:
                 - rule: "(has(self.by) ? has(oldSelf.by) && self.by == oldSelf.by : !has(oldSelf.by))"
                   message: "spec.by is a record and does not change: make a new Reload"
                 - rule: has(self.rollout) || (!has(self.abort) && !has(self.pause) && !has(self.promote) && !has(self.approve) && !has(self.retry))
-                  message: abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a wish
+                  message: abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request
             status:
               description: How it went.
               type: object
               properties:
                 outcome:
-                  description: How the rollout ended. Absent while it runs, and while its members return to stable.
+                  description: How the rollout ended. Absent while it runs, and while its pods return to stable.
                   type: string
                   enum:
                     - Succeeded
@@ -269,7 +269,7 @@ spec:
                     - RollbackFailed
                     - Superseded
                     - Aborted
-                because:
+                message:
                   description: Why it ended so, or what it waits for.
                   type: string
                   maxLength: 512
@@ -289,15 +289,15 @@ spec:
                     type: object
                     required:
                       - upTo
-                      - members
+                      - pods
                       - openedAt
                     properties:
                       upTo:
                         description: "How far the wave reached, as the policy said then: a count such as 1, or a share such as 10%."
                         type: string
                         maxLength: 6
-                      members:
-                        description: How many members it reached, counting the waves before it.
+                      pods:
+                        description: How many pods it reached, counting the waves before it.
                         type: integer
                         minimum: 0
                       openedAt:
@@ -312,8 +312,8 @@ spec:
                         description: Who let it open, cut to 128 characters. Absent where nobody had to.
                         type: string
                         maxLength: 128
-                members:
-                  description: Counts of members.
+                podCounts:
+                  description: Counts of pods.
                   type: object
                   required:
                     - asked
@@ -321,7 +321,7 @@ spec:
                     - refused
                   properties:
                     asked:
-                      description: Members to which the revision was assigned.
+                      description: Pods to which the revision was assigned.
                       type: integer
                       minimum: 0
                     applied:
@@ -381,7 +381,7 @@ spec:
                       - at
                     properties:
                       verb:
-                        description: The verb.
+                        description: The action.
                         type: string
                         enum:
                           - abort
@@ -428,7 +428,7 @@ spec:
                         type: string
                         maxLength: 253
                 answer:
-                  description: What became of a wish, or of retry.
+                  description: What became of a request, or of retry.
                   type: object
                   required:
                     - at
@@ -443,7 +443,7 @@ spec:
                       minimum: 1
                       maximum: 999999999
                     reason:
-                      description: "Of retry: the reason that was answered. Another one is another wish."
+                      description: "Of retry: the reason that was answered. Another one is another request."
                       type: string
                       maxLength: 180
                     at:

@@ -13,13 +13,13 @@ await until(`the operator has put its CA into ${NAMESPACE}`, () => ask('GET', `$
 await ask('PATCH', `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/app/scale`, { spec: { replicas: 2 } });
 await until('two pods have the sidecar, and are connected to the operator', async () => {
   const { status } = await policy();
-  return status?.phase === 'Healthy' && status.members?.connected === 2 && (await versions()).every((version) => version === 'v1');
+  return status?.phase === 'Healthy' && status.pods?.connected === 2 && (await versions()).every((version) => version === 'v1');
 });
 
 await ask('PATCH', `${CORE}/configmaps/app`, { data: { version: 'v2' } });
 await until('the edit is rolled out', async () => (await reload())?.status?.outcome);
 const { metadata, status } = await reload();
-if (status.outcome !== 'Succeeded') fail(`${metadata.name} ended ${status.outcome}: ${status.because}`);
+if (status.outcome !== 'Succeeded') fail(`${metadata.name} ended ${status.outcome}: ${status.message}`);
 const running = await versions();
 if (running.length !== 2 || running.some((version) => version !== 'v2')) fail(`the apps run ${running.join(', ')}, not v2`);
 console.log(`${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`);
@@ -63,7 +63,7 @@ async function until(what, isSo) {
   fail(`waited in vain until ${what}. The policy says: ${conditions.find(({ type }) => type === 'Ready')?.message ?? 'nothing'}`);
 }
 
-function fail(because) {
-  console.error(because);
+function fail(message) {
+  console.error(message);
   process.exit(1);
 }

@@ -100,7 +100,7 @@ rules:
   {{- if eq $secretsIn "*" }}
   {{- include "fleet-reload.secretRules" . }}
   {{- end }}
-  # In which zone a member is, for waves that are spread. Of a Node it asks the metadata only.
+  # In which zone a pod is, for waves that are spread. Of a Node it asks the metadata only.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]

@@ -42,7 +42,7 @@ spec:
       expression: "object == null ? '' : object.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
     - name: markBefore
       expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
-    # The CA that members trust is a ConfigMap in each namespace. The CA's key, the key of digests, and what the webhook gets are Secrets in the operator's own.
+    # The CA that pods trust is a ConfigMap in each namespace. The CA's key, the key of digests, and what the webhook gets are Secrets in the operator's own.
     - name: isCa
       expression: request.resource.resource == 'configmaps' && request.name == 'fleetreload-ca'
     - name: isKey
@@ -168,7 +168,7 @@ spec:
       message: the operator replaces no pods in kube-system and in its own namespace
 {{- include "fleet-reload.bound" (list . "system-pods") }}
 ---
-# Reloads: the operator makes the records of rollouts. Wishes are people's.
+# Reloads: the operator makes the records of rollouts. Requests are people's.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -184,7 +184,7 @@ spec:
         resources: [reloads]
   validations:
     - expression: request.operation != 'CREATE' || has(object.spec.rollout)
-      message: the operator makes only Reloads that are the record of a rollout, and no wish in a person's name
+      message: the operator makes only Reloads that are the record of a rollout, and no request in a person's name
     - expression: request.operation != 'DELETE' || oldObject.?status.?outcome.hasValue()
       message: the operator deletes only Reloads that have ended
 {{- include "fleet-reload.bound" (list . "reloads") }}

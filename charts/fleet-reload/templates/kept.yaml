@@ -17,7 +17,7 @@
         && !(request.operation == 'DELETE'
         && authorizer.group('fleetreload.dev').resource('reloadpolicies').subresource('status').namespace(request.namespace).check('delete').allowed())
 {{- end }}
-# What the operator keeps is written by nobody else: the revisions, what pods start on, and the CA by which members know the operator. Whoever could
+# What the operator keeps is written by nobody else: the revisions, what pods start on, and the CA by which pods know the operator. Whoever could
 # write these would pass by waves, gates and approvals. The bindings say which objects: all others cost a look at their labels and name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

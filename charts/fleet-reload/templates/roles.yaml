@@ -14,7 +14,7 @@ rules:
     resources: [reloadpolicies, reloads]
     verbs: [get, list, watch]
 ---
-# Who approves, pauses, promotes, aborts, retries: small writes to a rollout's Reload, and wishes for another revision.
+# Who approves, pauses, promotes, aborts, retries: small writes to a rollout's Reload, and requests for another revision.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

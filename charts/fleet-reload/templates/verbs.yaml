@@ -1,6 +1,6 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
-# Who says a verb, or wishes for a revision, says so in their own name: spec.by and the by of each verb are the user name of whoever writes them.
+# People write actions and requests in their own name: spec.by and the by of each action must be the user name of the writer.
 # A verb that is changed is said anew, so that nobody changes what another one said and leaves that one's name beside it. Leaving by out is
 # allowed: then the field manager of the write is recorded as who said it.
 # And nobody but the operator makes the record of a rollout: by one that is made up, a revision in quarantine could come back under another name. So a
@@ -34,7 +34,7 @@ spec:
   validations:
     - expression: request.operation != 'CREATE' || !has(object.spec.rollout)
       message: >-
-        spec.rollout is the operator's: a Reload that you make is a wish and has none. Restore a backup without the records of rollouts
+        spec.rollout is the operator's: a Reload that you make is a request and has none. Restore a backup without the records of rollouts
     - expression: >-
         !has(object.spec.by) || object.spec.by == variables.user
         || (oldObject != null && has(oldObject.spec.by) && object.spec.by == oldObject.spec.by)

@@ -16,21 +16,21 @@ const LABELS = {
 const QUESTIONS = { required: 'Why should it go well now?', optional: 'Why? (optional, others see it)' };
 
 /** Of the chosen policy. */
-let known = { key: '', deeds: [] };
+let known = { key: '', offers: [] };
 /** A slow answer must not replace the answer to a later question. */
 const questions = { asked: 0, answered: 0 };
 
 /** What can be done with the policy now; `onNews` is called when it is another list than before. */
-export async function learnDeeds({ namespace, name }, onNews) {
+export async function learnOfferedActions({ namespace, name }, onNews) {
   const key = `${namespace}/${name}`;
   const number = ++questions.asked;
   try {
     const response = await ask(`/deeds?${new URLSearchParams({ namespace, policy: name })}`);
-    const deeds = response.ok ? await response.json() : [];
+    const actions = response.ok ? await response.json() : [];
     if (number < questions.answered) return;
     questions.answered = number;
-    const isNews = JSON.stringify(known) !== JSON.stringify({ key, deeds });
-    known = { key, deeds };
+    const isNews = JSON.stringify(known) !== JSON.stringify({ key, offers: actions });
+    known = { key, offers: actions };
     if (isNews) onNews();
   } catch {
     // The page says itself that its program is away.
@@ -40,63 +40,65 @@ export async function learnDeeds({ namespace, name }, onNews) {
 /** Resume takes the place of Pause: it is the same element, so that it keeps the focus. */
 const KEYS = { resume: 'pause', unfreeze: 'freeze' };
 
-/** A button for each deed. One that cannot be done now says why when it is pressed. Missing rights also stand below the buttons. */
+/** A button for each action. One that cannot be done now says why when it is pressed. Missing rights also stand below the buttons. */
 export function buttons({ namespace, name }) {
   if (known.key !== `${namespace}/${name}`) return null;
-  const missingRights = new Set(known.deeds.filter(({ hasRight }) => !hasRight).map(({ lacks }) => lacks));
+  const missingRights = new Set(known.offers.filter(({ hasRight }) => !hasRight).map(({ lacks }) => lacks));
   return h(
     'div.deeds',
     { role: 'group', 'aria-label': 'Actions', 'data-key': 'deeds' },
-    known.deeds.map((deed) =>
+    known.offers.map((action) =>
       h(
         'button',
         {
           type: 'button',
-          'data-key': KEYS[deed.name] ?? deed.name,
-          'data-deed': deed.name,
-          'aria-disabled': deed.lacks === null ? null : 'true',
-          title: deed.lacks ?? deed.does,
+          'data-key': KEYS[action.name] ?? action.name,
+          'data-deed': action.name,
+          'aria-disabled': action.lacks === null ? null : 'true',
+          title: action.lacks ?? action.does,
         },
-        LABELS[deed.name],
+        LABELS[action.name],
       ),
     ),
     missingRights.size > 0 && h('p.muted', {}, [...missingRights].join(' ')),
   );
 }
 
-/** Says what the deed will do, and does it when the person agrees. */
-export function offer({ namespace, name }, deedName) {
-  const deed = known.deeds.find((it) => it.name === deedName);
+/** Says what the action will do, and does it when the person agrees. */
+export function offer({ namespace, name }, actionName) {
+  const action = known.offers.find((it) => it.name === actionName);
   const dialog = document.getElementById('deed');
-  const args = deed.reason === 'required' ? [...deed.args, "--reason '…'"] : deed.args;
-  const command = `kubectl reload ${args.join(' ')}${['freeze', 'unfreeze'].includes(deed.name) ? '' : ` -n ${namespace}`}`;
-  const close = h('button', { type: 'button', 'data-close': true }, deed.lacks === null ? 'Cancel' : 'Close');
-  const act = h(`button.act${['abort', 'undo', 'freeze'].includes(deed.name) ? '.grave' : ''}`, { type: 'submit' }, LABELS[deed.name]);
-  const reason = h('input', { id: 'reason', maxlength: '180', autocomplete: 'off', required: deed.reason === 'required' });
+  const args = action.reason === 'required' ? [...action.args, "--reason '…'"] : action.args;
+  const command = `kubectl reload ${args.join(' ')}${['freeze', 'unfreeze'].includes(action.name) ? '' : ` -n ${namespace}`}`;
+  const close = h('button', { type: 'button', 'data-close': true }, action.lacks === null ? 'Cancel' : 'Close');
+  const act = h(`button.act${['abort', 'undo', 'freeze'].includes(action.name) ? '.grave' : ''}`, { type: 'submit' }, LABELS[action.name]);
+  const reason = h('input', { id: 'reason', maxlength: '180', autocomplete: 'off', required: action.reason === 'required' });
   const said = h('p.said', { role: 'status' });
   const form = h(
     'form',
     {},
-    h('h2', { id: 'deed-title' }, `${LABELS[deed.name]} ${['freeze', 'unfreeze'].includes(deed.name) ? namespace : name}`),
-    h('p', {}, deed.lacks ?? deed.does),
-    deed.lacks === null && [
-      deed.reason !== 'none' && [h('label', { for: 'reason' }, QUESTIONS[deed.reason]), reason],
+    h('h2', { id: 'deed-title' }, `${LABELS[action.name]} ${['freeze', 'unfreeze'].includes(action.name) ? namespace : name}`),
+    h('p', {}, action.lacks ?? action.does),
+    action.lacks === null && [
+      action.reason !== 'none' && [h('label', { for: 'reason' }, QUESTIONS[action.reason]), reason],
       h('p.muted', {}, 'The same in a terminal:'),
       h('code.command', {}, command),
     ],
     said,
-    h('div.answer', {}, close, deed.lacks === null && act),
+    h('div.answer', {}, close, action.lacks === null && act),
   );
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     act.disabled = true;
     show(said, 'The operator is told…');
-    void done({ namespace, policy: name, name: deed.name, does: deed.does, target: deed.target, why: reason.value }).then((outcome) => {
-      show(said, outcome);
-      act.remove();
-      close.textContent = 'Close';
-      close.focus();
-    });
+    void done({ namespace, policy: name, name: action.name, does: action.does, target: action.target, why: reason.value }).then(
+      (outcome) => {
+        show(said, outcome);
+        act.remove();
+        close.textContent = 'Close';
+        close.focus();
+      },
+    );
   });
   dialog.replaceChildren(form);
   dialog.showModal();
@@ -105,8 +107,8 @@ export function offer({ namespace, name }, deedName) {
 async function done(agreed) {
   try {
     const response = await ask('/act', { method: 'POST', body: JSON.stringify(agreed) });
-    const { stdout = '', said = [], because = '' } = await response.json();
-    return [stdout, ...said, because].filter((it) => it !== '').join(' ');
+    const { stdout = '', said = [], message = '' } = await response.json();
+    return [stdout, ...said, message].filter((it) => it !== '').join(' ');
   } catch {
     return 'The program does not answer. Whether it was done is not known: look at the rollout.';
   }

@@ -89,32 +89,32 @@ function told(pod, policy) {
     ` ${ROLES[role]} `,
     pod.revision && h('code', {}, pod.revision),
     pod.state === ROLES[role] ? null : ` · ${pod.state}`,
-    pod.because && h('span.why', {}, pod.because),
+    pod.message && h('span.why', {}, pod.message),
   ];
 }
 
 /** Pods with the same trouble stand together: 300 refusals of one mistake are one item. */
 function troubled(pods) {
-  const ill = pods.filter(({ mark, because }) => mark === '✗' || mark === '!' || because);
-  if (ill.length === 0) return null;
-  const troubles = [...Map.groupBy(ill, ({ because, state }) => because ?? state)];
+  const unhealthy = pods.filter(({ mark, message }) => mark === '✗' || mark === '!' || message);
+  if (unhealthy.length === 0) return null;
+  const troubles = [...Map.groupBy(unhealthy, ({ message, state }) => message ?? state)];
   return h(
     'section.troubled',
     {},
-    h('h3', {}, ill.length === 1 ? '1 pod needs a look' : `${ill.length.toLocaleString('en')} pods need a look`),
+    h('h3', {}, unhealthy.length === 1 ? '1 pod needs a look' : `${unhealthy.length.toLocaleString('en')} pods need a look`),
     h('ul', {}, troubles.slice(0, LISTED).map(trouble)),
     troubles.length > LISTED && h('p.muted', {}, `and ${count(troubles.slice(LISTED).flatMap(([, alike]) => alike).length, 'more pod')}`),
   );
 }
 
-function trouble([because, pods]) {
+function trouble([message, pods]) {
   const [{ mark }] = pods;
   const names = pods.slice(0, NAMED).map(({ name }) => name);
   return h(
     'li',
     {},
     h(`span.mark.${mark === '✗' ? 'bad' : 'warn'}`, { 'aria-hidden': 'true' }, mark),
-    h('div', {}, because),
+    h('div', {}, message),
     h('div.state', {}, names.join(', '), pods.length > NAMED && ` and ${(pods.length - NAMED).toLocaleString('en')} more`),
   );
 }

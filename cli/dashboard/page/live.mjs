@@ -17,8 +17,8 @@ export async function listen(onLine, onAway) {
     try {
       const response = await ask('/live', { signal: silence.signal });
       if (response.status === 401) {
-        const { because } = await response.json();
-        return onAway(because);
+        const { message } = await response.json();
+        return onAway(message);
       }
       const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
       let rest = '';

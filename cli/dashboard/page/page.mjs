@@ -1,4 +1,4 @@
-import { buttons, learnDeeds, offer } from './actions.mjs';
+import { buttons, learnOfferedActions, offer } from './actions.mjs';
 import { h, show } from './dom.mjs';
 import { cellAfter, fleet } from './fleet.mjs';
 import { address, ask, listen } from './live.mjs';
@@ -65,7 +65,7 @@ function draw() {
   show(
     at('policy'),
     h('header.policy', {}, h('h1', {}, policy.name), pill(policy.phase), h('span.muted', {}, policy.namespace)),
-    h('p.lead', { 'aria-live': 'polite' }, policy.because || 'No operator has looked at it yet.'),
+    h('p.lead', { 'aria-live': 'polite' }, policy.message || 'No operator has looked at it yet.'),
     state.seen.canAct && buttons(policy),
     policy.unproved && h('p.unproved', {}, `${policy.unproved}.`),
     h(
@@ -151,10 +151,10 @@ function changesOf({ namespace }, { from, revision }) {
 }
 
 async function compare(query) {
-  const { lines, because } = await ask(`/diff?${query}`)
+  const { lines, message } = await ask(`/diff?${query}`)
     .then((response) => response.json())
-    .catch(() => ({ because: 'The program does not answer.' }));
-  if (lines === undefined) return { lines: because, askAt: performance.now() + DIFF_AGAIN_MS };
+    .catch(() => ({ message: 'The program does not answer.' }));
+  if (lines === undefined) return { lines: message, askAt: performance.now() + DIFF_AGAIN_MS };
   return { lines: lines.length === 0 ? 'Nothing differs.' : lines, askAt: Infinity };
 }
 
@@ -168,7 +168,7 @@ function choosePolicy(key) {
 
 function learn() {
   const policy = chosenPolicy();
-  if (state.seen.canAct && policy !== null) void learnDeeds(policy, draw);
+  if (state.seen.canAct && policy !== null) void learnOfferedActions(policy, draw);
 }
 
 document.addEventListener('click', ({ target }) => {
@@ -220,8 +220,8 @@ void listen(
     draw();
     learn();
   },
-  (because) => {
-    state.away = because;
+  (message) => {
+    state.away = message;
     drawConnection(null);
   },
 );

@@ -34,9 +34,9 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
 }
 
 /** `up to 1 pod`, `up to 50% (7 pods)`. */
-function saysReach({ upTo, members }) {
+function saysReach({ upTo, pods }) {
   if (!upTo.endsWith('%')) return `up to ${count(Number(upTo), 'pod')}`;
-  return `up to ${upTo}${members ? ` (${count(members, 'pod')})` : ''}`;
+  return `up to ${upTo}${pods ? ` (${count(pods, 'pod')})` : ''}`;
 }
 
 function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
@@ -54,13 +54,13 @@ function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
   }
 }
 
-/** First the members on their way, then the bake. */
-function bars({ members, bake }, onCandidate, now) {
-  const reached = onCandidate === null ? null : Math.min(onCandidate, members);
+/** First the pods on their way, then the bake. */
+function bars({ pods, bake }, onCandidate, now) {
+  const reached = onCandidate === null ? null : Math.min(onCandidate, pods);
   const bakedMs = bake.startedAt === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startedAt)));
   return [
     // They are counted in a moment.
-    reached !== null && members > 0 && bar('members', `${reached} of ${count(members, 'pod')} on the candidate`, reached / members),
+    reached !== null && pods > 0 && bar('pods', `${reached} of ${count(pods, 'pod')} on the candidate`, reached / pods),
     bake.startedAt === null
       ? h('div.bar-says', {}, `The bake of ${span(bake.ms)} begins when all of them run it.`)
       : bar(
@@ -98,16 +98,16 @@ export function gates({ gates: all, waves: opened }) {
         {},
         h(`span.mark.${isBaking ? 'good' : 'muted'}`, { 'aria-hidden': 'true' }, isBaking ? '✓' : '○'),
         h('b', {}, 'readiness'),
-        h('span.state', {}, 'always on: every member stays Ready through the bake'),
+        h('span.state', {}, 'always on: every pod stays Ready through the bake'),
       ),
-      all.map(({ name, verdict, because, line }) => {
+      all.map(({ name, verdict, message, line }) => {
         const [mark, tone] = VERDICTS[verdict] ?? ['○', 'muted'];
         return h(
           'li',
           {},
           h(`span.mark.${tone}`, { 'aria-hidden': 'true' }, mark),
           h('b', {}, name),
-          h('span.state', {}, verdict && verdict !== 'Pass' && `${verdict}: `, because),
+          h('span.state', {}, verdict && verdict !== 'Pass' && `${verdict}: `, message),
           line?.points.length > 1 && chart(name, line),
         );
       }),
@@ -187,7 +187,7 @@ export function history({ history: all, failed }, compared, now) {
               ),
           ),
           h('div.state', {}, it.why, it.startedAt && ` · took ${span(end - Date.parse(it.startedAt))}${it.finishedAt ? '' : ' so far'}`),
-          it.because && it.outcome !== 'Succeeded' && h('div.reason', {}, it.because),
+          it.message && it.outcome !== 'Succeeded' && h('div.reason', {}, it.message),
         );
       }),
     ),

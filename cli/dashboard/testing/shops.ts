@@ -22,16 +22,16 @@ export function aBakingShop(size: number): Api {
     ...rolling,
     revisions,
     offenders: [],
-    because: `wave 2 of 3 bakes: its members run ${CANDIDATE} and are Ready, and these gates have to hold: health, errors`,
+    message: `wave 2 of 3 bakes: its pods run ${CANDIDATE} and are Ready, and these gates have to hold: health, errors`,
     startedAt: ago(6 * MINUTE),
     bakeStartedAt: ago(50),
     waves: [
-      { upTo: '1', members: 1, openedAt: ago(6 * MINUTE), passedAt: ago(3 * MINUTE) },
-      { upTo: '50%', members: reach, openedAt: ago(2 * MINUTE), approvedBy: 'alice' },
+      { upTo: '1', pods: 1, openedAt: ago(6 * MINUTE), passedAt: ago(3 * MINUTE) },
+      { upTo: '50%', pods: reach, openedAt: ago(2 * MINUTE), approvedBy: 'alice' },
     ],
     gates: [
-      { name: 'errors', verdict: 'Pass', because: 'holds' },
-      { name: 'health', verdict: 'Pass', because: 'holds' },
+      { name: 'errors', verdict: 'Pass', message: 'holds' },
+      { name: 'health', verdict: 'Pass', message: 'holds' },
     ],
   };
   const web = aPolicy(status, 'web', {
@@ -68,20 +68,20 @@ export function aBakingShop(size: number): Api {
 export function aFailedShop(size: number): Api {
   const ranks = rankPods(size);
   const mistake = 'nginx: [emerg] host not found in upstream "shop-v2"';
-  const offenders = [...ranks.keys()].slice(0, 3).map((member) => ({ member, because: `refused ${CANDIDATE}: ${mistake}` }));
-  const because = `${offenders[0]?.member} refused ${CANDIDATE}: ${mistake}`;
+  const offenders = [...ranks.keys()].slice(0, 3).map((member) => ({ member, message: `refused ${CANDIDATE}: ${mistake}` }));
+  const message = `${offenders[0]?.member} refused ${CANDIDATE}: ${mistake}`;
   const status: ReloadPolicyStatus = {
     phase: 'Degraded',
-    because,
+    message,
     stableRevision: STABLE,
     rollout: 7,
     revisions,
     offenders,
-    quarantined: [{ revision: CANDIDATE, rollout: 7, at: ago(10), reason: 'MemberRefused', because }],
+    quarantined: [{ revision: CANDIDATE, rollout: 7, at: ago(10), reason: 'MemberRefused', message }],
     waves: [
-      { upTo: '1', members: 1, openedAt: ago(9 * MINUTE), passedAt: ago(6.5 * MINUTE) },
-      { upTo: '1%', members: Math.ceil(size / 100), openedAt: ago(6.5 * MINUTE), passedAt: ago(MINUTE) },
-      { upTo: '10%', members: Math.ceil(size / 10), openedAt: ago(MINUTE) },
+      { upTo: '1', pods: 1, openedAt: ago(9 * MINUTE), passedAt: ago(6.5 * MINUTE) },
+      { upTo: '1%', pods: Math.ceil(size / 100), openedAt: ago(6.5 * MINUTE), passedAt: ago(MINUTE) },
+      { upTo: '10%', pods: Math.ceil(size / 10), openedAt: ago(MINUTE) },
     ],
   };
   const waves = [1, '1%', '10%', '50%', '100%'].map((upTo, i) => ({ upTo, bake: i === 0 ? '2m' : '5m' }));
@@ -112,13 +112,13 @@ function aNeighbour(): object {
 }
 
 function earlierReloads(): readonly object[] {
-  const because = `web-6d5f7c9b84-x7k2p refused ${REFUSED}: nginx: [emerg] unknown directive "timeot"`;
+  const message = `web-6d5f7c9b84-x7k2p refused ${REFUSED}: nginx: [emerg] unknown directive "timeot"`;
   return [
     aReload(6, { revision: STABLE, from: BEFORE }, { outcome: 'Succeeded', startedAt: ago(130 * MINUTE), finishedAt: ago(112 * MINUTE) }),
     aReload(
       5,
       { revision: REFUSED, from: BEFORE },
-      { outcome: 'RolledBack', startedAt: ago(190 * MINUTE), finishedAt: ago(190 * MINUTE - 4), because },
+      { outcome: 'RolledBack', startedAt: ago(190 * MINUTE), finishedAt: ago(190 * MINUTE - 4), message },
     ),
   ];
 }

@@ -1,4 +1,4 @@
-# An etcd for this test: one member, without TLS.
+# An etcd for this test: one pod, without TLS.
 apiVersion: v1
 kind: Namespace
 metadata:

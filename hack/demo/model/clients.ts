@@ -17,19 +17,19 @@ const TIMEOUT_MS = 30_000;
 
 export function clients(at: string, signal: AbortSignal): Clients {
   const failures: string[] = [];
-  const heard = new Set<number>();
+  const acknowledged = new Set<number>();
   let count = 0;
   const client = async () => {
     while (!signal.aborted) {
       count += 1;
       await askOnce(at).then(
-        (answer) => void heard.add(answer),
+        (answer) => void acknowledged.add(answer),
         (error: Error) => void failures.push(error.message),
       );
     }
   };
   for (let i = 0; i < CLIENTS; i++) void client();
-  return { count: () => count, failures: () => failures, heard: () => [...heard] };
+  return { count: () => count, failures: () => failures, heard: () => [...acknowledged] };
 }
 
 /** What the model `fraud` answers there. */

@@ -70,14 +70,14 @@ async function tell(installed: string, signal: AbortSignal): Promise<void> {
     ['4', 'Version 4 answers 5 in place of 1.05', /compare fraud-4: sample 1: .* is 5 in place of 1\.0/],
     ['5', 'Version 5 takes more than a minute for an answer', /fraud-5: .*did not answer within/],
   ] as const;
-  for (const [index, [version, what, because]] of bad.entries()) {
+  for (const [index, [version, what, message]] of bad.entries()) {
     title(index + 2, what);
     await edit(version, host);
     const status = await ended(index + 2);
-    line('because', status.quarantined?.at(-1)?.because ?? '');
+    line('message', status.quarantined?.at(-1)?.message ?? '');
     promise(
       'one pod was asked, and it refused',
-      status.outcome === 'RolledBack' && because.test(status.quarantined?.at(-1)?.because ?? ''),
+      status.outcome === 'RolledBack' && message.test(status.quarantined?.at(-1)?.message ?? ''),
     );
     promise('no client was ever answered by it', !asking.heard().some((answer) => answer !== 1 && answer !== 1.05));
     promise('no request failed', asking.failures().length === 0);
@@ -135,7 +135,7 @@ async function statusOf(): Promise<ReloadPolicyStatus> {
 async function ended(rollout: number): Promise<ReloadPolicyStatus> {
   const done = await until(async () => {
     const status = await statusOf();
-    live(status.because ?? '');
+    live(status.message ?? '');
     return status.rollout === rollout && status.outcome !== undefined ? status : null;
   }, 180);
   return done ?? (await statusOf());

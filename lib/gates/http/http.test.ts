@@ -4,8 +4,8 @@ import { test, type TestContext } from 'node:test';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import { slots } from '../../limits/concurrency.ts';
-import { openAsk } from '../../http/ask.ts';
-import { openShares } from '../../../operator/gates/shares.ts';
+import { createAsk } from '../../http/ask.ts';
+import { createShares } from '../../../operator/gates/shares.ts';
 import type { Edge } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
 import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
@@ -81,7 +81,7 @@ test('a long path leaves room for what was answered', async (t) => {
   assert.match(wrongOf(outcome)[0] ?? '', /^web-1:8080\/deep\/.{20,40}… answered 500: out of memory$/);
 });
 
-test('every member is asked for itself; one without an address is not asked', async (t) => {
+test('every pod is asked for itself; one without an address is not asked', async (t) => {
   const server = await aServer(t, (_, response) => response.end('ok'));
   const podOf = (uid: string) => ({ name: uid, ip: { a: '127.0.0.1', b: '127.0.0.2' }[uid] ?? null });
   const outcome = await gateOn(server.port, {}, podOf).measure(aBake({ measure: { canary: ['a', 'b', 'new'] } }), never);
@@ -89,7 +89,7 @@ test('every member is asked for itself; one without an address is not asked', as
   assert.deepEqual(wrongOf(outcome), ['b:8080/health does not answer: ECONNREFUSED']);
 });
 
-test('the first 256 members that can be asked speak for a large canary', async () => {
+test('the first 256 pods that can be asked speak for a large canary', async () => {
   const canary = Array.from({ length: 300 }, (_, index) => `uid-${index}`);
   const pods = podsAt('127.0.0.1');
   const podOf = (uid: string) => (uid === 'uid-0' ? { name: 'web-0', ip: null } : pods(uid));
@@ -115,22 +115,19 @@ test('a certificate of whatever name is taken', async (t) => {
 
 test('nobody to ask is unknown', async () => {
   const outcome = await gateOn(1, {}).measure(aBake({ measure: { canary: [] } }), never);
-  assert.deepEqual(outcome, { kind: 'unknown', because: 'there is no member to ask', mistake: false });
+  assert.deepEqual(outcome, { kind: 'unknown', message: 'there is no pod to ask', mistake: false });
 });
 
 const AUTH = { type: 'Basic', secret: { name: 'login' } };
 
-test('where a login is needed, the sidecar of each member asks, and the operator looks at no Secret', async () => {
+test('where a login is needed, the sidecar of each pod asks, and the operator looks at no Secret', async () => {
   const asked: object[] = [];
-  const askMember: Edge['askMember'] = async (uid, question) => {
+  const askPod: Edge['askPod'] = async (uid, question) => {
     asked.push(question);
     return uid === 'uid-2' ? 'GET 127.0.0.1:9090/health answered 500' : null;
   };
-  const outcome = await gateOn(9090, { auth: AUTH, expect: { matches: '^ok$' } }, undefined, undefined, { askMember }).measure(
-    aBake(),
-    never,
-  );
-  const wrong = [{ member: 'web-2', because: 'web-2: GET 127.0.0.1:9090/health answered 500' }];
+  const outcome = await gateOn(9090, { auth: AUTH, expect: { matches: '^ok$' } }, undefined, undefined, { askPod }).measure(aBake(), never);
+  const wrong = [{ pod: 'web-2', message: 'web-2: GET 127.0.0.1:9090/health answered 500' }];
   assert.deepEqual(outcome, { kind: 'answers', asked: ['uid-1', 'uid-2'], wrong });
   const access = {
     scheme: 'HTTP',
@@ -164,14 +161,14 @@ test('a CA is read once for all pods, in the turn of its namespace, and one of m
   assert.deepEqual(wrongOf(await measure(authority.cert)), []);
   assert.equal(inTurn.mock.callCount(), 1);
   assert.match(wrongOf(await measure(other.cert)).join(), /does not answer: .*certificate/);
-  const because = "ca has more than 256 KiB: give only the CAs that sign the server's certificate";
-  assert.deepEqual(await measure(authority.cert.repeat(1_000)), { kind: 'unknown', because, mistake: true });
+  const message = "ca has more than 256 KiB: give only the CAs that sign the server's certificate";
+  assert.deepEqual(await measure(authority.cert.repeat(1_000)), { kind: 'unknown', message, mistake: true });
 });
 
 test('a login that is not there is a mistake, and nobody is asked', async (t) => {
   const server = await aServer(t, (_, response) => response.end());
   const outcome = await gateOn(server.port, { auth: { ...AUTH, type: 'Bearer' } }).measure(restarting(), never);
-  assert.deepEqual(outcome, { kind: 'unknown', because: 'Secret login is not there: make it, with the key token', mistake: true });
+  assert.deepEqual(outcome, { kind: 'unknown', message: 'Secret login is not there: make it, with the key token', mistake: true });
   assert.deepEqual(server.asked, []);
 });
 
@@ -207,20 +204,20 @@ function gateOn(
   port: number,
   spec: object,
   podOf: Parameters<typeof httpGate>[1]['podOf'] = podsAt('127.0.0.1'),
-  ask = openAsk(turnedClock(), () => true),
+  ask = createAsk(turnedClock(), () => true),
   more: Partial<Parameters<typeof httpGate>[1]> = {},
 ) {
   const { policy } = aBake({ gates: { http: [{ name: 'health', port, path: '/health', ...spec }] } });
   const [parsed] = policy.spec.gates.http ?? [];
   assert.ok(parsed);
-  const askMember = () => Promise.reject(new Error('no sidecar is asked'));
-  return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: slots(1), askMember, ...more });
+  const askPod = () => Promise.reject(new Error('no sidecar is asked'));
+  return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: slots(1), askPod, ...more });
 }
 
 /** As if the server were at port 8080. */
 function wrongOf(outcome: Awaited<ReturnType<ReturnType<typeof httpGate>['measure']>>): readonly string[] {
   assert.equal(outcome.kind, 'answers');
-  return outcome.kind === 'answers' ? outcome.wrong.map(({ because }) => because.replace(/:[0-9]+\//, ':8080/')) : [];
+  return outcome.kind === 'answers' ? outcome.wrong.map(({ message }) => message.replace(/:[0-9]+\//, ':8080/')) : [];
 }
 
 const looks: readonly [string, string, string, string][] = [
@@ -238,8 +235,8 @@ for (const [text, value, expected, title] of looks) {
 }
 
 test('what is no expression says so', () => {
-  const because = expressionOf('(?=ahead)', slots(1));
-  assert.match(typeof because === 'string' ? because : '', /^matches is no expression: /);
+  const message = expressionOf('(?=ahead)', slots(1));
+  assert.match(typeof message === 'string' ? message : '', /^matches is no expression: /);
 });
 
 test('between two looks the operator does its other work', async () => {
@@ -259,7 +256,7 @@ test('between two looks the operator does its other work', async () => {
 });
 
 function parsed(text: string): Expression {
-  const expression = expressionOf(text, openShares(openAsk(turnedClock()), turnedClock())('shop').inTurn);
+  const expression = expressionOf(text, createShares(createAsk(turnedClock()), turnedClock())('shop').inTurn);
   if (typeof expression === 'string') throw new Error(expression);
   return expression;
 }

@@ -19,7 +19,7 @@ const TIMEOUT_MS = 5_000;
 const BODY_BYTES = 64 * 1024;
 /** Of one gate at once: then others have their turn. */
 const AT_ONCE = 16;
-const BECAUSE_MAX = 160;
+const MESSAGE_MAX = 160;
 const DOOR_MAX = 40;
 
 export const http: GateRunner<HttpSpec> = {
@@ -27,12 +27,12 @@ export const http: GateRunner<HttpSpec> = {
   measure: httpGate,
 };
 
-type Asking = Pick<Edge, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askMember'>;
-type Member = ReturnType<typeof reachable>[number];
-/** What is wrong with what that member answers; null where nothing is. */
-type Look = (member: Member, signal: AbortSignal) => Promise<string | null>;
+type Asking = Pick<Edge, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askPod'>;
+type TargetPod = ReturnType<typeof reachable>[number];
+/** What is wrong with what that pod answers; null where nothing is. */
+type Look = (pod: TargetPod, signal: AbortSignal) => Promise<string | null>;
 
-/** Asks the members themselves. A member that does not answer is wrong: a gate that nobody answers must not pass. */
+/** Asks the pods themselves. A pod that does not answer is wrong: a gate that nobody answers must not pass. */
 export function httpGate(spec: HttpSpec, edge: Asking): Gate {
   const expect = tellExpect(spec.expect);
   const expression = expect.matches === null ? null : expressionOf(expect.matches, edge.inTurn);
@@ -43,7 +43,7 @@ export function httpGate(spec: HttpSpec, edge: Asking): Gate {
     everyMs: millis(spec.interval),
     measure: async ({ measure, policy }, signal) => {
       if (typeof expression === 'string') return mistake(expression);
-      if (measure.canary.length === 0) return unknown('there is no member to ask');
+      if (measure.canary.length === 0) return unknown('there is no pod to ask');
       const hasSidecars = policy.spec.handle.restart === undefined;
       const look =
         hasSidecars && keysOf(spec).length > 0
@@ -51,9 +51,9 @@ export function httpGate(spec: HttpSpec, edge: Asking): Gate {
           : await fromHere(spec, { policy, expect, expression }, edge);
       if (typeof look === 'string') return mistake(look);
       const pods = reachable(measure, edge.podOf);
-      const wrong = await pLimit(AT_ONCE).map(pods, async (member) => {
-        const because = await look(member, signal);
-        return because === null ? [] : [{ member: member.name, because: cut(`${member.name}${because}`, BECAUSE_MAX) }];
+      const wrong = await pLimit(AT_ONCE).map(pods, async (pod) => {
+        const message = await look(pod, signal);
+        return message === null ? [] : [{ pod: pod.name, message: cut(`${pod.name}${message}`, MESSAGE_MAX) }];
       });
       return { kind: 'answers', asked: pods.map(({ uid }) => uid), wrong: wrong.flat() };
     },
@@ -61,11 +61,11 @@ export function httpGate(spec: HttpSpec, edge: Asking): Gate {
 }
 
 /** The sidecar has the login and the CA: the operator needs no right to Secrets, and no password crosses the network. */
-function throughSidecar(spec: HttpSpec, expect: Expect, { askMember }: Asking): Look {
+function throughSidecar(spec: HttpSpec, expect: Expect, { askPod }: Asking): Look {
   const question = { port: spec.port, path: spec.path, access: { ...tellAccess(spec), expect }, timeoutMs: TIMEOUT_MS };
   return async ({ uid }) => {
-    const because = await askMember(uid, question);
-    return because === null ? null : `: ${because}`;
+    const message = await askPod(uid, question);
+    return message === null ? null : `: ${message}`;
   };
 }
 
@@ -87,8 +87,8 @@ async function fromHere(spec: HttpSpec, { policy, expect, expression }: Judged, 
   const door = cut(`:${spec.port}${spec.path}`, DOOR_MAX);
   return async ({ uid, ip }, signal) => {
     const answer = await ask({ ...questionOf(spec, ip), ...dial, timeoutMs: TIMEOUT_MS, maxBytes: BODY_BYTES }, signal);
-    const because = answer.kind === 'answer' ? await wrongWith(answer, expect, judgeOf(uid)) : answer.because;
-    return because === null ? null : `${door} ${because}`;
+    const message = answer.kind === 'answer' ? await wrongWith(answer, expect, judgeOf(uid)) : answer.message;
+    return message === null ? null : `${door} ${message}`;
   };
 }
 

@@ -165,7 +165,7 @@ test('a Job of that name that is not ours is left alone', async () => {
   ]) {
     const { look, leave, kube } = aGate();
     kube.job = { metadata };
-    assert.deepEqual(await look(), { kind: 'unknown', because: `a Job ${NAME} is there that is not ours: delete it`, mistake: true });
+    assert.deepEqual(await look(), { kind: 'unknown', message: `a Job ${NAME} is there that is not ours: delete it`, mistake: true });
     await leave();
     assert.deepEqual([kube.created, kube.removed], [[], []]);
   }
@@ -192,11 +192,11 @@ const refusals: readonly [string, KubeError, string, boolean][] = [
     false,
   ],
 ];
-for (const [title, error, because, mistake] of refusals) {
+for (const [title, error, message, mistake] of refusals) {
   test(`unknown: ${title}`, async () => {
     const { look, kube } = aGate();
     kube.failing = error;
-    assert.deepEqual(await look(), { kind: 'unknown', because, mistake });
+    assert.deepEqual(await look(), { kind: 'unknown', message, mistake });
   });
 }
 
@@ -224,7 +224,7 @@ test('a Job that somebody else was faster to make is taken up', async () => {
   assert.deepEqual(await look(), RUNNING);
 });
 
-test('a Job whose pod would be a member of the fleet is not made', async () => {
+test('a Job whose pod would be part of the fleet is not made', async () => {
   const { template } = GATES.job;
   const { look, kube } = aGate({ bake: aBake({ gates: { job: { template: { ...template, metadata: { labels: { app: 'web' } } } } } }) });
   const outcome = await look();

@@ -46,7 +46,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<Edge, 'kube' | 'pod
     measure: async (bake) => {
       const labels = spec.template.metadata?.['labels'];
       if (matches(bake.policy.spec.targets.selector, (labels ?? {}) as Readonly<Record<string, string>>))
-        return mistake("the Job's pod would be a member of the fleet: take the labels of spec.targets out of gates.job.template");
+        return mistake("the Job's pod would be part of the fleet: take the labels of spec.targets out of gates.job.template");
       try {
         const outcome = await look(bake);
         // The bake ended while the API server thought.

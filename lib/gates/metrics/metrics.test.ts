@@ -6,7 +6,7 @@ import { KubeError } from '../../kube/errors.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import { slots } from '../../limits/concurrency.ts';
-import { type InTurn, openAsk } from '../../http/ask.ts';
+import { type InTurn, createAsk } from '../../http/ask.ts';
 import type { Edge } from '../gate.ts';
 import { filledIn, metricsGate, readAnswer } from './metrics.ts';
 import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
@@ -67,7 +67,7 @@ test('a token and a CA come from a Secret, over TLS that is checked', async (t) 
 
 const unreadable = (address: string) => ({
   kind: 'unknown',
-  because: `Prometheus at ${address} gives no answer that can be read: see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values`,
+  message: `Prometheus at ${address} gives no answer that can be read: see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values`,
   mistake: false,
 });
 
@@ -106,7 +106,7 @@ for (const [title, annotated] of strangers) {
     const kube = aKube({ token: 's3cret' }, annotated(address));
     const outcome = await gate({ address: `${address}/prom`, token: TOKEN }, kube).measure(aBake(), never);
     const says = `Secret prom does not let its content be sent to ${address}: annotate it with fleetreload.dev/prometheus=${address}`;
-    assert.deepEqual(outcome, { kind: 'unknown', because: says, mistake: true });
+    assert.deepEqual(outcome, { kind: 'unknown', message: says, mistake: true });
     assert.equal(server.asked.length, 0);
   });
 }
@@ -114,7 +114,7 @@ for (const [title, annotated] of strangers) {
 test('of a Secret that does not say so, nothing is told but that', async () => {
   for (const data of [{}, { token: '' }, { token: 'two\nlines' }])
     assert.match(
-      because(await gate({ address: 'http://127.0.0.1:1', token: TOKEN }, aKube(data, null)).measure(aBake(), never)),
+      message(await gate({ address: 'http://127.0.0.1:1', token: TOKEN }, aKube(data, null)).measure(aBake(), never)),
       /^Secret prom does not let/,
     );
 });
@@ -133,7 +133,7 @@ const secrets: readonly [string, Record<string, string> | Error | null, string][
 for (const [title, data, expected] of secrets) {
   test(`a Secret with the token: ${title}`, async () => {
     const outcome = await gate({ address: 'http://127.0.0.1:1', token: TOKEN }, aKube(data, 'http://127.0.0.1:1')).measure(aBake(), never);
-    assert.deepEqual(outcome, { kind: 'unknown', because: expected, mistake: true });
+    assert.deepEqual(outcome, { kind: 'unknown', message: expected, mistake: true });
   });
 }
 
@@ -193,7 +193,7 @@ function gate(prometheus: object, kube: Pick<Edge, 'kube'>['kube'] = aKube(null)
   const { policy } = aBake({ gates: { metrics: [{ name: 'errors', prometheus: { query: 'vector(1)', ...prometheus }, max: 1 }] } });
   const [spec] = policy.spec.gates.metrics ?? [];
   assert.ok(spec);
-  return metricsGate(spec, { kube, ask: openAsk(turnedClock(), () => true), inTurn, fewAtOnce: slots(1), podOf: podsAt(null) });
+  return metricsGate(spec, { kube, ask: createAsk(turnedClock(), () => true), inTurn, fewAtOnce: slots(1), podOf: podsAt(null) });
 }
 
 /** It has one Secret, which may be sent to that origin, or fails. */
@@ -218,8 +218,8 @@ function aKube(data: Record<string, string> | Error | null, sendable: string | n
   };
 }
 
-function because(outcome: Awaited<ReturnType<ReturnType<typeof metricsGate>['measure']>>): string {
-  return outcome.kind === 'unknown' ? outcome.because : '';
+function message(outcome: Awaited<ReturnType<ReturnType<typeof metricsGate>['measure']>>): string {
+  return outcome.kind === 'unknown' ? outcome.message : '';
 }
 
 const vector = (...values: readonly unknown[]) =>
@@ -258,8 +258,8 @@ const unknowns: readonly [string, number, string, string, boolean][] = [
   ['it is slow', 503, error('query timed out'), 'Prometheus at http://prometheus:9090 cannot answer now: query timed out', false],
   ['a range', 200, ofType('matrix', []), 'the query answers a matrix: an instant vector or a scalar is needed', true],
 ];
-for (const [title, status, body, because, mistake] of unknowns) {
-  test(`Prometheus, unknown: ${title}`, () => assert.deepEqual(read(status, body), { kind: 'unknown', because, mistake }));
+for (const [title, status, body, message, mistake] of unknowns) {
+  test(`Prometheus, unknown: ${title}`, () => assert.deepEqual(read(status, body), { kind: 'unknown', message, mistake }));
 }
 
 test('who was sent a token is not quoted: it may repeat a part of it', () => {

@@ -19,7 +19,7 @@ const NOBODY = '-';
 /** What a header can carry. */
 const TOKEN = /^[\x21-\x7e]+$/;
 
-/** In a query: the names of members on stable, to compare with. */
+/** In a query: the names of pods on stable, to compare with. */
 const CONTROL = '{{control}}';
 
 export const metrics: GateRunner<MetricsSpec> = {
@@ -56,7 +56,7 @@ export function metricsGate(
     if (bearer && !TOKEN.test(bearer.value)) return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
     const asked = filledIn(query, measure, podOf);
     if (asked.length > QUERY_MAX)
-      return mistake(`the query has ${asked.length} characters with the names of members in it: use {{canary}} and {{control}} less often`);
+      return mistake(`the query has ${asked.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`);
     const answer = await ask(
       {
         origin: base.origin,
@@ -99,7 +99,7 @@ const VALUES_MAX = 16;
  */
 export function readAnswer(answer: Answer, origin: string, isQuoted: boolean): Outcome {
   const who = `Prometheus at ${cut(origin, ORIGIN_MAX)}`;
-  if (answer.kind === 'never asked') return mistake(`${who} ${answer.because}`);
+  if (answer.kind === 'never asked') return mistake(`${who} ${answer.message}`);
   const body = answer.kind === 'answer' ? parsed(answer.body) : null;
   if (answer.kind !== 'answer' || !isOfPrometheus(body)) return unknown(`${who} gives no answer that can be read: ${TO_SEE}`);
   return readBody(answer.status, body, who, isQuoted);

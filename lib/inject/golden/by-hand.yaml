@@ -17,4 +17,4 @@ pod:
     volumes: [{ name: conf, emptyDir: { medium: Memory } }, { name: state, emptyDir: { medium: Memory } }]
 ---
 kind: none
-because: the manifest has the container fleet-reload already, written by hand
+message: the manifest has the container fleet-reload already, written by hand

@@ -14,4 +14,4 @@ pod:
     volumes: [{ name: conf, configMap: { name: web-config } }]
 ---
 kind: none
-because: "the pod has restartPolicy Never or OnFailure, like a Job pod: it reads its ConfigMaps and Secrets directly, and is never reloaded"
+message: "the pod has restartPolicy Never or OnFailure, like a Job pod: it reads its ConfigMaps and Secrets directly, and is never reloaded"

@@ -12,4 +12,4 @@ pod:
     volumes: [{ name: conf, configMap: { name: web-config } }]
 ---
 kind: none
-because: the label fleetreload.dev/inject is "false"
+message: the label fleetreload.dev/inject is "false"

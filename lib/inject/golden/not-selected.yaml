@@ -1,4 +1,4 @@
-# A pod that no policy selects, with a volume of a source: it is nobody's member.
+# A pod that no policy selects, with a volume of a source: it belongs to no policy.
 policy:
   sources: [{ configMap: { name: web-config } }]
   handle: { http: { port: 8080, path: /-/reload } }
@@ -12,4 +12,4 @@ pod:
     volumes: [{ name: conf, configMap: { name: web-config } }]
 ---
 kind: none
-because: no ReloadPolicy selects the pod
+message: no ReloadPolicy selects the pod

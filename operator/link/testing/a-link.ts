@@ -15,7 +15,7 @@ import {
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { claimsOf } from '../authenticate.ts';
 import { NO_COUNTERS } from '../counters.ts';
-import { type Assignment, type LinkOptions, openLink, type Pod } from '../link.ts';
+import { type Assignment, type LinkOptions, createLink, type Pod } from '../link.ts';
 import { GOODBYE_MS } from '../pod-stream.ts';
 import { turnedClock } from './turned-clock.ts';
 
@@ -32,7 +32,7 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
   const changed: string[] = [];
   let open = 0;
 
-  const link = await openLink({
+  const link = await createLink({
     host: '127.0.0.1',
     port: 0,
     serving: await issue(authority, ['link.test'], clock.now()),

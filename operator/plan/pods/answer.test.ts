@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
-import type { Member } from '../situation.ts';
+import type { TargetPod } from '../situation.ts';
 import type { Answer } from './answer.ts';
 import { answerOf } from './answer.ts';
 
 const T = 1_000_000;
 
-/** Of a member that runs r2 since T, in a bake that began a second later, where the policy allows two restarts. */
-function answerAt(now: number, changes: Partial<Member>): Answer {
+/** Of a pod that runs r2 since T, in a bake that began a second later, where the policy allows two restarts. */
+function answerAt(now: number, changes: Partial<TargetPod>): Answer {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
   const { progress } = fleet.reconcile();
   change(fleet, 'pod-1', { running: { revision: 'r2', at: T, proof: 'Confirmed' }, asked: null, ready: false, startedAt: [], ...changes });
   const situation = { ...fleet.situation(), now };
-  const [member] = situation.fleet;
-  assert.ok(member);
-  return answerOf({ ...situation, progress: { ...progress, bakeStartedAt: T + 1_000 } }, member, 'r2');
+  const [pod] = situation.fleet;
+  assert.ok(pod);
+  return answerOf({ ...situation, progress: { ...progress, bakeStartedAt: T + 1_000 } }, pod, 'r2');
 }
 
 test('of two restarts that are allowed, the last one gives the app its time anew', () => {
@@ -30,7 +30,7 @@ test('who was lost after it was asked is waited for from then on, and has failed
   assert.deepEqual([waiting.kind, waiting.kind === 'awaited' && waiting.until], ['awaited', T + 30_000]);
   assert.deepEqual(lost(T + 30_000), {
     kind: 'failed',
-    failure: { reason: 'MemberLost', because: 'pod-1 was asked and has been away since' },
+    failure: { reason: 'MemberLost', message: 'pod-1 was asked and has been away since' },
   });
 });
 

@@ -1,18 +1,18 @@
-/** What a member says of a revision, by its sidecar's ack or by its pod's state. */
+/** What a pod says of a revision, by its sidecar's ack or by its pod's state. */
 
-import type { Failure, Member, Millis, Pin, Revision, Running, Snapshot } from '../situation.ts';
+import type { Failure, TargetPod, Millis, Pin, Revision, Running, Snapshot } from '../situation.ts';
 import { type TemplateRule, templateRule } from './order.ts';
-import { awaySince, hasStopped, isExhausted, nextTryAt, patience, UNREADY_MS } from './state.ts';
+import { awaySince, hasStopped, isExhausted, nextTryAt, timeoutMs, UNREADY_MS } from './state.ts';
 
 /** `until`: when silence alone becomes a failure. */
 export type Answer =
   | { readonly kind: 'applied' }
-  /** `isOutside`: the member waits for something that the revision cannot have caused, and that only a person mends. */
-  | { readonly kind: 'awaited'; readonly until: Millis | null; readonly because: string; readonly isOutside?: true }
+  /** `isOutside`: the pod waits for something that the revision cannot have caused, and that only a person mends. */
+  | { readonly kind: 'awaited'; readonly until: Millis | null; readonly message: string; readonly isOutside?: true }
   | { readonly kind: 'failed'; readonly failure: Failure };
 
-/** A member that was given the revision, and what it says. */
-export type Answered = { readonly member: Member; readonly answer: Answer };
+/** A pod that was given the revision, and what it says. */
+export type Answered = { readonly pod: TargetPod; readonly answer: Answer };
 
 /** Many apps need another start until their proxy or database is there. So many failed starts before the first Ready are forgiven. */
 const FORGIVEN_STARTS = 3;
@@ -22,96 +22,96 @@ const SECOND_MS: Millis = 1_000;
 /** A readiness probe fails sooner than the kubelet sees that the container has ended. */
 const SEEN_MS: Millis = 4_000;
 
-export function answerOf(snapshot: Snapshot, member: Member, revision: Revision, ruleFor: TemplateRule = templateRule(snapshot)): Answer {
-  const { pin } = member;
-  return pin === undefined ? answerOfSidecar(snapshot, member, revision, ruleFor) : answerOfPod(snapshot, { ...member, pin }, revision);
+export function answerOf(snapshot: Snapshot, pod: TargetPod, revision: Revision, ruleFor: TemplateRule = templateRule(snapshot)): Answer {
+  const { pin } = pod;
+  return pin === undefined ? answerOfSidecar(snapshot, pod, revision, ruleFor) : answerOfPod(snapshot, { ...pod, pin }, revision);
 }
 
-function answerOfSidecar(snapshot: Snapshot, member: Member, revision: Revision, ruleFor: TemplateRule): Answer {
+function answerOfSidecar(snapshot: Snapshot, pod: TargetPod, revision: Revision, ruleFor: TemplateRule): Answer {
   const { policy, leaderSince, now, progress } = snapshot;
-  const { name, asked, refused, running } = member;
-  if (isExhausted(snapshot, member, revision)) return failed('MemberRefused', `${name} refused ${revision}: ${refused?.because}`);
+  const { name, asked, refused, running } = pod;
+  if (isExhausted(snapshot, pod, revision)) return failed('MemberRefused', `${name} refused ${revision}: ${refused?.message}`);
 
-  const away = awaySince(member, leaderSince);
+  const away = awaySince(pod, leaderSince);
   if (asked?.revision === revision) return awaited('MemberLost', asked.at, `${name} did not answer within ${policy.timeoutMs / 1000}s`);
-  // A member that is being asked for something else may not run any more what it ran before.
+  // A pod that is being asked for something else may not run any more what it ran before.
   if (running?.revision !== revision || asked !== null) {
     if (away !== null) return awaited('MemberLost', away, `${name} was asked and has been away since`);
-    const next = nextTryAt(progress, member);
-    return { kind: 'awaited', until: now < next ? next : null, because: `${name} is yet to be asked` };
+    const next = nextTryAt(progress, pod);
+    return { kind: 'awaited', until: now < next ? next : null, message: `${name} is yet to be asked` };
   }
   if (away !== null) return awaited('MemberLost', away, `${name} applied ${revision}, and has been away since`);
-  const restarts = restartsSince(member, running);
+  const restarts = restartsSince(pod, running);
   if (restarts.length > policy.restarts) return failed('MemberRestarted', `${name} restarted after it applied ${revision}`);
-  if (member.ready) return { kind: 'applied' };
+  if (pod.ready) return { kind: 'applied' };
   // The app starts with the revision, which takes longer than a reload.
-  if (running.proof === 'Booted' && (member.unreadySince ?? 0) <= running.at && ruleFor(member.template) === 'candidate')
-    return member.endedAt.length > 0 && member.startedAt.length > policy.restarts
+  if (running.proof === 'Booted' && (pod.unreadySince ?? 0) <= running.at && ruleFor(pod.template) === 'candidate')
+    return pod.endedAt.length > 0 && pod.startedAt.length > policy.restarts
       ? failed('MemberRestarted', `${name} started with ${revision}, and its app ended`)
-      : { kind: 'awaited', until: null, because: `${name} is starting` };
+      : { kind: 'awaited', until: null, message: `${name} is starting` };
   // An allowed restart costs a while of readiness: from the end of the container to its next start, and until that one is Ready.
-  const allowed = [...restartsSince(member, { ...running, at: running.at - SECOND_MS }), ...member.endedAt];
+  const allowed = [...restartsSince(pod, { ...running, at: running.at - SECOND_MS }), ...pod.endedAt];
   if (allowed.length > 0 && allowed.length <= policy.restarts)
     return awaited('MemberNotReady', Math.max(...allowed), `${name} restarted after it applied ${revision}, and is not Ready since`);
-  const seenAt = (member.unreadySince ?? 0) + SEEN_MS;
+  const seenAt = (pod.unreadySince ?? 0) + SEEN_MS;
   const gone = `${name} applied ${revision}, and is not Ready any more`;
-  if (allowed.length < policy.restarts && now < seenAt) return { kind: 'awaited', until: seenAt, because: gone };
-  // A reload may cost a moment of readiness. A member that applied before the bake began was Ready after that, and is not any more.
+  if (allowed.length < policy.restarts && now < seenAt) return { kind: 'awaited', until: seenAt, message: gone };
+  // A reload may cost a moment of readiness. A pod that applied before the bake began was Ready after that, and is not any more.
   if (progress.bakeStartedAt !== null && running.at <= progress.bakeStartedAt) return failed('MemberNotReady', gone);
   return awaited('MemberNotReady', running.at, `${name} applied ${revision}, and is not Ready`);
 
-  function awaited(reason: Failure['reason'], since: Millis, because: string): Answer {
-    const until = since + patience(policy);
-    return now < until ? { kind: 'awaited', until, because } : failed(reason, because);
+  function awaited(reason: Failure['reason'], since: Millis, message: string): Answer {
+    const until = since + timeoutMs(policy);
+    return now < until ? { kind: 'awaited', until, message } : failed(reason, message);
   }
 }
 
 /** Of a pod that was made with the revision. Only what its config can have caused is a failure. */
-function answerOfPod({ policy, now }: Snapshot, member: Member & { readonly pin: Pin }, revision: Revision): Answer {
-  const { name, pin, running, ready, bornAt, unreadySince, startedAt: restarts } = member;
+function answerOfPod({ policy, now }: Snapshot, pod: TargetPod & { readonly pin: Pin }, revision: Revision): Answer {
+  const { name, pin, running, ready, bornAt, unreadySince, startedAt: restarts } = pod;
   const { trouble, begunAt, firstReadyAt, readyAt } = pin;
-  if (running?.revision !== revision) return { kind: 'awaited', until: null, because: `${name} is yet to be replaced` };
-  const why = trouble?.because ?? 'its container started again';
+  if (running?.revision !== revision) return { kind: 'awaited', until: null, message: `${name} is yet to be replaced` };
+  const why = trouble?.message ?? 'its container started again';
   // It refers to objects that never change: what cannot start now cannot start later.
   if (!ready && trouble?.cause === 'config') return failed('MemberNotReady', `${name} failed on ${revision}: ${why}`);
   const hasEnded = !ready && trouble?.cause === 'ended';
   const isUpAgain = (at: Millis) => firstReadyAt !== null && at > firstReadyAt;
   const afterReady = restarts.filter(isUpAgain);
-  const failedStarts = restarts.length - afterReady.length + (hasEnded && !hasStopped(member) ? 1 : 0);
+  const failedStarts = restarts.length - afterReady.length + (hasEnded && !hasStopped(pod) ? 1 : 0);
   if (failedStarts > FORGIVEN_STARTS) return failed('MemberRestarted', `${name} failed on ${revision}: ${why}`);
   // The others may be about to restart as well. So an answer takes a while.
   const lastRestart = Math.max(0, ...afterReady);
-  if (afterReady.length + (hasEnded && hasStopped(member) ? 1 : 0) > policy.restarts)
+  if (afterReady.length + (hasEnded && hasStopped(pod) ? 1 : 0) > policy.restarts)
     return within(
       UNREADY_MS,
       Math.max(lastRestart, ready ? 0 : (unreadySince ?? 0)),
       failed('MemberRestarted', `${name} restarted on ${revision}: ${why}`),
     );
   if (ready) return { kind: 'applied' };
-  if (readyAt !== null) return { kind: 'awaited', until: readyAt, because: `${name} is Ready, and has to stay so for its minReadySeconds` };
-  if (trouble?.cause === 'outside') return waitsOutside(`${name} waits: ${trouble.because}`);
-  if (begunAt === null) return within(patience(policy), bornAt, waitsOutside(`${name} waits: none of its containers has started`));
-  const unready = trouble === null ? `${name} runs ${revision}, and is not Ready` : `${name} failed on ${revision}: ${trouble.because}`;
-  if (hasStopped(member))
+  if (readyAt !== null) return { kind: 'awaited', until: readyAt, message: `${name} is Ready, and has to stay so for its minReadySeconds` };
+  if (trouble?.cause === 'outside') return waitsOutside(`${name} waits: ${trouble.message}`);
+  if (begunAt === null) return within(timeoutMs(policy), bornAt, waitsOutside(`${name} waits: none of its containers has started`));
+  const unready = trouble === null ? `${name} runs ${revision}, and is not Ready` : `${name} failed on ${revision}: ${trouble.message}`;
+  if (hasStopped(pod))
     return within(UNREADY_MS, unreadySince ?? begunAt, failed('MemberNotReady', `${name} runs ${revision}, and is not Ready any more`));
-  return within(patience(policy, pin), Math.max(begunAt, ...restarts), failed('MemberNotReady', unready));
+  return within(timeoutMs(policy, pin), Math.max(begunAt, ...restarts), failed('MemberNotReady', unready));
 
   function within(ms: Millis, since: Millis, afterwards: Answer): Answer {
     const until = since + ms;
-    const because = hasStopped(member) ? `${name} is not Ready for a moment` : `${name} is starting`;
-    return now < until ? { kind: 'awaited', until, because } : afterwards;
+    const message = hasStopped(pod) ? `${name} is not Ready for a moment` : `${name} is starting`;
+    return now < until ? { kind: 'awaited', until, message } : afterwards;
   }
 }
 
 /** An app that boots starts after its files are in place: only a start after a reload is a restart. */
-function restartsSince({ startedAt }: Member, { at, proof }: Running): readonly Millis[] {
+function restartsSince({ startedAt }: TargetPod, { at, proof }: Running): readonly Millis[] {
   return proof === 'Booted' || proof === 'Adopted' ? [] : startedAt.filter((start) => start > at);
 }
 
-function waitsOutside(because: string): Answer {
-  return { kind: 'awaited', until: null, because, isOutside: true };
+function waitsOutside(message: string): Answer {
+  return { kind: 'awaited', until: null, message, isOutside: true };
 }
 
-function failed(reason: Failure['reason'], because: string): Answer {
-  return { kind: 'failed', failure: { reason, because } };
+function failed(reason: Failure['reason'], message: string): Answer {
+  return { kind: 'failed', failure: { reason, message } };
 }

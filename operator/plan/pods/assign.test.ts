@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, apply, askedMembers, refuse } from '../../../test/fleet/index.ts';
+import { aFleet, aPolicy, apply, askedPods, refuse } from '../../../test/fleet/index.ts';
 
 test('who waits for room to try again is assigned the candidate still, by the try that it refused', () => {
   const fleet = aFleet(3, aPolicy({ retries: 1 }));
   fleet.reconcile();
-  for (const member of askedMembers(fleet)) apply(fleet, member);
+  for (const pod of askedPods(fleet)) apply(fleet, pod);
   fleet.source = { kind: 'present', revision: 'r2' };
   const [canary] = fleet.reconcile().news;
-  for (const member of askedMembers(fleet)) refuse(fleet, member, 'the disk is full');
+  for (const pod of askedPods(fleet)) refuse(fleet, pod, 'the disk is full');
   fleet.policy = { ...fleet.policy, paused: true };
   const { news, assignments } = fleet.reconcile();
   assert.deepEqual(news, []);

@@ -1,4 +1,4 @@
-/** A shared dependency is away, or an edit is bad: what pods that are ill prove, and what the operator does to them. */
+/** A shared dependency is away, or an edit is bad: what pods that are unhealthy prove, and what the operator does to them. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,7 +9,7 @@ const waves = [
   { upTo: '100%', bakeMs: 60_000, approval: false, spread: null },
 ] as const;
 
-const story = (fleet: Fleet) => `${fleet.told.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.because}`;
+const story = (fleet: Fleet) => `${fleet.told.map(({ at, what }) => `${at} ${what}`).join('\n')}\n${fleet.message}`;
 const deletions = (fleet: Fleet) => fleet.told.filter(({ what }) => /^(delete|evict|release|leave) /.test(what)).length;
 
 /** Six pods, the edit on one of them, and its bake under way. */
@@ -39,19 +39,19 @@ test('a database is away for 15 s in the last bake: no pod is replaced, and the 
   assert.equal(deletions(fleet), before);
 });
 
-test('pods on the edit and on stable are ill: the canary goes back, nothing is refused, and the edit is tried once more when stable is well', async () => {
+test('pods on the edit and on stable are unhealthy: the canary goes back, nothing is refused, and the edit is tried once more when stable is well', async () => {
   const fleet = await inTheFirstBake();
   fleet.app.dependency = false;
   await fleet.runs(60);
   assert.equal(fleet.with('good 2'), 0, story(fleet));
   assert.match(
-    fleet.because,
-    /is not Ready any more; but only 0 of 5 pods on stable are well; .* is tried once more when the pods on stable have been well/,
+    fleet.message,
+    /is not Ready any more; but only 0 of 5 pods on stable are healthy; .* is tried once more when the pods on stable have been healthy/,
   );
   assert.equal(fleet.progress?.phase, 'Progressing');
   const before = deletions(fleet);
   await fleet.runs(600);
-  assert.equal(deletions(fleet), before, 'while all are ill, nobody is replaced');
+  assert.equal(deletions(fleet), before, 'while all are unhealthy, nobody is replaced');
   fleet.app.dependency = true;
   assert.ok(await fleet.runs(600, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));
   assert.deepEqual([fleet.with('good 2'), fleet.progress?.startedBy], [6, { kind: 'SecondTry' }]);
@@ -81,17 +81,17 @@ test('the second try proves nothing either: then the edit is refused', async () 
   assert.deepEqual([fleet.progress?.phase, fleet.with('good 1')], ['Degraded', 6], story(fleet));
 });
 
-test('only the canary is ill: the edit is refused, and the reason says what was compared', async () => {
+test('only the canary is unhealthy: the edit is refused, and the reason says what was compared', async () => {
   const fleet = await aRestartingFleet(6, 'good 1', 'Deployment', { waves });
   fleet.text = 'bad 2';
   assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'RolledBack'), story(fleet));
-  assert.match(fleet.because, /^web-\d+ failed on \w+: container app ended with exit code 1: bad; 6 of 6 pods on stable are well/);
+  assert.match(fleet.message, /^web-\d+ failed on \w+: container app ended with exit code 1: bad; 6 of 6 pods on stable are healthy/);
 });
 
-test('a pod that was ill before the rollout excuses nothing', async () => {
+test('a pod that was unhealthy before the rollout excuses nothing', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
-  const [ill] = fleet.pods;
-  fleet.app.stuck.add(ill?.uid ?? '');
+  const [unhealthy] = fleet.pods;
+  fleet.app.stuck.add(unhealthy?.uid ?? '');
   await fleet.runs(100);
   fleet.text = 'slow 2';
   assert.ok(await fleet.runs(600, () => fleet.progress?.quarantined[0] !== undefined), story(fleet));
@@ -109,7 +109,7 @@ test('one replica fails on the edit beside the pod on stable, which is well: the
   const fleet = await aRestartingFleet(1, 'good 1', 'Deployment', { waves });
   fleet.text = 'bad 2';
   assert.ok(await fleet.runs(200, () => fleet.progress?.phase === 'Degraded'), story(fleet));
-  assert.match(fleet.because, /1 of 1 pods on stable are well/);
+  assert.match(fleet.message, /1 of 1 pods on stable are healthy/);
 });
 
 test('one replica fails on the edit, and the pod on stable had to go first: it goes back, is not refused, and is tried once more', async () => {
@@ -120,7 +120,7 @@ test('one replica fails on the edit, and the pod on stable had to go first: it g
   assert.equal(fleet.progress?.startedBy?.kind, 'SecondTry');
 });
 
-test('nobody is left on stable, and all are ill until they start again: a restart was all that they needed, and the edit stays', async () => {
+test('nobody is left on stable, and all are unhealthy until they start again: a restart was all that they needed, and the edit stays', async () => {
   const fleet = await inTheLastBake();
   for (const { uid } of fleet.pods) fleet.app.stuck.add(uid);
   assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));
@@ -145,7 +145,7 @@ test('nobody is left on stable, and nothing helps: pods go back one after each t
   await fleet.runs(100);
   assert.ok(deletions(fleet) - before <= 3, story(fleet));
   assert.equal(fleet.progress?.phase, 'Paused');
-  assert.match(fleet.because, /no pod is left on stable, so two pods are replaced/);
+  assert.match(fleet.message, /no pod is left on stable, so two pods are replaced/);
   fleet.app.dependency = true;
   assert.ok(await fleet.runs(900, () => fleet.progress?.outcome === 'Succeeded'), story(fleet));
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { allowedFailures, allowedUnavailable, reach } from './limits.ts';
 import type { Share } from '../situation.ts';
 
-const cases: [rule: typeof reach, share: Share, fleet: number, pods: number, why: string][] = [
+const cases: [rule: typeof reach, share: Share, fleet: number, targetPods: number, why: string][] = [
   [reach, 1, 25, 1, 'a count is a count'],
   [reach, '10%', 25, 3, 'a wave rounds up'],
   [reach, '10%', 1, 1, 'so a canary is never empty'],

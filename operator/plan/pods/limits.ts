@@ -1,10 +1,10 @@
-/** Turns the policy's shares into counts, and says how many members may reload or be replaced now. The room for new pods is `placesLeft` in replace/replace.ts. */
+/** Turns the policy's shares into counts, and says how many pods may reload or be replaced now. The budget for new pods is `slotsLeft` in replace/replace.ts. */
 
 import { isQuarantined } from '../progress.ts';
-import type { Budget, Member, Millis, Owner, Pod, Reason, Replacement, Share, Situation, Snapshot, Uid } from '../situation.ts';
+import type { Budget, TargetPod, Millis, Owner, Pod, Reason, Replacement, Share, Situation, Snapshot, Uid } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import { firstNames, sentence } from '../words.ts';
-import { hasFailed, hasStopped, isOnSuperseded, isServing, isSince, startedMembers, patience } from './state.ts';
+import { hasFailed, hasStopped, isOnSuperseded, isServing, isSince, startedPods, timeoutMs } from './state.ts';
 
 /** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
 export function reach(share: Share, fleetSize: number): number {
@@ -25,85 +25,84 @@ function portion(share: `${number}%`, fleetSize: number): number {
   return (fleetSize * Number.parseFloat(share)) / 100;
 }
 
-// ── Members that reload
+// ── Pods that reload
 
-/** What is left of `maxUnavailable`, taken member by member. Members that get the candidate or catch up with stable need room. Members that are called back never wait. */
-export type Room = {
-  /** False where there is no room for the member. */
-  readonly take: (member: Member) => boolean;
-  /** Only members that are in the middle of a reload, or on their way back, use up the room. */
+/** What is left of `maxUnavailable`, taken pod by pod. Pods that get the candidate or catch up with stable need budget. Pods that are called back never wait. */
+export type AskBudget = {
+  /** False where there is no budget for the pod. */
+  readonly take: (pod: TargetPod) => boolean;
+  /** Only pods that are in the middle of a reload, or on their way back, use up the budget. */
   readonly isFreedSoon: () => boolean;
 };
 
 /**
- * The room for reloads. A hot reload is no disruption, so no PodDisruptionBudget is asked. `isHeld`: there is no room at all. `returning`: members that are about to
- * be sent back to stable. No limit holds them, and they use up room.
+ * The budget for reloads. A hot reload is no disruption, so no PodDisruptionBudget is asked. `isHeld`: there is no budget at all. `returning`: pods that are about to
+ * be sent back to stable. No limit holds them, and they use up budget.
  */
-export function openRoom(snapshot: Snapshot, isHeld: boolean, returning: readonly Member[]): Room {
+export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: readonly TargetPod[]): AskBudget {
   const { policy, fleet, owners } = snapshot;
   // Where pods are replaced, `limitReplacements` counts.
   if (owners !== undefined) return { take: () => !isHeld, isFreedSoon: () => false };
-  const started = startedMembers(fleet);
-  const most = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
-  const asked = new Set<Uid>([...started.filter((member) => isMidReload(snapshot, member)), ...returning].map(({ uid }) => uid));
-  const lost = new Set<Uid>(lostMembers(snapshot).map(({ uid }) => uid));
+  const started = startedPods(fleet);
+  const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
+  const asked = new Set<Uid>([...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid));
+  const lost = new Set<Uid>(lostPods(snapshot).map(({ uid }) => uid));
   const unavailable = asked.union(lost);
   return {
     take: ({ uid, ready }) => {
-      // A member that is not Ready is unavailable already: it competes only with members that are being asked.
+      // A pod that is not Ready is unavailable already: it competes only with pods that are being asked.
       const others = ready ? unavailable : asked;
-      if (others.size + (others.has(uid) ? 0 : 1) > most) return false;
+      if (others.size + (others.has(uid) ? 0 : 1) > max) return false;
       asked.add(uid);
       unavailable.add(uid);
       return true;
     },
-    isFreedSoon: () => asked.size > 0 && lost.size < most,
+    isFreedSoon: () => asked.size > 0 && lost.size < max,
   };
 }
 
 /**
- * Why none of the `waiting` members is asked. Null where some may be, or will be soon: when others have ended their reload, or are Ready again after it.
+ * Why none of the `waiting` pods is asked. Null where some may be, or will be soon: when others have ended their reload, or are Ready again after it.
  */
-export function blockedBy(snapshot: Snapshot, waiting: readonly Member[]): Reason | null {
+export function blockedBy(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
   const { policy, fleet } = snapshot;
-  const started = startedMembers(fleet);
-  if (currentHold(snapshot) !== null || settling(snapshot).length > 0 || started.some((member) => isMidReload(snapshot, member)))
-    return null;
-  const lost = lostMembers(snapshot).map(({ name }) => name);
-  // In a broken fleet, members are asked though others are not Ready.
+  const started = startedPods(fleet);
+  if (currentHold(snapshot) !== null || settling(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod))) return null;
+  const lost = lostPods(snapshot).map(({ name }) => name);
+  // In a broken fleet, pods are asked though others are not Ready.
   if (waiting.some(({ ready }) => !ready) || lost.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
   return { reason: 'MembersNotReady', limit: String(policy.maxUnavailable), names: firstNames(lost) };
 }
 
-/** Until when members may be not Ready because of the revision that they applied. */
+/** Until when pods may be not Ready because of the revision that they applied. */
 export function settling({ fleet, policy, now }: Pick<Situation, 'fleet' | 'policy' | 'now'>): readonly Millis[] {
-  return startedMembers(fleet)
+  return startedPods(fleet)
     .filter(({ ready }) => !ready)
-    .map(({ running }) => (running?.at ?? 0) + patience(policy))
+    .map(({ running }) => (running?.at ?? 0) + timeoutMs(policy))
     .filter((time) => time > now);
 }
 
-/** Members that were Ready in this rollout, and are not now. Standbys, and pods on a node that is away, were not Ready before it: they use up no room. */
-function lostMembers({ fleet, progress }: Snapshot): readonly Member[] {
+/** Pods that were Ready in this rollout, and are not now. Standbys, and pods on a node that is away, were not Ready before it: they use up no budget. */
+function lostPods({ fleet, progress }: Snapshot): readonly TargetPod[] {
   const { startedAt } = progress;
-  return fleet.filter((member) => member.managed && startedAt !== null && wasReadySince(member, startedAt));
+  return fleet.filter((pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt));
 }
 
 /** A pod that never was Ready is not Ready since before its app first started. */
-function wasReadySince({ ready, unreadySince, startedAt: [firstStart] }: Member, since: Millis): boolean {
+function wasReadySince({ ready, unreadySince, startedAt: [firstStart] }: TargetPod, since: Millis): boolean {
   return !ready && unreadySince !== null && firstStart !== undefined && unreadySince > firstStart && isSince(unreadySince, since);
 }
 
-/** A member that was asked and stays silent has failed: it does not use up room for ever. */
-function isMidReload({ policy, now }: Situation | Snapshot, { asked }: Member): boolean {
-  return asked !== null && now < asked.at + patience(policy);
+/** A pod that was asked and stays silent has failed: it does not use up budget for ever. */
+function isMidReload({ policy, now }: Situation | Snapshot, { asked }: TargetPod): boolean {
+  return asked !== null && now < asked.at + timeoutMs(policy);
 }
 
 // ── Pods that are replaced
 
 /**
  * As many of the pods as may be replaced now, in their order. A pod that is not Ready needs no budget, but its successor has to be Ready, or to have had its time,
- * before the next one goes: what made this pod ill may be no fault of its revision. `isEarly`: the pod came before the config of its template. If it was never Ready, it
+ * before the next one goes: what made this pod unhealthy may be no fault of its revision. `isEarly`: the pod came before the config of its template. If it was never Ready, it
  * waits for that config.
  */
 export function limitReplacements(
@@ -113,60 +112,60 @@ export function limitReplacements(
 ): readonly Replacement[] {
   const { owners = [], budgets } = whole;
   const replaceableOf = byOwner(pods.filter(({ pin }) => pin.pendingRelease === null));
-  const membersOf = byOwner(whole.fleet);
+  const podsOf = byOwner(whole.fleet);
   return owners.flatMap((owner) => {
     const own = replaceableOf(owner);
-    const snapshot = { ...whole, fleet: membersOf(owner) };
+    const snapshot = { ...whole, fleet: podsOf(owner) };
     const early = own.filter((pod) => !isServing(pod) && !hasStopped(pod) && isEarly(pod));
-    const ill = own.filter((pod) => !isServing(pod) && !early.includes(pod) && isLost(snapshot, pod));
-    const others = nextIll(snapshot, owner, ill, own);
+    const unhealthy = own.filter((pod) => !isServing(pod) && !early.includes(pod) && isLost(snapshot, pod));
+    const others = nextUnhealthy(snapshot, owner, unhealthy, own);
     const serving = own.filter(isServing);
     const allowed = owner.surge > 0 ? serving : serving.filter((pod) => spentBudget(pod, budgets) === null);
     return [
-      ...[...early, ...others].map(({ uid, name: member }): Replacement => ({ uid, member, way: 'delete' })),
+      ...[...early, ...others].map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' })),
       ...allowed
-        .slice(0, Math.max(0, roomOf(snapshot, owner, serving)))
-        .map(({ uid, name: member }): Replacement => ({ uid, member, way: owner.surge > 0 ? 'release' : 'evict' })),
+        .slice(0, Math.max(0, budgetOf(snapshot, owner, serving)))
+        .map(({ uid, name: pod }): Replacement => ({ uid, pod, way: owner.surge > 0 ? 'release' : 'evict' })),
     ];
   });
 }
 
-/** Finds the members of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
-export function byOwner<T extends Member>(members: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
-  const groups = Map.groupBy(members, ({ pin }) => pin?.owner);
+/** Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
+export function byOwner<T extends TargetPod>(pods: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
+  const groups = Map.groupBy(pods, ({ pin }) => pin?.owner);
   return ({ name }) => groups.get(name) ?? [];
 }
 
-/** The ill pods that may go now. */
-function nextIll(snapshot: Snapshot, owner: Owner, ill: readonly Pod[], replaced: readonly Pod[]): readonly Pod[] {
+/** The unhealthy pods that may go now. */
+function nextUnhealthy(snapshot: Snapshot, owner: Owner, unhealthy: readonly Pod[], replaced: readonly Pod[]): readonly Pod[] {
   const { fleet } = snapshot;
-  const isStarting = (member: Member) =>
-    member.pin !== undefined &&
-    member.pin.owner === owner.name &&
-    !isServing(member) &&
-    !replaced.includes(member as Pod) &&
-    !isLost(snapshot, member as Pod);
+  const isStarting = (pod: TargetPod) =>
+    pod.pin !== undefined &&
+    pod.pin.owner === owner.name &&
+    !isServing(pod) &&
+    !replaced.includes(pod as Pod) &&
+    !isLost(snapshot, pod as Pod);
   if (owner.firstOrdinal === null) {
     const starting = owner.missing + fleet.filter(isStarting).length;
-    return ill.slice(0, Math.max(0, Math.max(1, allowedAway(snapshot, owner)) - starting));
+    return unhealthy.slice(0, Math.max(0, Math.max(1, allowedAway(snapshot, owner)) - starting));
   }
-  // A StatefulSet makes no pod before all earlier ones are Ready. So the first ill pod goes first, and pods that are missing after it do not count.
-  const [first] = ill.toSorted((a, b) => ordinalOf(a) - ordinalOf(b));
-  if (first === undefined || fleet.some((member) => isStarting(member) && ordinalOf(member) < ordinalOf(first))) return [];
-  const earlier = fleet.filter((member) => member.pin?.owner === owner.name && ordinalOf(member) < ordinalOf(first)).length;
+  // A StatefulSet makes no pod before all earlier ones are Ready. So the first unhealthy pod goes first, and pods that are missing after it do not count.
+  const [first] = unhealthy.toSorted((a, b) => ordinalOf(a) - ordinalOf(b));
+  if (first === undefined || fleet.some((pod) => isStarting(pod) && ordinalOf(pod) < ordinalOf(first))) return [];
+  const earlier = fleet.filter((pod) => pod.pin?.owner === owner.name && ordinalOf(pod) < ordinalOf(first)).length;
   return earlier === ordinalOf(first) - owner.firstOrdinal ? [first] : [];
 }
 
-function ordinalOf({ pin }: Member): number {
+function ordinalOf({ pin }: TargetPod): number {
   return pin?.ordinal ?? 0;
 }
 
 /**
- * The pod is ill, and not only for a moment: its revision failed or was superseded, it is in trouble, or its time is over. A pod that is only starting is left alone.
+ * The pod is unhealthy, and not only for a moment: its revision failed or was superseded, it is in trouble, or its time is over. A pod that is only starting is left alone.
  */
-function isLost(snapshot: Snapshot, member: Pod): boolean {
+function isLost(snapshot: Snapshot, pod: Pod): boolean {
   const { progress } = snapshot;
-  return isQuarantined(progress, member.running?.revision ?? '') || isOnSuperseded(member, progress) || hasFailed(member, snapshot);
+  return isQuarantined(progress, pod.running?.revision ?? '') || isOnSuperseded(pod, progress) || hasFailed(pod, snapshot);
 }
 
 /** How many pods of the workload may be away at once: as many as the policy and the workload's own strategy both allow. */
@@ -175,10 +174,10 @@ function allowedAway({ policy }: Snapshot, { unavailable, wanted }: Owner): numb
 }
 
 /** How many of the workload's Ready pods may be replaced now: those that its surge and its `maxUnavailable` allow together, less the pods that are missing or not Ready. `replaced`: pods that would go. */
-function roomOf(snapshot: Snapshot, owner: Owner, replaced: readonly Pod[]): number {
+function budgetOf(snapshot: Snapshot, owner: Owner, replaced: readonly Pod[]): number {
   const { policy, fleet } = snapshot;
   const { name, wanted, missing, surge, firstOrdinal } = owner;
-  const unready = fleet.filter((member) => member.pin?.owner === name && !member.ready && !replaced.includes(member as Pod));
+  const unready = fleet.filter((pod) => pod.pin?.owner === name && !pod.ready && !replaced.includes(pod as Pod));
   // Where successors come first, standbys and broken pods hold nothing up. Else each pod that goes is one less that serves, so all others have to be there.
   const away = missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
   if (firstOrdinal !== null) return away === 0 ? 1 : 0;
@@ -187,39 +186,39 @@ function roomOf(snapshot: Snapshot, owner: Owner, replaced: readonly Pod[]): num
 
 /**
  * Pods that were away before the rollout, or have failed on stable since. Of the latter, `maxUnavailable` are borne on the way forward, and all on the way back: else a
- * pod that never gets well would keep the others from stable for ever. A new pod on stable may be the successor of a released one, on the way back: that one is awaited.
+ * pod that never gets well would keep the others from stable for ever. A new pod on stable may be the successor of a detached one, on the way back: that one is awaited.
  */
-function countBroken(snapshot: Snapshot, { wanted, released }: Owner, unready: readonly Member[]): number {
+function countBroken(snapshot: Snapshot, { wanted, detached }: Owner, unready: readonly TargetPod[]): number {
   const { policy, progress } = snapshot;
-  const before = unready.filter((member) => wasAwayBefore(snapshot, member));
-  const isOnStable = ({ running }: Member) => running === null || running.revision === progress.stable;
-  const failed = unready.filter((member) => !before.includes(member) && isOnStable(member) && hasFailed(member, snapshot));
+  const before = unready.filter((pod) => wasAwayBefore(snapshot, pod));
+  const isOnStable = ({ running }: TargetPod) => running === null || running.revision === progress.stable;
+  const failed = unready.filter((pod) => !before.includes(pod) && isOnStable(pod) && hasFailed(pod, snapshot));
   const stopped = failed.filter(hasStopped).length;
-  if (progress.candidate === null) return before.length + stopped + Math.max(0, failed.length - stopped - released.length);
+  if (progress.candidate === null) return before.length + stopped + Math.max(0, failed.length - stopped - detached.length);
   return before.length + Math.min(failed.length, allowedUnavailable(policy.maxUnavailable, wanted));
 }
 
 /** Released pods that may go, the oldest first: their successors serve, or there are more of them than the surge, and the workload lets so many pods be away. */
-export function releasedToDelete(snapshot: Snapshot): readonly Uid[] {
-  const membersOf = byOwner(snapshot.fleet);
+export function detachedToDelete(snapshot: Snapshot): readonly Uid[] {
+  const podsOf = byOwner(snapshot.fleet);
   return (snapshot.owners ?? []).flatMap((owner) => {
-    const { wanted, released, surge } = owner;
-    const spare = membersOf(owner).filter(({ ready }) => ready).length + released.length - wanted;
-    const beyondSurge = Math.min(released.length - surge, spare + allowedAway(snapshot, owner));
-    return released.slice(0, Math.max(0, Math.min(released.length, spare), beyondSurge));
+    const { wanted, detached, surge } = owner;
+    const spare = podsOf(owner).filter(({ ready }) => ready).length + detached.length - wanted;
+    const beyondSurge = Math.min(detached.length - surge, spare + allowedAway(snapshot, owner));
+    return detached.slice(0, Math.max(0, Math.min(detached.length, spare), beyondSurge));
   });
 }
 
 /** The pod was not Ready before the rollout, and is not just starting: a standby, or a broken one. The rollout does not make it unavailable. */
-function wasAwayBefore(snapshot: Snapshot, member: Member): boolean {
+function wasAwayBefore(snapshot: Snapshot, pod: TargetPod): boolean {
   const { startedAt, stable } = snapshot.progress;
-  const { bornAt, unreadySince, running } = member;
+  const { bornAt, unreadySince, running } = pod;
   if (startedAt === null || (running !== null && running.revision !== stable) || isSince(unreadySince ?? bornAt, startedAt)) return false;
-  return hasFailed(member, snapshot);
+  return hasFailed(pod, snapshot);
 }
 
 /** The name of a PodDisruptionBudget that does not let the pod go. */
-function spentBudget({ uid }: Member, budgets: readonly Budget[]): string | null {
+function spentBudget({ uid }: TargetPod, budgets: readonly Budget[]): string | null {
   return budgets.find(({ left, uids }) => left <= 0 && uids.has(uid))?.name ?? null;
 }
 
@@ -230,9 +229,9 @@ function spentBudget({ uid }: Member, budgets: readonly Budget[]): string | null
 export function stuckOn(
   { owners = [], fleet, budgets, policy, now }: Pick<Snapshot, 'owners' | 'fleet' | 'budgets' | 'policy' | 'now'>,
   outside: readonly string[],
-  next: readonly Member[],
+  next: readonly TargetPod[],
 ): Reason | null {
-  const stuck = owners.flatMap(({ name, stuck: because }) => (because === null ? [] : [`${name} can make no pod: ${because}`]));
+  const stuck = owners.flatMap(({ name, stuck: message }) => (message === null ? [] : [`${name} can make no pod: ${message}`]));
   const unreplaced = next.flatMap(({ name, pin }) => (pin?.unreplaced == null ? [] : [`${name} cannot be replaced: ${pin.unreplaced}`]));
   const pending = next.flatMap(({ name, pin }) =>
     pin?.pendingRelease == null
@@ -242,15 +241,15 @@ export function stuckOn(
         ],
   );
   const withoutSurge = new Set(owners.flatMap(({ name, surge }) => (surge === 0 ? [name] : [])));
-  const isReplacedFirst = ({ pin }: Member) => pin !== undefined && withoutSurge.has(pin.owner);
-  const waiting = new Set(next.filter((member) => isReplacedFirst(member) && member.ready).map(({ pin }) => pin?.owner));
-  const ill = fleet.filter((member) => hasFailed(member, { policy, now }) && waiting.has(member.pin?.owner));
-  const behind = ill.map(
-    ({ name, pin }) => `the next pod of ${pin?.owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.because}` : ''}`,
+  const isReplacedFirst = ({ pin }: TargetPod) => pin !== undefined && withoutSurge.has(pin.owner);
+  const waiting = new Set(next.filter((pod) => isReplacedFirst(pod) && pod.ready).map(({ pin }) => pin?.owner));
+  const unhealthy = fleet.filter((pod) => hasFailed(pod, { policy, now }) && waiting.has(pod.pin?.owner));
+  const behind = unhealthy.map(
+    ({ name, pin }) => `the next pod of ${pin?.owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`,
   );
   const all = [...outside, ...stuck, ...unreplaced, ...pending, ...behind];
   if (all.length > 0) return { reason: 'PodsWait', text: sentence(all) };
-  const spent = next.filter(isReplacedFirst).map((member) => spentBudget(member, budgets));
+  const spent = next.filter(isReplacedFirst).map((pod) => spentBudget(pod, budgets));
   if (
     spent.length === 0 ||
     spent.length < next.length ||

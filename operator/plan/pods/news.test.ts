@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet } from '../../../test/fleet/index.ts';
 import { isNews } from './state.ts';
-import type { Member } from '../situation.ts';
+import type { TargetPod } from '../situation.ts';
 
-const [pod] = [...aFleet(1).members.values()];
+const [pod] = [...aFleet(1).scriptedPods.values()];
 const running = (revision: string) => ({ revision, at: 0, proof: 'Confirmed' }) as const;
 const asked = { revision: 'r2', attempt: '2.1', at: 0 };
-const refused = { ...asked, because: 'unknown key' };
+const refused = { ...asked, message: 'unknown key' };
 
-const cases: [what: string, member: Partial<Member>, isNewsToIt: boolean][] = [
+const cases: [what: string, pod: Partial<TargetPod>, isNewsToIt: boolean][] = [
   ['runs other files', { running: running('r1') }, true],
   ['runs it', { running: running('r2') }, false],
   ['is being asked', { running: running('r1'), asked }, false],
@@ -21,7 +21,7 @@ const cases: [what: string, member: Partial<Member>, isNewsToIt: boolean][] = [
 ];
 
 for (const [what, changes, expected] of cases) {
-  test(`r2 is ${expected ? '' : 'no '}news to a member that ${what}`, () => {
+  test(`r2 is ${expected ? '' : 'no '}news to a pod that ${what}`, () => {
     assert.ok(pod);
     assert.equal(isNews({ ...pod, ...changes }, { revision: 'r2', attempt: '2.1' }), expected);
   });

@@ -1,16 +1,16 @@
 /** What pods read live, since a machine renews it, and which of them started with older content. */
 
 import { lastRenewal } from '../progress.ts';
-import type { Member, Millis, Reason, Snapshot } from '../situation.ts';
+import type { TargetPod, Millis, Reason, Snapshot } from '../situation.ts';
 import { firstNames, sentence, timeOf } from '../words.ts';
 import { hasFailed, isSince } from './state.ts';
 
-/** A pod that was made so soon after a renewal, and was never Ready, may be ill for it. */
+/** A pod that was made so soon after a renewal, and was never Ready, may be unhealthy for it. */
 const SOON_MS: Millis = 600_000;
 
 /** How the last renewal stands. Null where all pods started with the present content, and none of them failed on it. */
 export function sayRenewal(snapshot: Snapshot): Reason | null {
-  const behind = snapshot.fleet.flatMap((member) => contentsBehind(snapshot, member));
+  const behind = snapshot.fleet.flatMap((pod) => contentsBehind(snapshot, pod));
   const failed = failedPods(snapshot);
   const sources =
     behind.length > 0 ? behind.map(({ source }) => source) : failed.flatMap(({ pin }) => pin?.renewed ?? []).map(({ source }) => source);
@@ -22,12 +22,11 @@ export function sayRenewal(snapshot: Snapshot): Reason | null {
 }
 
 /** Pods that started with the present content, and are not well: while others have older content, or soon after a renewal. */
-export function failedPods(snapshot: Snapshot): readonly Member[] {
+export function failedPods(snapshot: Snapshot): readonly TargetPod[] {
   const { progress, fleet } = snapshot;
-  const isBehind = (member: Member) => contentsBehind(snapshot, member).length > 0;
+  const isBehind = (pod: TargetPod) => contentsBehind(snapshot, pod).length > 0;
   const failed = readersOf(snapshot).fleet.filter(
-    (member) =>
-      hasFailed(member, snapshot) && member.pin?.trouble?.cause !== 'outside' && !isOnCandidate(snapshot, member) && !isBehind(member),
+    (pod) => hasFailed(pod, snapshot) && pod.pin?.trouble?.cause !== 'outside' && !isOnCandidate(snapshot, pod) && !isBehind(pod),
   );
   if (failed.length === 0 || fleet.some(isBehind)) return failed;
   const last = lastRenewal(progress);
@@ -36,12 +35,12 @@ export function failedPods(snapshot: Snapshot): readonly Member[] {
   );
 }
 
-export function isOnCandidate({ progress: { candidate, stable } }: Snapshot, { pin }: Member): boolean {
+export function isOnCandidate({ progress: { candidate, stable } }: Snapshot, { pin }: TargetPod): boolean {
   return candidate !== null && pin?.on?.includes(candidate) === true && !pin.on.includes(stable ?? '');
 }
 
-function sayFailure({ name, pin }: Member): string {
-  return `${name} started with it and is not Ready${pin?.trouble ? `: ${pin.trouble.because}` : ''}`;
+function sayFailure({ name, pin }: TargetPod): string {
+  return `${name} started with it and is not Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`;
 }
 
 /** The pods that read what machines renew, and the workloads that make them. */
@@ -53,12 +52,12 @@ export function readersOf(snapshot: Snapshot): Snapshot {
 }
 
 /** The pod is to be replaced now. */
-export function isDue(snapshot: Snapshot, member: Member): boolean {
-  return contentsBehind(snapshot, member).some((content) => content.isDue);
+export function isDue(snapshot: Snapshot, pod: TargetPod): boolean {
+  return contentsBehind(snapshot, pod).some((content) => content.isDue);
 }
 
 /** What the pod started with older content of. `isDue`: pods are replaced for it now. */
-function contentsBehind({ renewed = [], progress }: Snapshot, { managed, pin, bornAt }: Member) {
+function contentsBehind({ renewed = [], progress }: Snapshot, { managed, pin, bornAt }: TargetPod) {
   return (managed ? (pin?.renewed ?? []) : []).flatMap(({ source, digest }) => {
     const present = renewed.find((it) => it.source === source);
     const taken = progress.renewed.find((it) => it.source === source);

@@ -18,7 +18,7 @@ for (const [why, bornAt, startedAt, until] of [
   ['it was made just now on a node whose clock is behind', T, [T - 30_000], null],
   ['its time is over in this moment', T - 600_000, [T - 25_000], null],
 ] as const) {
-  test(`a member that is not Ready is ${until === null ? 'not starting any more' : 'starting'}: ${why}`, () => {
+  test(`a pod that is not Ready is ${until === null ? 'not starting any more' : 'starting'}: ${why}`, () => {
     const situation = fleetOf(bornAt, startedAt);
     assert.deepEqual(startsDue(situation), until === null ? [] : [until]);
     assert.equal(isBroken(situation), until === null);

@@ -1,7 +1,7 @@
-/** Questions about one member, or about the fleet, that every step asks. */
+/** Questions about one pod, or about the fleet, that every step asks. */
 
 import { isGoingBack, isQuarantined } from '../progress.ts';
-import type { Assignment, Attempt, Member, Millis, Pin, Policy, Progress, Revision, Situation, Snapshot } from '../situation.ts';
+import type { Assignment, Attempt, TargetPod, Millis, Pin, Policy, Progress, Revision, Situation, Snapshot } from '../situation.ts';
 
 /** The time for an answer to arrive, beyond the policy's `timeout` that the sidecar keeps. A sidecar that was killed needs some seconds to be back. */
 export const ANSWER_MS: Millis = 5_000;
@@ -23,101 +23,101 @@ type Fleet = Pick<Situation, 'fleet'> & Clock;
 /** A pod that was Ready gets so long to be Ready again. A shared dependency that fails over takes all pods away for some seconds. */
 export const UNREADY_MS: Millis = 30_000;
 
-/** For how long to wait for a member that was asked, or was lost afterwards, or starts. A startup probe may allow the app more time than the policy. */
-export function patience(policy: Policy, pin?: Pick<Pin, 'startupMs'>): Millis {
+/** For how long to wait for a pod that was asked, or was lost afterwards, or starts. A startup probe may allow the app more time than the policy. */
+export function timeoutMs(policy: Policy, pin?: Pick<Pin, 'startupMs'>): Millis {
   return Math.max(policy.timeoutMs, pin?.startupMs ?? 0) + ANSWER_MS;
 }
 
 /** Kubernetes calls the pod Ready, though maybe not yet for its owner's `minReadySeconds`. Such a pod has not failed, and budgets protect it. */
-export function isServing({ ready, pin }: Member): boolean {
+export function isServing({ ready, pin }: TargetPod): boolean {
   return ready || pin?.readyAt != null;
 }
 
 /** The pod is not Ready, and has had its time. */
-export function hasFailed(member: Member, { policy, now }: Pick<Snapshot, 'policy' | 'now'>): boolean {
-  return !isServing(member) && (member.pin?.trouble != null || now >= graceEndsAt(member, policy));
+export function hasFailed(pod: TargetPod, { policy, now }: Pick<Snapshot, 'policy' | 'now'>): boolean {
+  return !isServing(pod) && (pod.pin?.trouble != null || now >= graceEndsAt(pod, policy));
 }
 
 /** Until when a pod that is not Ready may start, or get well again. */
-export function graceEndsAt(member: Member, policy: Policy): Millis {
-  const { pin, bornAt, unreadySince } = member;
-  return hasStopped(member) ? (unreadySince ?? 0) + UNREADY_MS : (pin?.begunAt ?? bornAt) + patience(policy, pin);
+export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
+  const { pin, bornAt, unreadySince } = pod;
+  return hasStopped(pod) ? (unreadySince ?? 0) + UNREADY_MS : (pin?.begunAt ?? bornAt) + timeoutMs(policy, pin);
 }
 
 /** The pod was Ready before, and is not now. A pod is not Ready when it is made: if it stopped being Ready later than that, it was Ready in between. */
-export function hasStopped(member: Member): boolean {
-  const { pin, unreadySince } = member;
-  return !isServing(member) && pin?.begunAt != null && (pin.firstReadyAt !== null || (unreadySince ?? 0) > pin.begunAt);
+export function hasStopped(pod: TargetPod): boolean {
+  const { pin, unreadySince } = pod;
+  return !isServing(pod) && pin?.begunAt != null && (pin.firstReadyAt !== null || (unreadySince ?? 0) > pin.begunAt);
 }
 
 /**
- * Until when a new leader waits for members that have not reported. Never shorter than a reconnect, however short the policy's timeout is: a canary that is
- * merely late would lose its place to another member, and two members would have the candidate.
+ * Until when a new leader waits for pods that have not reported. Never shorter than a reconnect, however short the policy's timeout is: a canary that is
+ * merely late would lose its slot to another pod, and two pods would have the candidate.
  */
 export function reportsDue({ policy, leaderSince }: Clock): Millis {
-  return leaderSince + Math.max(patience(policy), REPORT_MS);
+  return leaderSince + Math.max(timeoutMs(policy), REPORT_MS);
 }
 
-/** The members that shares are of: the pod has our sidecar, and its app has started. */
-export function startedMembers(fleet: readonly Member[]): readonly Member[] {
+/** The pods that shares are of: the pod has our sidecar, and its app has started. */
+export function startedPods(fleet: readonly TargetPod[]): readonly TargetPod[] {
   return fleet.filter(({ managed, phase }) => managed && phase === 'running');
 }
 
 /** There are pods, and none of them takes part. */
-export function hearsNothing(fleet: readonly Member[]): boolean {
+export function hearsNothing(fleet: readonly TargetPod[]): boolean {
   return fleet.length > 0 && fleet.every(({ managed }) => !managed);
 }
 
-/** Started members that may still report to a new leader. Until they have, it opens no wave and fails no member. */
-export function unreportedMembers(situation: Fleet): readonly Member[] {
-  return startedMembers(situation.fleet).filter((member) => isUnreported(situation, member));
+/** Started pods that may still report to a new leader. Until they have, it opens no wave and fails no pod. */
+export function unreportedPods(situation: Fleet): readonly TargetPod[] {
+  return startedPods(situation.fleet).filter((pod) => isUnreported(situation, pod));
 }
 
-export function isUnreported(clock: Clock, { link }: Member): boolean {
+export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
   return link.kind === 'unreported' && clock.now < reportsDue(clock);
 }
 
 /**
- * No started member is Ready, and none is just starting. Then a reload makes nothing worse, and a fix has to reach the fleet. A fleet that is only starting is not
+ * No started pod is Ready, and none is just starting. Then a reload makes nothing worse, and a fix has to reach the fleet. A fleet that is only starting is not
  * broken: its apps do not listen yet, and would refuse every config.
  */
 export function isBroken(situation: Fleet): boolean {
-  const started = startedMembers(situation.fleet);
+  const started = startedPods(situation.fleet);
   return started.length > 0 && started.every(({ ready }) => !ready) && startsDue(situation).length === 0;
 }
 
-/** Until when members may be not Ready because their app has only started. The first start counts: an app that starts again and again is not starting. */
+/** Until when pods may be not Ready because their app has only started. The first start counts: an app that starts again and again is not starting. */
 export function startsDue({ fleet, policy, now }: Fleet): readonly Millis[] {
-  return startedMembers(fleet)
+  return startedPods(fleet)
     .filter(({ ready }) => !ready)
-    .map(({ startedAt, bornAt }) => (startedAt.length === 0 ? bornAt : Math.min(...startedAt)) + patience(policy))
+    .map(({ startedAt, bornAt }) => (startedAt.length === 0 ? bornAt : Math.min(...startedAt)) + timeoutMs(policy))
     .filter((time) => time > now);
 }
 
-/** The member is being asked for the revision, or runs it and is not being asked for another one. */
-export function isOn({ running, asked }: Member, revision: Revision): boolean {
+/** The pod is being asked for the revision, or runs it and is not being asked for another one. */
+export function isOn({ running, asked }: TargetPod, revision: Revision): boolean {
   return (asked ?? running)?.revision === revision;
 }
 
-/** The member runs, or is being asked for, neither stable nor the candidate. It has to be asked for something in any case. */
-export function isOnSuperseded({ running, asked }: Member, { stable, candidate }: Progress): boolean {
+/** The pod runs, or is being asked for, neither stable nor the candidate. It has to be asked for something in any case. */
+export function isOnSuperseded({ running, asked }: TargetPod, { stable, candidate }: Progress): boolean {
   const revision = asked?.revision ?? running?.revision ?? null;
   return stable !== null && revision !== null && revision !== stable && revision !== candidate;
 }
 
 /**
- * The member goes back to stable at once, without waiting for room: its revision failed or was given up, or it is being asked. A member that runs an earlier
- * stable only catches up, and waits for room. So does a member on a revision that another edit superseded: two good edits must not reload the whole fleet at once.
+ * The pod goes back to stable at once, without waiting for budget: its revision failed or was given up, or it is being asked. A pod that runs an earlier
+ * stable only catches up, and waits for budget. So does a pod on a revision that another edit superseded: two good edits must not reload the whole fleet at once.
  */
-export function isCalledBack({ running, asked }: Member, progress: Progress): boolean {
-  // If the member's revision is unknown, stable is the safest one.
+export function isCalledBack({ running, asked }: TargetPod, progress: Progress): boolean {
+  // If the pod's revision is unknown, stable is the safest one.
   if (asked !== null || running === null || running.revision === null) return true;
   if (isQuarantined(progress, running.revision)) return true;
   return progress.candidate === null && running.at >= (progress.stableSince ?? 0);
 }
 
-/** Since when the member's sidecar is not connected; null while it is. */
-export function awaySince({ link }: Member, leaderSince: Millis): Millis | null {
+/** Since when the pod's sidecar is not connected; null while it is. */
+export function awaySince({ link }: TargetPod, leaderSince: Millis): Millis | null {
   switch (link.kind) {
     case 'connected':
       return null;
@@ -134,37 +134,36 @@ export function isSince(at: Millis, since: Millis): boolean {
 }
 
 /**
- * The attempt that the member should be at: `7.1` is the first one of rollout 7, `7.r1` the first one on its way back to stable. After a refusal with retries
+ * The attempt that the pod should be at: `7.1` is the first one of rollout 7, `7.r1` the first one on its way back to stable. After a refusal with retries
  * left it is the next one. Otherwise it is the known one again, so that a restart of the operator asks nothing twice.
  */
-export function nextAttempt({ policy, now, progress }: Snapshot, member: Member, revision: Revision): Attempt {
+export function nextAttempt({ policy, now, progress }: Snapshot, pod: TargetPod, revision: Revision): Attempt {
   const series = attemptSeries(progress);
-  const { refused, asked } = member;
-  // The member is still at an attempt of an earlier rollout.
+  const { refused, asked } = pod;
+  // The pod is still at an attempt of an earlier rollout.
   if (asked?.revision === revision) return asked.attempt;
   const tries = refused?.revision === revision ? countTries(series, refused.attempt) : 0;
-  if (refused !== null && tries > 0 && (tries > allowedRetries(progress, policy) || now < nextTryAt(progress, member)))
-    return refused.attempt;
+  if (refused !== null && tries > 0 && (tries > allowedRetries(progress, policy) || now < nextTryAt(progress, pod))) return refused.attempt;
   return series + (tries + 1);
 }
 
-/** The member refused the revision in this rollout. Refusals of earlier rollouts do not count. */
-export function hasRefused({ refused }: Member, revision: Revision, progress: Progress): boolean {
+/** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
+export function hasRefused({ refused }: TargetPod, revision: Revision, progress: Progress): boolean {
   return refused?.revision === revision && countTries(attemptSeries(progress), refused.attempt) > 0;
 }
 
-/** The member refused the revision in this rollout, and has no retries left. */
-export function isExhausted({ policy, progress }: Snapshot, { refused }: Member, revision: Revision): boolean {
+/** The pod refused the revision in this rollout, and has no retries left. */
+export function isExhausted({ policy, progress }: Snapshot, { refused }: TargetPod, revision: Revision): boolean {
   return refused?.revision === revision && countTries(attemptSeries(progress), refused.attempt) > allowedRetries(progress, policy);
 }
 
-/** When a member that refused may be asked again. */
-export function nextTryAt(progress: Progress, { refused }: Member): Millis {
+/** When a pod that refused may be asked again. */
+export function nextTryAt(progress: Progress, { refused }: TargetPod): Millis {
   return refused === null || !isGoingBack(progress) ? 0 : refused.at + BACK_PACE_MS;
 }
 
-/** Whether the assignment has to be sent: the member is not being asked for it, does not run it, and has not refused this attempt. */
-export function isNews({ running, asked, refused }: Member, { revision, attempt }: Pick<Assignment, 'revision' | 'attempt'>): boolean {
+/** Whether the assignment has to be sent: the pod is not being asked for it, does not run it, and has not refused this attempt. */
+export function isNews({ running, asked, refused }: TargetPod, { revision, attempt }: Pick<Assignment, 'revision' | 'attempt'>): boolean {
   if (asked !== null) return asked.revision !== revision || asked.attempt !== attempt;
   // A sidecar reports a revision that it refused as running only once it does run it.
   if (running?.revision === revision) return false;
@@ -175,7 +174,7 @@ function allowedRetries(progress: Progress, { retries }: Policy): number {
   return isGoingBack(progress) ? Math.max(retries, BACK_RETRIES) : retries;
 }
 
-/** A way back has a series of its own: the member may have been asked for stable earlier in the same rollout, and each attempt has at most one effect. */
+/** A way back has a series of its own: the pod may have been asked for stable earlier in the same rollout, and each attempt has at most one effect. */
 function attemptSeries(progress: Progress): string {
   return isGoingBack(progress) ? `${progress.rollout}.r` : `${progress.rollout}.`;
 }

@@ -1,10 +1,10 @@
 /** Replaces all pods in waves though there is no new revision: since the policy leaves (`spec.leave`), or since its pods need a pin (`spec.pin`). */
 
-import { limitReplacements, reach, releasedToDelete, stuckOn } from '../pods/limits.ts';
+import { limitReplacements, reach, detachedToDelete, stuckOn } from '../pods/limits.ts';
 import { hasFailed } from '../pods/state.ts';
 import { podToTry, unpinnedSince } from '../pods/unpinned.ts';
 import { isReturning } from '../progress.ts';
-import type { Member, Millis, Owner, Plan, Pod, Progress, Replacement, Snapshot } from '../situation.ts';
+import type { TargetPod, Millis, Owner, Plan, Pod, Progress, Replacement, Snapshot } from '../situation.ts';
 import { currentStop } from '../steps/holds.ts';
 import { earliest, timeOf } from '../words.ts';
 import { nextReplacementAt, replacesFrom } from './replace.ts';
@@ -19,14 +19,14 @@ const HEARD_MS: Millis = 2_000;
 export function replaceAllLeaving(snapshot: Snapshot): Plan {
   const { owners = [], now, fleet, progress: before } = snapshot;
   const staying = fleet.filter(({ managed }) => managed);
-  const isOver = staying.length === 0 && owners.every(({ released }) => released.length === 0);
+  const isOver = staying.length === 0 && owners.every(({ detached }) => detached.length === 0);
   if (isOver) return planOf({ ...before, phase: 'Paused', reasons: [{ reason: 'Left' }] });
 
   const stop = currentStop(snapshot);
   const isLeaving = before.reasons.some(({ reason }) => reason === 'Leaving');
   const since = (isLeaving ? before.progressedAt : null) ?? now;
   const isHeard = now >= since + HEARD_MS;
-  const { next, wakeAt } = nextInWaves(snapshot, staying, (member) => !member.managed);
+  const { next, wakeAt } = nextInWaves(snapshot, staying, (pod) => !pod.managed);
   const stuck = stuckOn(snapshot, [...strandedPods(staying, owners), ...failedPods(snapshot)], next);
   const reasons = [...(stop?.reasons ?? []), ...(stuck === null ? [] : [stuck]), { reason: 'Leaving' } as const];
   const phase = stop?.phase ?? (stuck === null ? 'Progressing' : 'Paused');
@@ -37,8 +37,8 @@ export function replaceAllLeaving(snapshot: Snapshot): Plan {
   );
 
   function planOf(progress: Progress, replace: readonly Replacement[] = [], wakeAt: Millis | null = null): Plan {
-    const leave = releasedToDelete(snapshot);
-    return { progress, assignments: [], answer: null, measure: null, gates: [], restarts: { places: 0, replace, leave }, wakeAt };
+    const leave = detachedToDelete(snapshot);
+    return { progress, assignments: [], answer: null, measure: null, gates: [], restarts: { slots: 0, replace, leave }, wakeAt };
   }
 }
 
@@ -50,16 +50,16 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
   const { fleet, now, progress: before } = snapshot;
   const { progress, restarts } = plan;
   const isAtRest = progress.candidate === null && progress.stable !== null && !isReturning(progress);
-  const live = fleet.filter((member) => member.managed && readsLiveObjects(member));
+  const live = fleet.filter((pod) => pod.managed && readsLiveObjects(pod));
   if (restarts === null || !isAtRest || progress.phase !== 'Healthy' || live.length === 0) return plan;
 
   const since = before.reasons.find(({ reason }) => reason === 'Pinning') ?? { reason: 'Pinning', at: timeOf(now) };
   const stop = currentStop({ ...snapshot, progress });
-  const isPinned = (member: Member) => member.managed && !readsLiveObjects(member);
+  const isPinned = (pod: TargetPod) => pod.managed && !readsLiveObjects(pod);
   const { next, wakeAt } = nextInWaves(snapshot, live, isPinned);
   const unpinned = unpinnedSince(live, Date.parse('at' in since ? since.at : ''));
   const stuck = unpinned?.reason ?? stuckOn(snapshot, failedOnStable(snapshot, isPinned), next);
-  // What is replaced for another reason takes the room of this pass.
+  // What is replaced for another reason takes the budget of this reconcile.
   const isHeld = stop !== null || now < replacesFrom(snapshot) || restarts.replace.length > 0;
   const able = unpinned === null ? (stuck === null ? next : []) : podToTry(unpinned, now);
   const replace = isHeld ? [] : limitReplacements({ ...snapshot, progress }, able);
@@ -81,8 +81,8 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
  */
 export function nextInWaves(
   { fleet, owners = [], policy, now }: Snapshot,
-  staying: readonly Member[],
-  isDone: (member: Member) => boolean,
+  staying: readonly TargetPod[],
+  isDone: (pod: TargetPod) => boolean,
 ): { readonly next: readonly Pod[]; readonly wakeAt: Millis | null } {
   const done = fleet.filter(isDone);
   const missing = owners.reduce((sum, owner) => sum + owner.missing, 0);
@@ -96,13 +96,13 @@ export function nextInWaves(
   if (bakedAt > now) return { next: [], wakeAt: bakedAt };
   const size = reach(policy.waves[open]?.upTo ?? '100%', wanted);
   const plain = new Set(owners.flatMap(({ name, hasSidecar }) => (hasSidecar ? [] : [name])));
-  const isReplaceable = (member: Member): member is Pod => member.pin !== undefined && plain.has(member.pin.owner);
+  const isReplaceable = (pod: TargetPod): pod is Pod => pod.pin !== undefined && plain.has(pod.pin.owner);
   const able = staying.filter(isReplaceable).toSorted((a, b) => (b.pin.ordinal ?? 0) - (a.pin.ordinal ?? 0) || (a.name < b.name ? -1 : 1));
   return { next: able.slice(0, Math.max(0, size - done.length)), wakeAt: null };
 }
 
 /** Pods that would come back with a sidecar, or not at all. */
-function strandedPods(staying: readonly Member[], owners: readonly Owner[]): readonly string[] {
+function strandedPods(staying: readonly TargetPod[], owners: readonly Owner[]): readonly string[] {
   const templates = owners.flatMap(({ name, hasSidecar }) =>
     hasSidecar ? [`${name} has the sidecar in its own template: take it out there`] : [],
   );
@@ -113,15 +113,15 @@ function strandedPods(staying: readonly Member[], owners: readonly Owner[]): rea
 
 /** Pods that read the live objects, and do not get Ready on them. */
 function failedPods({ fleet, policy, now }: Snapshot): readonly string[] {
-  const failed = fleet.filter((member) => !member.managed && hasFailed(member, { policy, now }));
-  return failed.map(({ name, pin }) => `${name} reads the live objects, and is not Ready${pin?.trouble ? `: ${pin.trouble.because}` : ''}`);
+  const failed = fleet.filter((pod) => !pod.managed && hasFailed(pod, { policy, now }));
+  return failed.map(({ name, pin }) => `${name} reads the live objects, and is not Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`);
 }
 
-function failedOnStable({ fleet, policy, now }: Snapshot, isPinned: (member: Member) => boolean): readonly string[] {
-  const failed = fleet.filter((member) => isPinned(member) && hasFailed(member, { policy, now }));
-  return failed.map(({ name, pin }) => `${name} is not Ready on stable${pin?.trouble ? `: ${pin.trouble.because}` : ''}`);
+function failedOnStable({ fleet, policy, now }: Snapshot, isPinned: (pod: TargetPod) => boolean): readonly string[] {
+  const failed = fleet.filter((pod) => isPinned(pod) && hasFailed(pod, { policy, now }));
+  return failed.map(({ name, pin }) => `${name} is not Ready on stable${pin?.trouble ? `: ${pin.trouble.message}` : ''}`);
 }
 
-function readsLiveObjects({ pin }: Member): boolean {
+function readsLiveObjects({ pin }: TargetPod): boolean {
   return pin?.isPinned === false || pin?.mayBeOlder === true;
 }

@@ -1,4 +1,4 @@
-/** A pod falls ill in the middle of a rollout, for a reason of its own, and stays so. */
+/** A pod becomes unhealthy in the middle of a rollout, for a reason of its own, and stays so. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,12 +9,12 @@ const waves = [
   { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
 ] as const;
 
-/** Four pods, of which the second wave has replaced some. One of the others falls ill. */
+/** Four pods, of which the second wave has replaced some. One of the others becomes unhealthy. */
 async function aFleetWithBrokenPod(): Promise<Fleet> {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.wave === 1));
-  const [pod] = fleet.pods.filter(({ isReleased }) => !isReleased).filter((it) => fleet.textOf(it) === 'good 1');
+  const [pod] = fleet.pods.filter(({ isDetached }) => !isDetached).filter((it) => fleet.textOf(it) === 'good 1');
   fleet.app.stuck.add(pod?.uid ?? '');
   runKubelet(fleet);
   fleet.check = () => assert.ok(fleet.serving.length >= 3, 'all others serve');
@@ -44,12 +44,12 @@ test('an autoscaler wants a pod that no node takes: an edit reaches the others',
   await fleet.runs(1);
   const { uid = '' } = fleet.pods.at(-1) ?? {};
   fleet.app.stuck.add(uid);
-  fleet.change(uid, { trouble: { cause: 'outside', because: 'no node takes it', words: null } });
+  fleet.change(uid, { trouble: { cause: 'outside', message: 'no node takes it', words: null } });
   fleet.freeze = null;
-  assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), fleet.because + JSON.stringify(fleet.told));
+  assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), fleet.message + JSON.stringify(fleet.told));
 });
 
-test('an edit that waits until the others are well is tried again after ten minutes, though one pod stays ill', async () => {
+test('an edit that waits until the others are healthy is tried again after ten minutes, though one pod stays unhealthy', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(10, () => fleet.with('good 2') === 1));
@@ -59,5 +59,5 @@ test('an edit that waits until the others are well is tried again after ten minu
   fleet.app.stuck.add('web-1');
   await fleet.runs(300);
   assert.equal(fleet.with('good 2'), 0);
-  assert.ok(await fleet.runs(500, () => fleet.progress?.outcome === 'Succeeded'), fleet.because);
+  assert.ok(await fleet.runs(500, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
 });

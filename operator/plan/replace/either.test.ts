@@ -13,7 +13,7 @@ const starts = new Map([
 for (const [stable, candidate, running, isReplaced, why] of [
   ['r1', 'r2', ['r1'], false, 'the edit is of what the app reloads'],
   ['r1', 'r3', ['r1'], true, 'the edit is of what the app reads as it starts'],
-  ['r1', null, ['r1', 'r3'], true, 'a member has yet to come back from such an edit'],
+  ['r1', null, ['r1', 'r3'], true, 'a pod has yet to come back from such an edit'],
   ['r1', 'r2', ['r3'], true, 'it has the edit before, which was superseded'],
   ['r1', null, ['r1'], false, 'nothing changes'],
   ['r1', null, ['other'], true, 'nobody knows what it started with'],
@@ -34,7 +34,7 @@ async function aFleet(): Promise<Fleet> {
   const fleet = createRestartingFleet(4, 'good 1, port 80', 'Deployment', { waves });
   fleet.hasRestartOn = true;
   fleet.reconcile();
-  assert.ok(await fleet.runs(20, () => fleet.serving.length === 4), fleet.because);
+  assert.ok(await fleet.runs(20, () => fleet.serving.length === 4), fleet.message);
   await fleet.runs(5);
   fleet.told.length = 0;
   return fleet;

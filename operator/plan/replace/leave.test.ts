@@ -23,7 +23,7 @@ test('a policy that leaves has its pods replaced in its waves, and all that are 
     assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
   };
   const began = fleet.now;
-  assert.ok(await fleet.runs(100, () => fleet.because.startsWith('the policy has left')), JSON.stringify(fleet.told.slice(-20)));
+  assert.ok(await fleet.runs(100, () => fleet.message.startsWith('the policy has left')), JSON.stringify(fleet.told.slice(-20)));
   assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
   assert.ok(steps.has(1) && steps.has(2), [...steps].join());
   assert.ok(fleet.now - began >= 20_000, 'two waves baked');
@@ -35,7 +35,7 @@ test('a pod that does not run on the live objects costs that one pod, and is nam
   fleet.text = 'bad 2';
   await fleet.runs(200);
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 4]);
-  assert.match(fleet.because, /^web-\d+ reads the live objects, and is not Ready: container app ended with exit code 1/);
+  assert.match(fleet.message, /^web-\d+ reads the live objects, and is not Ready: container app ended with exit code 1/);
   assert.equal(fleet.progress?.phase, 'Paused');
 });
 
@@ -44,7 +44,7 @@ test('no pod leaves in a freeze', async () => {
   leaves(fleet);
   fleet.freeze = 'the audit is on';
   await fleet.runs(100);
-  assert.deepEqual([fleet.with('live'), fleet.because.split(';')[0]], [0, 'the audit is on']);
+  assert.deepEqual([fleet.with('live'), fleet.message.split(';')[0]], [0, 'the audit is on']);
   fleet.freeze = null;
   assert.ok(await fleet.runs(100, () => fleet.with('live') === 2 && fleet.pods.length === 2));
 });
@@ -55,21 +55,21 @@ test('a template that has the sidecar itself is named, and its pods are left alo
   fleet.workload = { ...fleet.workload, hasSidecar: true };
   await fleet.runs(100);
   assert.equal(fleet.with('good 1'), 2);
-  assert.match(fleet.because, /^Deployment web has the sidecar in its own template: take it out there/);
+  assert.match(fleet.message, /^Deployment web has the sidecar in its own template: take it out there/);
 });
 
 test('no pod goes before each webhook has heard of it, however many passes there are meanwhile', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   leaves(fleet);
-  const released = () => fleet.pods.filter(({ isReleased }) => isReleased).length;
+  const detached = () => fleet.pods.filter(({ isDetached }) => isDetached).length;
   for (const afterMs of [0, 500, 1_400]) {
     fleet.now += afterMs;
     fleet.reconcile();
-    assert.equal(released(), 0);
+    assert.equal(detached(), 0);
   }
   fleet.now += 100;
   fleet.reconcile();
-  assert.equal(released(), 1);
+  assert.equal(detached(), 1);
 });
 
 test('passes that see no successor yet let no other pod go', async () => {
@@ -78,5 +78,5 @@ test('passes that see no successor yet let no other pod go', async () => {
   fleet.reconcile();
   fleet.now += 2_000;
   for (let i = 0; i < 4; i++) fleet.reconcile();
-  assert.equal(fleet.pods.filter(({ isReleased }) => isReleased).length, 1);
+  assert.equal(fleet.pods.filter(({ isDetached }) => isDetached).length, 1);
 });

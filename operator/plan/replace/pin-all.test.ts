@@ -49,16 +49,16 @@ test('where new pods come without a pin, one pod at a time is tried, ever more r
     waits,
     waits.toSorted((a, b) => a - b),
   );
-  assert.match(fleet.because, /^new pods came without a pin, and so read the live objects: web-\d+/);
+  assert.match(fleet.message, /^new pods came without a pin, and so read the live objects: web-\d+/);
   fleet.cluster.webhook = 'answers';
-  assert.ok(await fleet.runs(3_000, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Healthy'), fleet.because);
+  assert.ok(await fleet.runs(3_000, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Healthy'), fleet.message);
 });
 
 test('no pod is replaced in a freeze; an edit meanwhile is a rollout, which pins the pods as well', async () => {
   const fleet = await anOldFleet();
   fleet.freeze = 'the audit is on';
   await fleet.runs(50);
-  assert.deepEqual([fleet.with('live'), fleet.because.split(';')[0]], [4, 'the audit is on']);
+  assert.deepEqual([fleet.with('live'), fleet.message.split(';')[0]], [4, 'the audit is on']);
   fleet.freeze = null;
   fleet.text = 'good 2';
   assert.ok(

@@ -11,7 +11,7 @@ const waves = [
 ] as const;
 
 /** With what the pods of a template were made, all that ever were. */
-function openContents(fleet: Fleet): (spec: string) => readonly string[] {
+function createContents(fleet: Fleet): (spec: string) => readonly string[] {
   const seen = new Map<string, Set<string>>();
   fleet.check = () => {
     for (const pod of fleet.pods) {
@@ -27,7 +27,7 @@ const isDone = (fleet: Fleet, text: string) => () => fleet.progress?.outcome ===
 
 test('a release brings its config: new pods start with it, and old ones keep theirs, also when they are made again', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  const contentsOf = openContents(fleet);
+  const contentsOf = createContents(fleet);
   fleet.text = 'good 2';
   fleet.release('v2 needs 2');
   await fleet.runs(2);
@@ -41,7 +41,7 @@ test('a release brings its config: new pods start with it, and old ones keep the
 
 test('the config comes first: the canary among the old pods goes back', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  const contentsOf = openContents(fleet);
+  const contentsOf = createContents(fleet);
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(5, () => fleet.with('good 2') === 1));
   fleet.release('v2 needs 2');
@@ -51,7 +51,7 @@ test('the config comes first: the canary among the old pods goes back', async ()
 
 test('the config comes a second before its template, as Helm applies them: no old pod is replaced for it', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  const contentsOf = openContents(fleet);
+  const contentsOf = createContents(fleet);
   fleet.text = 'good 2';
   await fleet.runs(1);
   fleet.release('v2 needs 2');
@@ -71,7 +71,7 @@ test('the template comes first: its pods wait for their config, and no longer th
 
 test('the spec alone changes: new pods start on stable, and nobody else is replaced', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  const contentsOf = openContents(fleet);
+  const contentsOf = createContents(fleet);
   fleet.release('v2');
   await fleet.runs(30);
   assert.deepEqual([contentsOf('v2'), fleet.pods.length, fleet.progress?.rollout], [['good 1'], 4, 0]);
@@ -79,12 +79,12 @@ test('the spec alone changes: new pods start on stable, and nobody else is repla
 
 test('a release that fails leaves the old pods as they are, and the next one is the fix', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  openContents(fleet);
+  createContents(fleet);
   fleet.text = 'bad 2';
   fleet.release('v2');
   await fleet.runs(30);
   assert.equal(fleet.progress?.phase, 'Paused');
-  assert.match(fleet.because, /ended with exit code 1.*undo the release, or release a fix/);
+  assert.match(fleet.message, /ended with exit code 1.*undo the release, or release a fix/);
   assert.deepEqual([fleet.with('good 1'), fleet.with('bad 2')], [4, 1]);
   fleet.text = 'good 3';
   fleet.release('v3');
@@ -102,7 +102,7 @@ test('a StatefulSet that is undone waits for a pod that never gets Ready: the po
   assert.deepEqual(fleet.last?.restarts?.replace, [], 'the release may still get well');
   fleet.release('v1');
   fleet.reconcile();
-  assert.deepEqual(fleet.last?.restarts?.replace, [{ uid: broken?.uid, member: broken?.name, way: 'delete' }]);
+  assert.deepEqual(fleet.last?.restarts?.replace, [{ uid: broken?.uid, pod: broken?.name, way: 'delete' }]);
 });
 
 test('config follows its template while a database is away for a moment: no pod is deleted for that', async () => {
@@ -114,7 +114,7 @@ test('config follows its template while a database is away for a moment: no pod 
   await fleet.runs(20);
   assert.deepEqual([fleet.with('good 1'), fleet.with('good 2')], [6, 0]);
   fleet.app.dependency = true;
-  assert.ok(await fleet.runs(100, isDone(fleet, 'good 2')), fleet.because);
+  assert.ok(await fleet.runs(100, isDone(fleet, 'good 2')), fleet.message);
 });
 
 test('a StatefulSet is undone while a database is away for a moment: no pod is deleted for that', async () => {
@@ -140,17 +140,17 @@ test('kubectl rollout undo brings back the config that the old template ran on',
   fleet.release('v2');
   assert.ok(await fleet.runs(100, isDone(fleet, 'good 2')));
   await fleet.runs(100);
-  const contentsOf = openContents(fleet);
+  const contentsOf = createContents(fleet);
   fleet.release('v1');
   assert.ok(await fleet.runs(100, isDone(fleet, 'good 1')), JSON.stringify(fleet.told.slice(-20)));
   assert.deepEqual([contentsOf('v1'), contentsOf('v2')], [['good 1'], ['good 2']]);
   await fleet.runs(5);
-  assert.match(fleet.because, /is held back: Deployment web went back to its template web-v1/);
+  assert.match(fleet.message, /is held back: Deployment web went back to its template web-v1/);
 });
 
 test('kubectl rollout undo brings back the config of a release that was still proving itself when the next one came', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves: [{ ...waves[0], bakeMs: 60_000 }, waves[1]] });
-  const contentsOf = openContents(fleet);
+  const contentsOf = createContents(fleet);
   fleet.text = 'good 2';
   fleet.release('v2');
   assert.ok(await fleet.runs(30, () => fleet.with('good 2') === 3 && fleet.serving.length === 3));
@@ -165,7 +165,7 @@ test('kubectl rollout undo brings back the config of a release that was still pr
 test('kubectl rollout undo brings back the config of a release of which some pods served when the next one came', async () => {
   for (const seconds of [6, 12, 20, 30]) {
     const fleet = await aRestartingFleet(6, 'good 1', 'Deployment', { waves: [{ ...waves[0], bakeMs: 60_000 }, waves[1]] });
-    const contentsOf = openContents(fleet);
+    const contentsOf = createContents(fleet);
     fleet.text = 'good 2';
     fleet.release('v2');
     await fleet.runs(seconds);

@@ -53,12 +53,12 @@ test('after a renewal to rubbish the next one mends the pod at once', async () =
   fleet.app.fits = (_, secret) => secret !== 'rubbish';
   fleet.secret = 'rubbish';
   await fleet.runs(100);
-  assert.match(fleet.because, /and no other pod is replaced for it/);
+  assert.match(fleet.message, /and no other pod is replaced for it/);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.because);
+  assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
 });
 
-test('a pod that is ill on rubbish gets what is renewed next, also where a rollout waits for that pod', async () => {
+test('a pod that is unhealthy on rubbish gets what is renewed next, also where a rollout waits for that pod', async () => {
   const fleet = await aRenewedFleet(2);
   fleet.app.fits = (_, secret) => secret !== 'rubbish';
   fleet.text = 'good 2';
@@ -69,7 +69,7 @@ test('a pod that is ill on rubbish gets what is renewed next, also where a rollo
   await fleet.runs(60);
   fleet.freeze = null;
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(400, () => fleet.progress?.outcome === 'Succeeded'), `${fleet.because}${JSON.stringify(fleet.told)}`);
+  assert.ok(await fleet.runs(400, () => fleet.progress?.outcome === 'Succeeded'), `${fleet.message}${JSON.stringify(fleet.told)}`);
 });
 
 for (const kind of ['Deployment', 'StatefulSet'] as const)
@@ -82,7 +82,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     };
     fleet.secret = 'p2';
     fleet.reconcile();
-    assert.match(fleet.because, /^a machine renewed Secret db: /);
+    assert.match(fleet.message, /^a machine renewed Secret db: /);
     assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
     assert.deepEqual([...steps].slice(0, 2), [0, 1]);
     await fleet.runs(5);
@@ -97,7 +97,7 @@ test('pods are replaced for a renewal once in ten minutes', async () => {
   fleet.secret = 'p3';
   await fleet.runs(500);
   assert.equal(countWith(fleet, 'p3'), 0);
-  assert.match(fleet.because, /^a machine renewed Secret db again: .* are replaced from .* on$/);
+  assert.match(fleet.message, /^a machine renewed Secret db again: .* are replaced from .* on$/);
   assert.notEqual(fleet.progress?.phase, 'Healthy');
   assert.ok(await fleet.runs(200, isReplaced(fleet)));
   assert.ok((fleet.progress?.renewed[0]?.at ?? 0) >= at + 600_000);
@@ -131,9 +131,9 @@ test('a renewal waits for no window and no approval; a freeze holds it', async (
   fleet.secret = 'p2';
   await fleet.runs(60);
   assert.equal(countWith(fleet, 'p2'), 0);
-  assert.match(fleet.because, /^the namespace shop is frozen: sale; a machine renewed Secret db: /);
+  assert.match(fleet.message, /^the namespace shop is frozen: sale; a machine renewed Secret db: /);
   fleet.freeze = null;
-  assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.because);
+  assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
 });
 
 test('a rollout that waits for approval does not hold a renewal', async () => {
@@ -141,12 +141,12 @@ test('a rollout that waits for approval does not hold a renewal', async () => {
   fleet.policy = { ...fleet.policy, waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })) };
   fleet.text = 'good 2';
   await fleet.runs(60);
-  assert.match(fleet.because, /waits for approval/);
+  assert.match(fleet.message, /waits for approval/);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told.slice(-9)));
   await fleet.runs(10);
   assert.deepEqual([fleet.with('good 1'), fleet.with('good 2')], [3, 1]);
-  assert.match(fleet.because, /waits for approval$/);
+  assert.match(fleet.message, /waits for approval$/);
 });
 
 for (const replicas of [1, 4])
@@ -157,7 +157,7 @@ for (const replicas of [1, 4])
     fleet.secret = 'p2';
     await fleet.runs(1000);
     assert.match(
-      fleet.because,
+      fleet.message,
       /^a machine renewed Secret db, and no other pod is replaced for it: web-\d+ started with it and is not Ready: /,
     );
     assert.equal(fleet.progress?.phase, 'Degraded');
@@ -166,8 +166,8 @@ for (const replicas of [1, 4])
 test('a policy that is made for a running fleet replaces no pod; the next renewal reaches these pods as well', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.pods = fleet.pods.map((pod) => {
-    const { renewed, place, ...older } = pod;
-    assert.ok(renewed && place);
+    const { renewed, slot, ...older } = pod;
+    assert.ok(renewed && slot);
     return { ...older, refersTo: ['ConfigMap/web', 'Secret/db'] };
   });
   fleet.progress = null;
@@ -176,7 +176,7 @@ test('a policy that is made for a running fleet replaces no pod; the next renewa
     fleet.told.filter(({ what }) => what.startsWith('release')),
     [],
   );
-  assert.match(fleet.because, /no pod is known to run anything else$/);
+  assert.match(fleet.message, /no pod is known to run anything else$/);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
 });
@@ -188,13 +188,13 @@ test('a renewal that stops at a pod that no node takes holds no edit', async () 
   await fleet.runs(60);
   fleet.secret = 'p2';
   await fleet.runs(60);
-  assert.match(fleet.because, /^web-5 does not start: no node takes it .*; a machine renewed Secret db/);
+  assert.match(fleet.message, /^web-5 does not start: no node takes it .*; a machine renewed Secret db/);
   fleet.text = 'good 2';
   await fleet.runs(30);
-  assert.equal(fleet.progress?.rollout, 1, fleet.because);
+  assert.equal(fleet.progress?.rollout, 1, fleet.message);
 });
 
-test('a pod of a Deployment that was ill before a renewal is replaced last', async () => {
+test('a pod of a Deployment that was unhealthy before a renewal is replaced last', async () => {
   const fleet = await aRenewedFleet();
   fleet.app.stuck.add('web-3');
   await fleet.runs(90);
@@ -229,7 +229,7 @@ test('a Secret that is deleted, and made again with other content, reaches pods 
   fleet.secret = null;
   await fleet.runs(5);
   fleet.secret = 'p2';
-  assert.ok(await fleet.runs(700, isReplaced(fleet)), fleet.because);
+  assert.ok(await fleet.runs(700, isReplaced(fleet)), fleet.message);
 });
 
 test('a pod that was made just after a renewal, still with the older content, does not wait for the next one', async () => {
@@ -237,5 +237,5 @@ test('a pod that was made just after a renewal, still with the older content, do
   fleet.secret = 'p2';
   fleet.reconcile();
   fleet.pods = fleet.pods.map((pod) => ({ ...pod, bornAt: fleet.now }));
-  assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.because);
+  assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.message);
 });

@@ -20,17 +20,17 @@ test('a good edit replaces one pod, and after its bake all', async () => {
 
 test('a canary that crashes costs one pod, and all are on stable again', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  let most = 0;
+  let max = 0;
   fleet.check = () => {
-    most = Math.max(most, fleet.with('bad 2'));
+    max = Math.max(max, fleet.with('bad 2'));
     assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
   };
   fleet.text = 'bad 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told.slice(-20)));
   await fleet.runs(5);
-  assert.equal(most, 1);
+  assert.equal(max, 1);
   assert.equal(fleet.with('good 1'), 4);
-  assert.match(fleet.progress?.quarantined[0]?.because ?? '', /failed on \w+: container app ended with exit code 1: bad/);
+  assert.match(fleet.progress?.quarantined[0]?.message ?? '', /failed on \w+: container app ended with exit code 1: bad/);
 });
 
 test('the last wave waits for successors that are yet to be made, and for their apps to start', async () => {
@@ -68,7 +68,7 @@ test('a StatefulSet whose budget never lets a pod go holds, and names the budget
   await fleet.runs(200);
   assert.equal(fleet.with('good 1'), 1);
   assert.equal(fleet.progress?.phase, 'Paused');
-  assert.match(fleet.because, /PodDisruptionBudget web/);
+  assert.match(fleet.message, /PodDisruptionBudget web/);
   fleet.cluster.minAvailable = 0;
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
 });
@@ -79,8 +79,8 @@ test('a StatefulSet of which only the leader is Ready holds, and names the pods 
   await fleet.runs(100);
   fleet.text = 'good 2';
   await fleet.runs(200);
-  assert.deepEqual([fleet.with('good 1'), fleet.progress?.phase, fleet.progress?.quarantined], [3, 'Paused', []], fleet.because);
-  assert.match(fleet.because, /the next pod of StatefulSet web waits until web-1 is Ready/);
+  assert.deepEqual([fleet.with('good 1'), fleet.progress?.phase, fleet.progress?.quarantined], [3, 'Paused', []], fleet.message);
+  assert.match(fleet.message, /the next pod of StatefulSet web waits until web-1 is Ready/);
   fleet.app.stuck.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
 });
@@ -114,8 +114,8 @@ for (const [what, breaks, says] of [
     Object.assign(fleet.cluster, breaks);
     fleet.text = 'good 2';
     await fleet.runs(300);
-    assert.equal(fleet.progress?.phase, 'Paused', fleet.because);
-    assert.match(fleet.because, says);
+    assert.equal(fleet.progress?.phase, 'Paused', fleet.message);
+    assert.match(fleet.message, says);
     assert.deepEqual(fleet.progress.quarantined, []);
     Object.assign(fleet.cluster, { node: true, quota: false });
     assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
@@ -128,7 +128,7 @@ test('a pod that an admission webhook does not let go holds the rollout, and the
   fleet.text = 'good 2';
   await fleet.runs(200);
   assert.deepEqual([fleet.progress?.phase, fleet.progress?.quarantined], ['Paused', []]);
-  assert.match(fleet.because, /^web-1 cannot be replaced: admission webhook "drain" denied the request/);
+  assert.match(fleet.message, /^web-1 cannot be replaced: admission webhook "drain" denied the request/);
   fleet.cluster.unreplaced.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), JSON.stringify(fleet.told.slice(-20)));
 });
@@ -139,10 +139,10 @@ test('a pod that an admission webhook does not let go back is named beside the f
   await fleet.runs(100, () => fleet.progress?.phase === 'Degraded' || fleet.with('bad 2') === 1);
   for (const { uid } of fleet.pods) fleet.cluster.unreplaced.set(uid, 'admission webhook "drain" denied the request');
   await fleet.runs(60);
-  assert.match(fleet.because, /ended with exit code 1.*; web-1 cannot be replaced: admission webhook "drain" denied the request/);
+  assert.match(fleet.message, /ended with exit code 1.*; web-1 cannot be replaced: admission webhook "drain" denied the request/);
   fleet.cluster.unreplaced.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'RolledBack'), JSON.stringify(fleet.told.slice(-20)));
-  assert.doesNotMatch(fleet.because, /cannot be replaced/);
+  assert.doesNotMatch(fleet.message, /cannot be replaced/);
 });
 
 test('a pod of a StatefulSet does not end, since its node is away: the rollout waits, says so, and goes on afterwards', async () => {
@@ -151,9 +151,9 @@ test('a pod of a StatefulSet does not end, since its node is away: the rollout w
   fleet.change('web-1', { terminating: true, deletedAt: fleet.now });
   fleet.text = 'good 2';
   await fleet.runs(300);
-  assert.match(fleet.because, /^StatefulSet web can make no pod: web-0 was deleted, and is still there/);
+  assert.match(fleet.message, /^StatefulSet web can make no pod: web-0 was deleted, and is still there/);
   fleet.cluster.lingering.clear();
-  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), fleet.because);
+  assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
 });
 
 test('the clocks of the nodes are behind: a pod has all its time to start', async () => {
@@ -161,7 +161,7 @@ test('the clocks of the nodes are behind: a pod has all its time to start', asyn
   fleet.cluster.nodesAheadMs = -30_000;
   fleet.app.startsInMs = 8_000;
   fleet.text = 'good 2';
-  assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), fleet.because);
+  assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
 });
 
 test('a pod without a pin holds the rollout no longer when another new pod has one', async () => {
@@ -169,10 +169,10 @@ test('a pod without a pin holds the rollout no longer when another new pod has o
   fleet.cluster.webhook = 'unreachable';
   fleet.text = 'good 2';
   await fleet.runs(10);
-  assert.match(fleet.because, /came without a pin/);
+  assert.match(fleet.message, /came without a pin/);
   fleet.cluster.webhook = 'answers';
   fleet.change('web-1', { terminating: true });
-  assert.ok(await fleet.runs(20, () => fleet.with('good 2') > 0), fleet.because);
+  assert.ok(await fleet.runs(20, () => fleet.with('good 2') > 0), fleet.message);
 });
 
 test('a pod that came without a pin hours after the rollout began holds it for minutes, and not for hours', async () => {
@@ -183,9 +183,9 @@ test('a pod that came without a pin hours after the rollout began holds it for m
   fleet.cluster.webhook = 'unreachable';
   fleet.change('web-1', { terminating: true });
   await fleet.runs(3);
-  assert.match(fleet.because, /webhook/);
+  assert.match(fleet.message, /webhook/);
   fleet.cluster.webhook = 'answers';
-  assert.ok(await fleet.runs(620, () => fleet.progress?.phase === 'Progressing'), fleet.because);
+  assert.ok(await fleet.runs(620, () => fleet.progress?.phase === 'Progressing'), fleet.message);
 });
 
 test('where the API server cannot reach the webhook, the rollout stops after one pod, and goes on by itself when the webhook answers', async () => {
@@ -194,7 +194,7 @@ test('where the API server cannot reach the webhook, the rollout stops after one
   fleet.text = 'good 2';
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 3]);
-  assert.match(fleet.because, /came without a pin/);
+  assert.match(fleet.message, /came without a pin/);
   fleet.cluster.webhook = 'answers';
   assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 4), JSON.stringify(fleet.told.slice(-20)));
 });
@@ -218,7 +218,7 @@ test('where new pods cannot be pinned, an edit replaces one pod, and the status 
   fleet.text = 'good 2';
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 3 - 1]);
-  assert.match(fleet.because, /reads the live objects: it reads other keys/);
+  assert.match(fleet.message, /reads the live objects: it reads other keys/);
 });
 
 test('pods that could not be pinned take no part: no edit replaces them', async () => {
@@ -253,7 +253,7 @@ test('a new leader goes on at once when it knows what the one before did, and el
     assert.ok(await fleet.runs(30, () => fleet.with('good 2') >= 3));
     fleet.takeOver(isCaughtUp);
     const [since, steps] = [fleet.now, fleet.told.length];
-    assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'), fleet.because);
+    assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
     const [next] = fleet.told.slice(steps).filter(({ what }) => what.startsWith('release'));
     assert.ok(next !== undefined && next.at >= since + before - 4_000 && next.at < since + before, JSON.stringify(next));
     assert.equal(fleet.told.filter(({ what }) => what.startsWith('release')).length, 8, 'each pod is replaced once');
@@ -264,7 +264,7 @@ test('a place that the leader before gave is counted before its pod appears: a p
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.cluster.lateMs = 5_000;
   fleet.text = 'good 2';
-  assert.ok(await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('release'))), fleet.because);
+  assert.ok(await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('release'))), fleet.message);
   assert.equal(fleet.with('good 2'), 0, 'it is on its way');
   fleet.takeOver(true);
   fleet.workload = { ...fleet.workload, wanted: 6 };
@@ -303,9 +303,9 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
   test(`a ${kind} gets the mended edit at once, though the pod on the edit before has time left to start`, async () => {
     const fleet = await aRestartingFleet(3, 'good 1', kind, { timeoutMs: 600_000 });
     fleet.text = 'slow 2';
-    assert.ok(await fleet.runs(60, () => fleet.with('slow 2') === 1), fleet.because);
+    assert.ok(await fleet.runs(60, () => fleet.with('slow 2') === 1), fleet.message);
     fleet.text = 'good 3';
-    assert.ok(await fleet.runs(30, () => fleet.with('good 3') === 1 && fleet.with('slow 2') === 0), fleet.because);
+    assert.ok(await fleet.runs(30, () => fleet.with('good 3') === 1 && fleet.with('slow 2') === 0), fleet.message);
   });
 
 test('a policy that lost its status while no pod runs begins with the config that pods start on, and rolls out what the sources say', async () => {
@@ -313,7 +313,7 @@ test('a policy that lost its status while no pod runs begins with the config tha
   [fleet.progress, fleet.bootable, fleet.text] = [null, fleet.progress?.stable ?? null, 'bad 2'];
   fleet.workload = { ...fleet.workload, wanted: 4 };
   fleet.check = () => assert.ok(fleet.with('bad 2') <= 1, 'the bad edit reaches one pod at most');
-  assert.ok(await fleet.runs(200, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Degraded'), fleet.because);
+  assert.ok(await fleet.runs(200, () => fleet.with('good 1') === 4 && fleet.progress?.phase === 'Degraded'), fleet.message);
 });
 
 test('pods that fail on the live objects are replaced by pods on stable when the webhook answers, also where no rollout is under way', async () => {
@@ -325,5 +325,5 @@ test('pods that fail on the live objects are replaced by pods on stable when the
   await fleet.runs(40);
   assert.equal(fleet.with('live'), 2, JSON.stringify(fleet.told));
   fleet.cluster.webhook = 'answers';
-  assert.ok(await fleet.runs(300, () => fleet.with('good 1') === 3 && fleet.serving.length === 3), fleet.because);
+  assert.ok(await fleet.runs(300, () => fleet.with('good 1') === 3 && fleet.serving.length === 3), fleet.message);
 });

@@ -1,15 +1,15 @@
 /** Pods that read their config only as they start: another pod, on another revision, takes their place. */
 
-import { byOwner, limitReplacements, releasedToDelete } from '../pods/limits.ts';
+import { byOwner, limitReplacements, detachedToDelete } from '../pods/limits.ts';
 import { hasPlace, waveSize } from '../pods/order.ts';
 import { graceEndsAt, hasFailed, hasStopped, isServing, isSince, nextAttempt } from '../pods/state.ts';
 import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
-import type { Assignment, Member, Millis, Pod, Progress, Replacement, Restarts, Revision, Situation, Snapshot } from '../situation.ts';
+import type { Assignment, TargetPod, Millis, Pod, Progress, Replacement, Restarts, Revision, Situation, Snapshot } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import type { View } from '../view.ts';
 import { earliest } from '../words.ts';
 
-/** For so long after a change of the leader, pods are yet to appear to which the leader before gave places. */
+/** For so long after a change of the leader, pods are yet to appear to which the leader before gave slots. */
 const SETTLE_MS: Millis = 10_000;
 
 /** A new pod should have got the candidate, and came on stable. It is not replaced again at once: while the leader cannot be asked, that would never end. */
@@ -19,15 +19,15 @@ const YOUNG_MS: Millis = 60_000;
 export function replacePods(view: View, assignments: readonly Assignment[]): Restarts | null {
   const { owners, now, progress, fleet, reached, ruleFor, trial } = view;
   if (owners === undefined) return null;
-  const leave = releasedToDelete(view);
-  if (now < replacesFrom(view)) return { places: 0, replace: [], leave };
+  const leave = detachedToDelete(view);
+  if (now < replacesFrom(view)) return { slots: 0, replace: [], leave };
   const { candidate } = progress;
-  const places = placesLeft(view);
+  const slots = slotsLeft(view);
   const missing = owners.reduce((sum, owner) => sum + owner.missing, 0);
   const assigned = new Map(assignments.map(({ uid, revision }) => [uid, revision]));
-  const isElsewhere = (member: Member): member is Pod => {
-    const revision = assigned.get(member.uid);
-    return member.pin !== undefined && revision !== undefined && member.running?.revision !== revision;
+  const isElsewhere = (pod: TargetPod): pod is Pod => {
+    const revision = assigned.get(pod.uid);
+    return pod.pin !== undefined && revision !== undefined && pod.running?.revision !== revision;
   };
   const cameWithCandidate = ({ template }: Pod) => ruleFor(template) === 'candidate';
   const forward = reached.filter(isElsewhere).filter((pod) => !isYoung(view, pod));
@@ -38,16 +38,16 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
     ...failedUnpinned(view),
     ...(unpinned === null ? [] : podToTry(unpinned, now)),
     ...back.toSorted(highestFirst),
-    ...(trial?.restart ?? []).filter((member): member is Pod => member.pin !== undefined),
+    ...(trial?.restart ?? []).filter((pod): pod is Pod => pod.pin !== undefined),
     ...next.filter(cameWithCandidate),
-    // Pods that are yet to be made may take places, too.
-    ...next.filter((pod) => !cameWithCandidate(pod)).slice(0, Math.max(0, places - missing)),
+    // Pods that are yet to be made may take slots, too.
+    ...next.filter((pod) => !cameWithCandidate(pod)).slice(0, Math.max(0, slots - missing)),
   ];
   const abandoned = new Set(abandonedPods(view));
   const others = replaced.filter((pod) => !abandoned.has(pod));
-  const deleted = [...abandoned].map(({ uid, name: member }): Replacement => ({ uid, member, way: 'delete' }));
+  const deleted = [...abandoned].map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' }));
   return {
-    places: isSettled(view) || missing <= places ? places : 0,
+    slots: isSettled(view) || missing <= slots ? slots : 0,
     replace: [...deleted, ...limitReplacements(view, others, cameWithCandidate)],
     leave,
   };
@@ -60,7 +60,7 @@ export function replacesFrom({ leaderSince, isCaughtUp = false, fleet }: Pick<Si
   return isCaughtUp && !haveSidecars ? leaderSince : leaderSince + SETTLE_MS;
 }
 
-/** Until then each pod that is missing may have a place from the leader before. Where the wave has room for all of them, none is one too many. */
+/** Until then each pod that is missing may have a slot from the leader before. Where the wave has budget for all of them, none is one too many. */
 function isSettled({ leaderSince, now }: View): boolean {
   return now >= leaderSince + SETTLE_MS;
 }
@@ -68,11 +68,7 @@ function isSettled({ leaderSince, now }: View): boolean {
 /** When the clock alone lets a pod be replaced. */
 export function nextReplacementAt({ owners, fleet, leaderSince, now, policy }: Situation | Snapshot): Millis | null {
   if (owners === undefined) return null;
-  const timesOf = (member: Member) => [
-    member.pin?.readyAt ?? null,
-    member.bornAt + YOUNG_MS,
-    member.ready ? null : graceEndsAt(member, policy),
-  ];
+  const timesOf = (pod: TargetPod) => [pod.pin?.readyAt ?? null, pod.bornAt + YOUNG_MS, pod.ready ? null : graceEndsAt(pod, policy)];
   const times = [leaderSince + SETTLE_MS, ...fleet.flatMap(timesOf)];
   return earliest(times.filter((time) => time !== null && time > now));
 }
@@ -82,13 +78,13 @@ export function nextReplacementAt({ owners, fleet, leaderSince, now, policy }: S
  * If that revision is neither the candidate nor stable any more, the pod starts on the objects that it was made with, and is replaced again.
  */
 export function bootAssignments(situation: Situation, progress: Progress): readonly Assignment[] {
-  return situation.fleet.flatMap((member): readonly Assignment[] => {
-    const { uid, name, pin } = member;
+  return situation.fleet.flatMap((pod): readonly Assignment[] => {
+    const { uid, name, pin } = pod;
     if (pin?.isStarting !== true) return [];
     const known = [progress.candidate, progress.stable].find((revision) => revision !== null && pin.on?.includes(revision));
     const revision = pin.on === null ? progress.stable : known;
     if (revision == null) return [];
-    return [{ uid, member: name, revision, attempt: nextAttempt({ ...situation, progress }, member, revision) }];
+    return [{ uid, pod: name, revision, attempt: nextAttempt({ ...situation, progress }, pod, revision) }];
   });
 }
 
@@ -96,9 +92,9 @@ type Revisions = {
   /** One value for all that apps read of a revision only as they start; undefined where the revision is unknown. */
   readonly startOf: (revision: Revision) => string | undefined;
   readonly progress: Pick<Progress, 'stable' | 'candidate'> | null;
-  /** The revisions that members run. */
+  /** The revisions that pods run. */
   readonly running: readonly Revision[];
-  /** A released pod waits for its successor. */
+  /** A detached pod waits for its successor. */
   readonly hasReleased: boolean;
 };
 
@@ -115,12 +111,12 @@ export function replacesNow({ startOf, progress, running, hasReleased }: Revisio
  * A StatefulSet went back to another template, and a pod of the template that it left does not get Ready. The controller waits for the first pod that is not Ready, and so
  * never replaces this one (kubernetes#67250). A pod that was Ready may be so again in a moment.
  */
-function abandonedPods(view: View): readonly Member[] {
-  const membersOf = byOwner(view.fleet);
+function abandonedPods(view: View): readonly TargetPod[] {
+  const podsOf = byOwner(view.fleet);
   const backTo = new Map(view.newest.filter(({ isBack }) => isBack).map(({ owner, spec }) => [owner, spec]));
   return (view.owners ?? []).flatMap((owner) => {
     if (owner.firstOrdinal === null) return [];
-    const pods = membersOf(owner).toSorted((a, b) => (a.pin?.ordinal ?? 0) - (b.pin?.ordinal ?? 0));
+    const pods = podsOf(owner).toSorted((a, b) => (a.pin?.ordinal ?? 0) - (b.pin?.ordinal ?? 0));
     const at = pods.findIndex((pod) => !isServing(pod));
     const first = pods[at];
     if (first?.pin?.ordinal !== owner.firstOrdinal + at || (hasStopped(first) && !hasFailed(first, view))) return [];
@@ -134,10 +130,10 @@ function isYoung({ now, progress }: View, { bornAt }: Pod): boolean {
 }
 
 /** How many more pods may start on the candidate. Until the first one is Ready there is only that one, however large the wave is. */
-function placesLeft(view: View): number {
+function slotsLeft(view: View): number {
   const { fleet, progress, ruleFor, trial } = view;
   if (progress.candidate === null || currentHold(view) !== null) return 0;
-  const holders = fleet.filter((member) => ruleFor(member.template) === 'waves' && hasPlace(view, member));
+  const holders = fleet.filter((pod) => ruleFor(pod.template) === 'waves' && hasPlace(view, pod));
   const isProved = holders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
   const size = waveSize(view, ruleFor) - (trial?.stableWanted ?? 0);
   return Math.max(0, (isProved ? size : Math.min(1, size)) - holders.length);

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, type Fleet } from '../../../test/fleet/index.ts';
-import type { Verbs } from '../situation.ts';
+import type { Actions } from '../situation.ts';
 
-const NOTHING: Verbs = { abort: null, pause: null, promote: null, approve: null };
+const NOTHING: Actions = { abort: null, pause: null, promote: null, approve: null };
 
-/** Rollout 1 of r2 is under way, and somebody says these verbs. */
-function hearing(verbs: Partial<Verbs>): Fleet {
+/** Rollout 1 of r2 is under way, and somebody says these actions. */
+function hearing(actions: Partial<Actions>): Fleet {
   const fleet = aFleet(3, aPolicy({ waves: aPolicy().waves.map((wave, i) => ({ ...wave, approval: i > 0 })) }));
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   fleet.reconcile();
-  fleet.verbs = { ...NOTHING, ...verbs };
+  fleet.actions = { ...NOTHING, ...actions };
   assert.equal(fleet.reconcile().progress.heard.length, 1);
   return fleet;
 }
@@ -38,10 +38,10 @@ test('of a long reason status keeps the beginning: the same one is not heard ane
 });
 
 test('a pause that is taken back is progress, since the deadline counts from its end; an approval that is taken back is none', () => {
-  const taken = (verbs: Partial<Verbs>) => {
-    const fleet = hearing(verbs);
+  const taken = (actions: Partial<Actions>) => {
+    const fleet = hearing(actions);
     fleet.now += 1_000;
-    fleet.verbs = NOTHING;
+    fleet.actions = NOTHING;
     const { progress } = fleet.reconcile();
     assert.deepEqual(progress.heard, []);
     return progress.progressedAt;

@@ -1,25 +1,25 @@
 import { nextWave } from '../pods/order.ts';
 import { openedWaves } from '../progress.ts';
-import type { Heard, Progress, Said, Verbs } from '../situation.ts';
+import type { Acknowledged, Progress, Said, Actions } from '../situation.ts';
 import type { View } from '../view.ts';
 import { saidBy } from '../words.ts';
 import { failCandidate } from './roll-back.ts';
 
-/** A verb that ends the rollout comes before one that holds it, and that one before one that moves it. */
+/** An action that ends the rollout comes before one that holds it, and that one before one that moves it. */
 const ORDER = ['abort', 'pause', 'promote', 'approve'] as const;
 
 /**
- * Takes up at most one verb that is new or was taken back. Returns the same progress where there is none. A verb is read once: if it is refused, it does not take
+ * Takes up at most one action that is new or was taken back. Returns the same progress where there is none. An action is read once: if it is refused, it does not take
  * effect later.
  */
-export function hearVerb(view: View): Progress {
-  const { verbs, progress, now } = view;
-  if (verbs === null) return progress;
-  for (const verb of ORDER) {
-    const said = verbs[verb];
-    const last = progress.heard.find((heard) => heard.verb === verb);
+export function acknowledgeAction(view: View): Progress {
+  const { actions, progress, now } = view;
+  if (actions === null) return progress;
+  for (const action of ORDER) {
+    const said = actions[action];
+    const last = progress.heard.find((acknowledged) => acknowledged.verb === action);
     if (said === null && last !== undefined) return takeBack(progress, last, now);
-    if (said !== null && !isSame(said, last)) return takeUp(view, verb, said);
+    if (said !== null && !isSame(said, last)) return takeUp(view, action, said);
   }
   return progress;
 }
@@ -41,11 +41,11 @@ export function isAborted(progress: Progress): boolean {
   return accepted(progress, 'abort') !== undefined;
 }
 
-function accepted({ heard }: Progress, verb: Heard['verb']): Heard | undefined {
-  return heard.find((entry) => entry.verb === verb && entry.refused === null);
+function accepted({ heard }: Progress, action: Acknowledged['verb']): Acknowledged | undefined {
+  return heard.find((entry) => entry.verb === action && entry.refused === null);
 }
 
-function isSame(said: Said & { readonly wave?: number | null }, last: Heard | undefined): boolean {
+function isSame(said: Said & { readonly wave?: number | null }, last: Acknowledged | undefined): boolean {
   return (
     last !== undefined && isRecordedAs(last.by, said.by) && isRecordedAs(last.reason, said.reason) && last.wave === (said.wave ?? null)
   );
@@ -57,22 +57,22 @@ function isRecordedAs(recorded: string | null, said: string | null): boolean {
 }
 
 /** If a pause is taken back, the rollout goes on. A promotion and an abort stay. */
-function takeBack(progress: Progress, last: Heard, now: number): Progress {
+function takeBack(progress: Progress, last: Acknowledged, now: number): Progress {
   const heard = progress.heard.filter((entry) => entry !== last);
   return last.verb === 'pause' ? { ...progress, heard, progressedAt: now } : { ...progress, heard };
 }
 
-function takeUp(view: View, verb: Heard['verb'], said: NonNullable<Verbs[typeof verb]>): Progress {
+function takeUp(view: View, verb: Acknowledged['verb'], said: NonNullable<Actions[typeof verb]>): Progress {
   const { progress, now, answers } = view;
   const { by, reason } = said;
   const wave = 'wave' in said ? said.wave : null;
   const refused = refusalOf(view, verb, wave);
-  const entry: Heard = { verb, by, reason, wave, at: now, refused };
-  const next = { ...progress, heard: [...progress.heard.filter((heard) => heard.verb !== verb), entry] };
+  const entry: Acknowledged = { verb, by, reason, wave, at: now, refused };
+  const next = { ...progress, heard: [...progress.heard.filter((acknowledged) => acknowledged.verb !== verb), entry] };
   if (refused !== null || progress.candidate === null) return next;
   switch (verb) {
     case 'abort':
-      return failCandidate(next, progress.candidate, { reason: 'Aborted', because: saidBy('aborted', said) }, now);
+      return failCandidate(next, progress.candidate, { reason: 'Aborted', message: saidBy('aborted', said) }, now);
     case 'promote': {
       const forgiven = answers.filter(({ answer }) => answer.kind === 'failed').length;
       return { ...next, failed: null, forgiven, progressedAt: now };
@@ -83,18 +83,18 @@ function takeUp(view: View, verb: Heard['verb'], said: NonNullable<Verbs[typeof 
   }
 }
 
-/** Why the verb cannot be taken up now. */
-function refusalOf(view: View, verb: Heard['verb'], wave: number | null): string | null {
+/** Why the action cannot be taken up now. */
+function refusalOf(view: View, action: Acknowledged['verb'], wave: number | null): string | null {
   const { candidate, outcome } = view.progress;
   if (candidate === null)
-    return outcome === null ? 'its members are on their way back to stable already' : `the rollout has ended: ${outcome}`;
-  if (verb === 'abort' || verb === 'pause') return null;
+    return outcome === null ? 'its pods are on their way back to stable already' : `the rollout has ended: ${outcome}`;
+  if (action === 'abort' || action === 'pause') return null;
   const opened = openedWaves(view.progress);
   const { waves } = view.policy;
   if (wave !== null && wave <= opened) return `wave ${wave} is open already`;
   // If the policy was edited, more waves may be open than it has now.
   if (wave !== null && wave > Math.max(waves.length, opened + 1)) return `there is no wave ${wave}: the policy has ${waves.length}`;
-  if (verb === 'promote') return null;
+  if (action === 'promote') return null;
   if (wave !== opened + 1) return `wave ${opened + 1} comes before wave ${wave}`;
   return nextWave(view).approval ? null : `wave ${wave} needs no approval`;
 }

@@ -33,7 +33,7 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   return holdByPeople(next) ?? holdByPace(snapshot) ?? holdByInterval(snapshot) ?? holdByRenewal(snapshot) ?? holdByTurn(snapshot);
 }
 
-/** What holds every assignment but the way back: also that of a member that catches up with stable. */
+/** What holds every assignment but the way back: also that of a pod that catches up with stable. */
 export function currentStop({ policy, freeze, window, progress }: Snapshot): Hold | null {
   if (policy.paused) return paused({ reason: 'PolicyPaused' });
   const pause = progress.candidate === null ? undefined : progress.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
@@ -47,7 +47,7 @@ export function currentStop({ policy, freeze, window, progress }: Snapshot): Hol
   return null;
 }
 
-/** An edit that preflight holds has failed, like one that a member refused. Other faults of the sources may be what somebody wants. */
+/** An edit that preflight holds has failed, like one that a pod refused. Other faults of the sources may be what somebody wants. */
 export function phaseOfFault({ reason }: Situation['source'] & { readonly kind: 'held' }): Progress['phase'] {
   if (reason === 'PreflightRunning') return 'Progressing';
   return reason === 'PreflightFailed' ? 'Degraded' : 'Paused';
@@ -63,7 +63,7 @@ function holdByPeople(snapshot: Snapshot): Hold | null {
   const { candidate, failed } = progress;
   const isUndo = candidate !== null && progress.startedBy?.kind === 'Undo';
   if (source.kind === 'held' && !(isUndo && holdsOnlyTheEdit(source)))
-    return { ...paused({ reason: source.reason, text: source.because }), phase: phaseOfFault(source) };
+    return { ...paused({ reason: source.reason, text: source.message }), phase: phaseOfFault(source) };
   const unpinned = holdByUnpinnedPods(snapshot);
   if (unpinned !== null) return unpinned;
   const stop = currentStop(snapshot);
@@ -73,7 +73,7 @@ function holdByPeople(snapshot: Snapshot): Hold | null {
   return paused(...(stop?.reasons ?? []), failure, next);
 }
 
-/** Another rollout begins in a moment: no member is asked for this one any more. */
+/** Another rollout begins in a moment: no pod is asked for this one any more. */
 function holdBySuccessor(snapshot: Snapshot): Hold | null {
   const { source, policy, progress } = snapshot;
   const { candidate, stable, undone } = progress;
@@ -109,7 +109,7 @@ function holdByInterval({ policy, now, progress }: Snapshot): Hold | null {
 /** Pods are being replaced for a renewal. If one of them fails, the edit shall not be its cause. A renewal that cannot go on holds no edit: that may be what mends it. */
 function holdByRenewal(snapshot: Snapshot): Hold | null {
   const renewal = sayRenewal(snapshot);
-  if (readersOf(snapshot).fleet.some((member) => hasFailed(member, snapshot) && !isDue(snapshot, member))) return null;
+  if (readersOf(snapshot).fleet.some((pod) => hasFailed(pod, snapshot) && !isDue(snapshot, pod))) return null;
   return renewal?.reason === 'Renewing' ? { reasons: [renewal], until: null, phase: 'Progressing' } : null;
 }
 

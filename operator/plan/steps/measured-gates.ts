@@ -1,12 +1,12 @@
 /** What to measure in a bake, and what the measurements say. The measuring itself is in `lib/gates/`. */
 
 import { allowedFailures } from '../pods/limits.ts';
-import { isOn, startedMembers } from '../pods/state.ts';
-import type { Assignment, Gate, GateVerdict, Measure, Measurement, Member, Situation, Snapshot } from '../situation.ts';
+import { isOn, startedPods } from '../pods/state.ts';
+import type { Assignment, Gate, GateVerdict, Measure, Measurement, TargetPod, Situation, Snapshot } from '../situation.ts';
 import type { View } from '../view.ts';
 import { sentence } from '../words.ts';
 
-/** In a larger wave, so many members stand for all. */
+/** In a larger wave, so many pods stand for all. */
 const SAMPLE = 256;
 
 /** What to measure now: the open wave, from the start of its bake on, for as long as it is open. */
@@ -14,7 +14,7 @@ export function measureOf(view: View, assignments: readonly Assignment[]): Measu
   const { rollout, wave, candidate, bakeStartedAt: since } = view.progress;
   if (candidate === null || since === null || view.policy.gates.length === 0) return null;
   const canary = canaryOf(view).map(({ uid }) => uid);
-  // Members that this pass asks for the candidate run stable only for a moment longer.
+  // Pods that this reconcile asks for the candidate run stable only for a moment longer.
   const asked = new Set(assignments.flatMap(({ uid, revision }) => (revision === candidate ? [uid] : [])));
   const control = controlOf(view).flatMap(({ uid }) => (asked.has(uid) ? [] : [uid]));
   return { rollout, wave, since, candidate, canary, control };
@@ -33,20 +33,18 @@ export function judgeGates(view: View): readonly GateVerdict[] {
     const verdict = judgeGate(view, gate, measurements);
     // A dry run is shown, and never waited for.
     if (gate.kind === 'values' && gate.dryRun && verdict.kind !== 'pass')
-      return { ...verdict, kind: 'pass', because: `dry run: ${verdict.because}` };
+      return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}` };
     return verdict;
   });
 }
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
-  const verdict = (kind: GateVerdict['kind'], because: string): GateVerdict => ({ gate: gate.name, kind, because });
+  const verdict = (kind: GateVerdict['kind'], message: string): GateVerdict => ({ gate: gate.name, kind, message });
   if (gate.kind === 'values' && gate.comparesControl && controlOf(view).length === 0)
-    return isOnEverybody(view)
-      ? verdict('pass', 'no member is left to compare with')
-      : verdict('unknown', 'no member is known to run stable');
+    return isOnEverybody(view) ? verdict('pass', 'no pod is left to compare with') : verdict('unknown', 'no pod is known to run stable');
   const last = measurements.at(-1);
   if (last === undefined) return verdict('wait', gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured');
-  if (last.kind === 'unknown') return verdict(last.mistake ? 'pause' : 'unknown', last.because);
+  if (last.kind === 'unknown') return verdict(last.mistake ? 'pause' : 'unknown', last.message);
 
   // An unknown measurement does not end a row of failures.
   const faults = measurements.filter(({ kind }) => kind !== 'unknown').map((measurement) => faultIn(gate, measurement, view));
@@ -71,8 +69,8 @@ export function faultIn(gate: Gate, measurement: Measurement, { policy }: Pick<S
     case 'answers': {
       const { wrong, asked } = measurement;
       // `maxFailures` allows some wrong answers. If all are wrong, nothing is proved.
-      const most = Math.min(allowedFailures(policy.maxFailures, asked.length), Math.max(0, asked.length - 1));
-      return wrong.length > most ? sentence(wrong.map(({ because }) => because)) : null;
+      const max = Math.min(allowedFailures(policy.maxFailures, asked.length), Math.max(0, asked.length - 1));
+      return wrong.length > max ? sentence(wrong.map(({ message }) => message)) : null;
     }
     case 'values':
       return gate.kind === 'values' ? faultInValues(gate, measurement.values) : null;
@@ -87,8 +85,8 @@ function faultInValues({ min, max, noData }: Gate & { readonly kind: 'values' },
   return below === undefined ? null : `${below} is below ${min}`;
 }
 
-/** Nothing is wrong, but not all is proved: the Job runs, or some members were not asked yet. */
-function proofMissing(last: Measurement, canary: readonly Member[]): string | null {
+/** Nothing is wrong, but not all is proved: the Job runs, or some pods were not asked yet. */
+function proofMissing(last: Measurement, canary: readonly TargetPod[]): string | null {
   if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job runs';
   if (last.kind !== 'answers') return null;
   const asked = new Set(last.asked);
@@ -97,19 +95,19 @@ function proofMissing(last: Measurement, canary: readonly Member[]): string | nu
   return isSample || unasked.length === 0 ? null : `yet to ask ${sentence(unasked.map(({ name }) => name))}`;
 }
 
-/** Members of the open wave that run the candidate, in the order of the rollout. A pod that was made in the bake is asked when it has been Ready. */
-function canaryOf({ progress, reached }: View): readonly Member[] {
+/** Pods of the open wave that run the candidate, in the order of the rollout. A pod that was made in the bake is asked when it has been Ready. */
+function canaryOf({ progress, reached }: View): readonly TargetPod[] {
   return reached.filter(({ running, pin }) => running?.revision === progress.candidate && pin?.firstReadyAt !== null);
 }
 
-/** Members that run stable. */
-function controlOf({ fleet, progress: { stable } }: Snapshot): readonly Member[] {
-  return stable === null ? [] : startedMembers(fleet).filter(({ running, asked }) => running?.revision === stable && asked === null);
+/** Pods that run stable. */
+function controlOf({ fleet, progress: { stable } }: Snapshot): readonly TargetPod[] {
+  return stable === null ? [] : startedPods(fleet).filter(({ running, asked }) => running?.revision === stable && asked === null);
 }
 
-/** Every started member has the candidate, or is being asked for it. */
+/** Every started pod has the candidate, or is being asked for it. */
 function isOnEverybody({ fleet, progress: { candidate } }: Snapshot): boolean {
-  return candidate !== null && startedMembers(fleet).every((member) => isOn(member, candidate));
+  return candidate !== null && startedPods(fleet).every((pod) => isOn(pod, candidate));
 }
 
 function isEmpty(measurement: Measurement): boolean {

@@ -27,18 +27,18 @@ for (const text of ['good 1', 'good 2'])
     const fleet = await aProvingFleet();
     fleet.text = text;
     fleet.release('v2');
-    let most = 0;
+    let max = 0;
     const since = fleet.now;
     fleet.check = () => {
-      if (fleet.now < since + 20_000) most = Math.max(most, running(fleet, 'v2').length);
+      if (fleet.now < since + 20_000) max = Math.max(max, running(fleet, 'v2').length);
     };
     await fleet.runs(15);
     assert.match(
-      fleet.because,
+      fleet.message,
       /the first pod of the new version of Deployment web is Ready and proves itself: the others wait for it until/,
     );
     assert.ok(await fleet.runs(100, isOut(fleet, 'v2')), story(fleet));
-    assert.equal(most, 1);
+    assert.equal(max, 1);
     await fleet.runs(20);
     assert.deepEqual([fleet.progress?.phase, fleet.progress?.releases], ['Healthy', []], story(fleet));
   });
@@ -49,7 +49,7 @@ test('a release that fails costs one pod: its first one is deleted, the others w
   fleet.release('v2');
   await fleet.runs(90);
   assert.deepEqual([running(fleet, 'v2').length, of(fleet, 'v2').length > 0, fleet.serving.length >= 5], [0, true, true], story(fleet));
-  assert.match(fleet.because, /kubectl rollout undo deployment\/web, or release a fix/);
+  assert.match(fleet.message, /kubectl rollout undo deployment\/web, or release a fix/);
   await fleet.runs(600);
   assert.equal(running(fleet, 'v2').length, 0, 'however long it takes');
   fleet.release('v1');
@@ -64,10 +64,10 @@ test('what failed and comes once more has to prove itself once more', async () =
   fleet.release('v1');
   await fleet.runs(60);
   fleet.release('v2');
-  let most = 0;
-  fleet.check = () => (most = Math.max(most, running(fleet, 'v2').length));
+  let max = 0;
+  fleet.check = () => (max = Math.max(max, running(fleet, 'v2').length));
   await fleet.runs(90);
-  assert.ok(most <= 1, story(fleet));
+  assert.ok(max <= 1, story(fleet));
 });
 
 test('a fix of a release that failed has to prove itself, too, and then goes out', async () => {
@@ -114,7 +114,7 @@ test('an app that stops being Ready after a while is stopped, though no config c
   fleet.app.stuck.add(first.uid);
   await fleet.runs(40);
   assert.deepEqual([running(fleet, 'v2').length, fleet.progress?.phase], [0, 'Degraded'], story(fleet));
-  assert.match(fleet.because, /was Ready, and did not stay so/);
+  assert.match(fleet.message, /was Ready, and did not stay so/);
 });
 
 test('nobody waits for more than two minutes after the first pod is Ready, however long the bake is', async () => {
@@ -168,7 +168,7 @@ test('a Deployment that lets pods be away is left alone, and the policy says wha
   fleet.release('v2');
   fleet.check = () => assert.ok(fleet.pods.every(({ isHeld }) => isHeld !== true));
   assert.ok(await fleet.runs(60, isOut(fleet, 'v2')), story(fleet));
-  assert.match(fleet.because, /releases: Canary holds no pods: Deployment web needs strategy.rollingUpdate.maxUnavailable: 0/);
+  assert.match(fleet.message, /releases: Canary holds no pods: Deployment web needs strategy.rollingUpdate.maxUnavailable: 0/);
   assert.equal(fleet.progress?.phase, 'Healthy');
 });
 

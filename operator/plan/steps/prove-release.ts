@@ -1,6 +1,6 @@
 /** `releases: Canary`: the first new pod of a Deployment's release has to prove itself, and the others wait for it, unscheduled. */
 
-import { patience, UNREADY_MS } from '../pods/state.ts';
+import { timeoutMs, UNREADY_MS } from '../pods/state.ts';
 import type { ProvenRelease } from '../progress.ts';
 import { joinReasons } from '../reasons.ts';
 import type { Failure, Holding, Measure, Millis, Plan, Progress, Reason, Release, Revision, Situation } from '../situation.ts';
@@ -9,9 +9,9 @@ import { earliest, sayVerdict, sentence, timeOf } from '../words.ts';
 import { judgeGates } from './measured-gates.ts';
 
 /** Two minutes, less what it takes to see the first pod Ready, and to let the others start. */
-export const MOST_MS: Millis = 115_000;
+export const MAX_MS: Millis = 115_000;
 /** As many as status has room for (RELEASES_MAX in crds/release.ts). */
-const MOST_RELEASES = 10;
+const MAX_RELEASES = 10;
 
 /** A pod that waits with other config than its release has is made again when it is so old, so that pods are not made again all the time. */
 const STALE_MS: Millis = 3_000;
@@ -28,7 +28,7 @@ export function proveReleases(situation: Situation, planned: Plan): Plan {
   // Pods that still wait for such a policy are let go by restart/hold-pods.ts.
   if (releases === undefined) return { ...planned, progress: progress.releases.length === 0 ? progress : { ...progress, releases: [] } };
   const view = viewOf(situation, progress);
-  const steps = releases.underWay.slice(0, MOST_RELEASES).map((release) => {
+  const steps = releases.underWay.slice(0, MAX_RELEASES).map((release) => {
     const before = known.find((it) => isOf(it, release));
     return { release, after: judgeRelease(view, release, before) };
   });
@@ -43,7 +43,7 @@ export function proveReleases(situation: Situation, planned: Plan): Plan {
   const baking = steps.find(({ release, after }) => isMeasured(view, release, after));
   return {
     ...planned,
-    progress: withReasons({ ...progress, releases: [...current, ...others].slice(0, MOST_RELEASES) }, current, releases.unfit),
+    progress: withReasons({ ...progress, releases: [...current, ...others].slice(0, MAX_RELEASES) }, current, releases.unfit),
     measure: planned.measure ?? (baking === undefined ? null : measureOf(view, baking.release, baking.after?.readyAt ?? now)),
     holding: {
       // What failed before may come once more.
@@ -70,27 +70,27 @@ function judgeRelease(view: View, release: Release, before: ProvenRelease | unde
     if (older.pods === 0) return null;
     const record = { owner, template, spec, revision, since: now, readyAt: null };
     // What ran before has proved itself.
-    if (!isFit || (isBack && before === undefined)) return { ...record, state: 'Passed', because: null };
-    const because =
+    if (!isFit || (isBack && before === undefined)) return { ...record, state: 'Passed', message: null };
+    const message =
       older.ready < Math.min(older.pods, wanted)
         ? `some older pods of ${owner} were not Ready`
         : started.length > 1
           ? `new pods of ${owner} have already started, because the webhook did not hold them`
           : null;
-    return { ...record, state: because === null ? 'Proving' : 'Passed', because };
+    return { ...record, state: message === null ? 'Proving' : 'Passed', message };
   }
   const same = before.template === template && before.revision === revision ? before : { ...before, template, revision };
   switch (before.state) {
     case 'Failed':
       // A person promoted its config.
-      return bringsConfig(view, release) && view.progress.failed === null ? { ...same, state: 'Passed', since: now, because: null } : same;
+      return bringsConfig(view, release) && view.progress.failed === null ? { ...same, state: 'Passed', since: now, message: null } : same;
     case 'Passed':
       return older.pods === 0 ? null : same;
     case 'Proving': {
       const readyAt = before.readyAt ?? firstReadyAt(release, now);
       const failure = failureOf(view, release, readyAt);
-      if (failure !== null) return { ...same, readyAt, state: 'Failed', since: now, because: failure.because };
-      const isOver = !isFit || (readyAt !== null && (now >= readyAt + MOST_MS || isProved(view, release, readyAt)));
+      if (failure !== null) return { ...same, readyAt, state: 'Failed', since: now, message: failure.message };
+      const isOver = !isFit || (readyAt !== null && (now >= readyAt + MAX_MS || isProved(view, release, readyAt)));
       return isOver ? { ...same, readyAt, state: 'Passed', since: now } : readyAt === before.readyAt ? same : { ...same, readyAt };
     }
   }
@@ -115,16 +115,16 @@ function failureOf(view: View, release: Release, readyAt: Millis | null): Failur
   const { progress, policy, now } = view;
   if (bringsConfig(view, release)) return progress.failed;
   const { older, started } = release;
-  // What makes old pods ill as well is no fault of the release.
+  // What makes old pods unhealthy as well is no fault of the release.
   if (readyAt === null || older.ready < older.pods) return null;
   const broken = started.filter(({ firstReadyAt: at, ready, unreadySince, restarts }) => {
     const isGone = !ready && now >= (unreadySince ?? now) + UNREADY_MS;
     return at !== null && (restarts > policy.restarts || isGone);
   });
   if (broken.length > 0)
-    return { reason: 'MemberNotReady', because: sentence(broken.map(({ name }) => `${name} was Ready, and did not stay so`)) };
+    return { reason: 'MemberNotReady', message: sentence(broken.map(({ name }) => `${name} was Ready, and did not stay so`)) };
   const failed = gatesOf(view, release, readyAt).filter(({ kind }) => kind === 'fail');
-  return failed.length === 0 ? null : { reason: 'GateFailed', because: sentence(failed.map(sayVerdict)) };
+  return failed.length === 0 ? null : { reason: 'GateFailed', message: sentence(failed.map(sayVerdict)) };
 }
 
 function isProved(view: View, release: Release, readyAt: Millis): boolean {
@@ -135,7 +135,7 @@ function isProved(view: View, release: Release, readyAt: Millis): boolean {
 }
 
 function bakeOf({ waves }: View['policy']): Millis {
-  return Math.min(waves[0]?.bakeMs ?? 0, MOST_MS);
+  return Math.min(waves[0]?.bakeMs ?? 0, MAX_MS);
 }
 
 // ── Gates of a release without new config: there is no rollout that has them
@@ -162,7 +162,7 @@ function gatesOf(view: View, release: Release, readyAt: Millis) {
   if (progress.candidate !== null) return [];
   const isNew = ({ uid }: View['fleet'][number]) => release.started.some((pod) => pod.uid === uid && pod.ready);
   const baking = { ...progress, candidate: progress.stable, bakeStartedAt: readyAt };
-  return judgeGates({ ...view, progress: baking, fleet: fleet.filter((member) => !isNew(member)), reached: fleet.filter(isNew) });
+  return judgeGates({ ...view, progress: baking, fleet: fleet.filter((pod) => !isNew(pod)), reached: fleet.filter(isNew) });
 }
 
 // ── Pods
@@ -181,7 +181,7 @@ function holdPods(view: View, release: Release, after: ProvenRelease | null, isS
     return { templates, start: [], remove: isSafe ? started.filter(({ bornAt }) => bornAt <= after.since).map(({ uid }) => uid) : [] };
   }
   // The first pod may have a broken node: then another one tries.
-  const tries = after.readyAt === null ? 1 + Math.floor((now - after.since) / patience(policy, { startupMs })) : 1;
+  const tries = after.readyAt === null ? 1 + Math.floor((now - after.since) / timeoutMs(policy, { startupMs })) : 1;
   return { templates, start: fresh.slice(0, Math.max(0, tries - started.length)), remove: old };
 }
 
@@ -198,9 +198,9 @@ function nextLook(view: View, release: Release, after: ProvenRelease | null): Mi
   if (staleIn(view, release, after).length > 0) return now + 1_000;
   if (after?.state !== 'Proving') return null;
   const { readyAt, since } = after;
-  const each = patience(policy, { startupMs });
+  const each = timeoutMs(policy, { startupMs });
   if (readyAt === null) return since + each * (1 + Math.floor((now - since) / each));
-  return earliest([readyAt + bakeOf(policy), readyAt + MOST_MS, now + UNREADY_MS].map((time) => (time > now ? time : null)));
+  return earliest([readyAt + bakeOf(policy), readyAt + MAX_MS, now + UNREADY_MS].map((time) => (time > now ? time : null)));
 }
 
 // ── What people read
@@ -216,26 +216,30 @@ function withReasons(progress: Progress, releases: readonly ProvenRelease[], unf
   const failed = releases.filter(({ state }) => state === 'Failed');
   const proving = releases.filter(({ state }) => state === 'Proving');
   const news = [...failed, ...proving].map(sayRelease);
-  const isWell = progress.phase === 'Healthy';
-  const phase = !isWell ? progress.phase : failed.length > 0 ? 'Degraded' : proving.length > 0 ? 'Progressing' : progress.phase;
-  const unheld = [...unfit, ...releases.flatMap(({ state, because }) => (state === 'Passed' ? (because ?? []) : []))];
+  const isHealthy = progress.phase === 'Healthy';
+  const phase = !isHealthy ? progress.phase : failed.length > 0 ? 'Degraded' : proving.length > 0 ? 'Progressing' : progress.phase;
+  const unheld = [...unfit, ...releases.flatMap(({ state, message }) => (state === 'Passed' ? (message ?? []) : []))];
   const more: readonly Reason[] = unheld.length === 0 ? [] : [{ reason: 'ReleaseUnheld', text: sentence(unheld) }];
   if (news.length + more.length === 0) return progress;
   const others = failed.length === 0 ? progress.reasons : progress.reasons.filter((it) => !isSaidBy(failed, it));
-  return { ...progress, phase, reasons: isWell || failed.length > 0 ? joinReasons(news, others, more) : joinReasons(others, news, more) };
+  return {
+    ...progress,
+    phase,
+    reasons: isHealthy || failed.length > 0 ? joinReasons(news, others, more) : joinReasons(others, news, more),
+  };
 }
 
 /** `ReleaseStopped` says the same, and what to do: that must not be cut off. */
 function isSaidBy(failed: readonly ProvenRelease[], it: Reason): boolean {
   if (it.reason === 'AwaitingRelease' || it.reason === 'ReleaseBringsConfig' || it.reason === 'ReleaseInProgress') return true;
-  return 'text' in it && failed.some(({ because }) => because === it.text);
+  return 'text' in it && failed.some(({ message }) => message === it.text);
 }
 
-function sayRelease({ owner, state, since, readyAt, because }: ProvenRelease): Reason {
+function sayRelease({ owner, state, since, readyAt, message }: ProvenRelease): Reason {
   const names = [owner];
-  if (state === 'Failed') return { reason: 'ReleaseStopped', names, at: toSecond(since), text: because ?? '' };
+  if (state === 'Failed') return { reason: 'ReleaseStopped', names, at: toSecond(since), text: message ?? '' };
   if (readyAt === null) return { reason: 'ReleaseStarting', names, at: toSecond(since) };
-  return { reason: 'ReleaseProving', names, at: toSecond(readyAt + MOST_MS) };
+  return { reason: 'ReleaseProving', names, at: toSecond(readyAt + MAX_MS) };
 }
 
 function toSecond(at: Millis): string {

@@ -1,4 +1,4 @@
-import { lastTemplate, MOST_TEMPLATES, TOGETHER_MS, unknownTemplates } from '../new-templates.ts';
+import { lastTemplate, MAX_TEMPLATES, TOGETHER_MS, unknownTemplates } from '../new-templates.ts';
 import { isReturning, openedWaves } from '../progress.ts';
 import type { Belonging, Failure, Newest, Progress, Revision, Snapshot, Start } from '../situation.ts';
 import { sayStart } from '../words.ts';
@@ -24,7 +24,7 @@ function followTemplate(snapshot: Snapshot, newest: Newest, stable: Revision): P
   if (candidate === null) return followFromRest(snapshot, newest, stable);
   const last = lastTemplate(progress, newest.owner);
   if (last?.revision === candidate && ranOn === stable) {
-    const undone: Failure = { reason: 'ReleaseUndone', because: sayStart(startOf(newest)) };
+    const undone: Failure = { reason: 'ReleaseUndone', message: sayStart(startOf(newest)) };
     return withTemplate(failCandidate(progress, candidate, undone, now), newest, stable, stable);
   }
   if (last?.revision === candidate && ranOn !== null && ranOn !== candidate) {
@@ -82,7 +82,7 @@ function withTemplate(progress: Progress, { owner, template, spec, before }: New
 function keepNewest(templates: readonly Belonging[]): readonly Belonging[] {
   const newest = new Set([...Map.groupBy(templates, ({ owner }) => owner).values()].map(([first]) => first));
   const olderLast = [...templates.filter((entry) => newest.has(entry)), ...templates.filter((entry) => !newest.has(entry))];
-  const kept = new Set(olderLast.slice(0, MOST_TEMPLATES));
+  const kept = new Set(olderLast.slice(0, MAX_TEMPLATES));
   return templates.filter((entry) => kept.has(entry));
 }
 

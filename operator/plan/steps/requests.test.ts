@@ -13,7 +13,7 @@ const GO_TO_R0: Request = {
   missing: null,
 };
 
-/** Rollout 1 takes the fleet from r1 to r0, since a person wishes it, and its Reload does not say so yet. */
+/** Rollout 1 takes the fleet from r1 to r0, since a person requests it, and its Reload does not say so yet. */
 function owing(): Fleet {
   const fleet = aFleet(3);
   fleet.reconcile();
@@ -26,7 +26,7 @@ function owing(): Fleet {
   return fleet;
 }
 
-test('an edit waits until the wish that was taken up before it is answered, since its rollout overwrites that', () => {
+test('an edit waits until the request that was taken up before it is answered, since its rollout overwrites that', () => {
   const fleet = owing();
   fleet.source = { kind: 'present', revision: 'r3' };
   const { progress, answer } = fleet.reconcile();
@@ -35,19 +35,19 @@ test('an edit waits until the wish that was taken up before it is answered, sinc
   assert.deepEqual([fleet.reconcile().progress.rollout, fleet.progress?.candidate], [2, 'r3']);
 });
 
-test('members are called back while an answer is owed: no rollout begins with that', () => {
+test('pods are called back while an answer is owed: no rollout begins with that', () => {
   const fleet = owing();
   assert.ok(fleet.progress);
   fleet.progress = {
     ...fleet.progress,
     undone: null,
-    quarantined: [{ revision: 'r3', at: 0, reason: 'GateFailed', because: 'it failed', rollout: 1 }],
+    quarantined: [{ revision: 'r3', at: 0, reason: 'GateFailed', message: 'it failed', rollout: 1 }],
   };
   fleet.source = { kind: 'present', revision: 'r3' };
   assert.deepEqual([fleet.reconcile().progress.candidate, fleet.progress.rollout], [null, 1]);
 });
 
-test('a wish that is refused again and again, since its answer cannot be written, holds no edit', () => {
+test('a request that is refused again and again, since its answer cannot be written, holds no edit', () => {
   const fleet = owing();
   fleet.requests = [{ ...GO_TO_R0, reload: 'web-undo-again', missing: 'r0 is gone' }];
   fleet.source = { kind: 'present', revision: 'r3' };
@@ -63,13 +63,13 @@ for (const [reason, refused] of [
   test(`an undo is ${refused === null ? 'rolled out' : 'refused'} while the sources are held with ${reason}`, () => {
     const fleet = aFleet(3);
     fleet.reconcile();
-    fleet.source = { kind: 'held', reason, because: 'it is held' };
+    fleet.source = { kind: 'held', reason, message: 'it is held' };
     fleet.requests = [GO_TO_R0];
     assert.deepEqual(fleet.reconcile().answer, { reload: 'web-undo', refused });
     fleet.requests = [];
     fleet.reconcile();
     assert.equal(
-      [...fleet.members.values()].some(({ asked }) => asked?.revision === 'r0'),
+      [...fleet.scriptedPods.values()].some(({ asked }) => asked?.revision === 'r0'),
       refused === null,
     );
   });

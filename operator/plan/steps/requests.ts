@@ -17,7 +17,7 @@ export function takeRequest(snapshot: Snapshot): { readonly progress: Progress; 
   const { reload } = request;
   // An earlier pass recorded the request, and ended before it answered.
   if (progress.request === reload) return { progress, answer: { reload, refused: null } };
-  // Members on their way back to stable have to arrive first.
+  // Pods on their way back to stable have to arrive first.
   if (isReturning(progress) || source.kind === 'unknown') return { progress, answer: null };
   const refused = refusalOf(snapshot, request);
   if (refused !== null) return { progress, answer: { reload, refused } };
@@ -28,7 +28,7 @@ export function takeRequest(snapshot: Snapshot): { readonly progress: Progress; 
 function refusalOf(snapshot: Snapshot, request: Request): string | null {
   const { source, progress } = snapshot;
   const { revision, missing } = request;
-  if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.because;
+  if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.message;
   if (request.kind === 'retry') {
     if (waitsForDecision(progress, request)) return stoppedBy(snapshot);
     if (failuresOf(progress, request).length > 0) return null;
@@ -42,7 +42,7 @@ function refusalOf(snapshot: Snapshot, request: Request): string | null {
   const failed = progress.quarantined.find((entry) => entry.revision === revision);
   if (failed !== undefined) {
     const advice = failed.rollout === 0 ? '' : `. Retry it on the Reload of rollout ${failed.rollout}`;
-    return `${revision} is in quarantine: ${failed.because}${advice}`;
+    return `${revision} is in quarantine: ${failed.message}${advice}`;
   }
   return stoppedBy(snapshot);
 }
@@ -78,7 +78,7 @@ function goTo(snapshot: Snapshot, request: Request): Progress {
   const { source, now, progress } = snapshot;
   const { candidate, stable } = progress;
   const startedBy: Start = { kind: 'Undo', by: request.by, reason: request.reason };
-  const undone: Failure = { reason: 'Undone', because: sayStart(startedBy) };
+  const undone: Failure = { reason: 'Undone', message: sayStart(startedBy) };
   const passedOver = source.kind === 'present' && source.revision !== request.revision ? source.revision : null;
   if (request.revision === stable) {
     const next = passedOver === null || passedOver === candidate ? progress : addToQuarantine(progress, passedOver, undone, now);

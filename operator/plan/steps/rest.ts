@@ -1,5 +1,5 @@
 import { blockedBy, settling } from '../pods/limits.ts';
-import { hearsNothing, startedMembers, patience, reportsDue, unreportedMembers } from '../pods/state.ts';
+import { hearsNothing, startedPods, timeoutMs, reportsDue, unreportedPods } from '../pods/state.ts';
 import { joinReasons } from '../reasons.ts';
 import type { Millis, Progress, Quarantined, Reason, Revision, Step } from '../situation.ts';
 import type { View } from '../view.ts';
@@ -16,7 +16,7 @@ export function rest(view: View): Step {
     case 'unknown':
       return { progress, wakeAt: null };
     case 'held':
-      return restWithStragglers(view, phaseOfFault(source), [{ reason: source.reason, text: source.because }]);
+      return restWithStragglers(view, phaseOfFault(source), [{ reason: source.reason, text: source.message }]);
     case 'present':
       return source.revision === stable ? restOnStable(view, stable) : restBehindSources(view, source.revision);
   }
@@ -29,7 +29,7 @@ function restBehindSources(view: View, revision: Revision): Step {
   const failed = quarantined.find((entry) => entry.revision === revision);
   if (failed && stable === null) return stay(progress, 'Paused', [{ reason: 'NoStable', revision }, recallFailure(progress, failed)]);
   if (failed?.reason === 'Undone' || failed?.reason === 'ReleaseUndone')
-    return restWithStragglers(view, 'Paused', [{ reason: 'HeldByUndo', revision, text: failed.because }, ...howToRetry(failed)]);
+    return restWithStragglers(view, 'Paused', [{ reason: 'HeldByUndo', revision, text: failed.message }, ...howToRetry(failed)]);
   if (failed?.reason === 'Undecided') {
     const step = restWithStragglers(view, 'Progressing', [recallFailure(progress, failed), { reason: 'AwaitingStablePods', revision }]);
     const hold = holdBeforeStart(view);
@@ -37,13 +37,13 @@ function restBehindSources(view: View, revision: Revision): Step {
   }
   if (failed) return restWithStragglers(view, 'Degraded', reasonsOfQuarantine(progress, failed));
   const hold = holdBeforeStart(view);
-  if (hold === null || (stable === null && unreportedMembers(view).length > 0))
+  if (hold === null || (stable === null && unreportedPods(view).length > 0))
     return stay(progress, 'Progressing', [{ reason: 'AwaitingReports' }], reportsDue(view));
   const step = restWithStragglers(view, hold.phase, [{ reason: 'RevisionWaits', revision }, ...hold.reasons]);
   return { ...step, wakeAt: earliest([hold.until, step.wakeAt]) };
 }
 
-/** The reasons of the failure, as long as nothing else was recorded since: they also name members that are not back. */
+/** The reasons of the failure, as long as nothing else was recorded since: they also name pods that are not back. */
 function reasonsOfQuarantine(progress: Progress, failed: Quarantined): readonly Reason[] {
   const { reasons } = progress;
   const { revision } = failed;
@@ -58,28 +58,28 @@ function howToRetry({ rollout, revision }: Quarantined): readonly Reason[] {
   return rollout === 0 ? [] : [{ reason: 'AwaitingRetry', revision }];
 }
 
-/** Adds the members that have not caught up with stable, and what stops them. */
+/** Adds the pods that have not caught up with stable, and what stops them. */
 function restWithStragglers(view: View, phase: Progress['phase'], reasons: readonly Reason[]): Step {
   const { stable } = view.progress;
   const behind = stable === null ? [] : stragglers(view, stable);
   if (behind.length === 0) return stay(view.progress, phase, reasons);
   const stop = currentStop(view);
   const wakeAt = earliest([stop?.until ?? null, ...settling(view)]);
-  const joined = joinReasons(reasons, stop?.reasons, [membersBehind(stable ?? '', behind)]);
+  const joined = joinReasons(reasons, stop?.reasons, [podsBehind(stable ?? '', behind)]);
   return stay(view.progress, phase === 'Healthy' ? (stop?.phase ?? 'Progressing') : phase, joined, wakeAt);
 }
 
 function restOnStable(view: View, stable: Revision): Step {
   const { progress, fleet } = view;
-  const started = startedMembers(fleet);
+  const started = startedPods(fleet);
   const refusals = started.flatMap(({ name, refused }) =>
-    refused?.revision === stable ? [`${name} refused ${stable}: ${refused.because}`] : [],
+    refused?.revision === stable ? [`${name} refused ${stable}: ${refused.message}`] : [],
   );
   if (refusals.length > 0) return stay(progress, 'Degraded', [{ reason: 'MemberRefused', revision: stable, text: sentence(refusals) }]);
   const behind = stragglers(view, stable);
   const stop = currentStop(view);
   if (behind.length > 0) {
-    const reasons = [...(stop?.reasons ?? []), membersBehind(stable, behind)];
+    const reasons = [...(stop?.reasons ?? []), podsBehind(stable, behind)];
     return stay(progress, stop?.phase ?? 'Progressing', reasons, stop?.until ?? null);
   }
   // No pod takes part. Their kubelets bring every edit to all of them at once.
@@ -90,22 +90,22 @@ function restOnStable(view: View, stable: Revision): Step {
   return stay(progress, 'Healthy', [{ reason: 'UpToDate', revision: stable }], wakeAt);
 }
 
-/** Started members that do not run stable, and were away or not Ready when their turn came. */
+/** Started pods that do not run stable, and were away or not Ready when their turn came. */
 function stragglers(view: View, stable: Revision): readonly string[] {
   const { fleet, policy, now } = view;
-  const behind = startedMembers(fleet).filter(({ running }) => running !== null && running.revision !== stable);
+  const behind = startedPods(fleet).filter(({ running }) => running !== null && running.revision !== stable);
   const isStopped = currentStop(view) !== null || blockedBy(view, behind) !== null;
   return behind.flatMap(({ name, link, asked, ready }) => {
     if (link.kind === 'away') return [`${name} is away`];
-    if (asked !== null && now < asked.at + patience(policy)) return [];
-    // A Ready member is asked at once, or as soon as there is room. It is named only if no member may be asked.
+    if (asked !== null && now < asked.at + timeoutMs(policy)) return [];
+    // A Ready pod is asked at once, or as soon as there is budget. It is named only if no pod may be asked.
     if (ready) return isStopped ? [name] : [];
     return [`${name} is not Ready`];
   });
 }
 
-function membersBehind(revision: Revision, members: readonly string[]): Reason {
-  return { reason: 'MembersBehind', revision, names: firstNames(members) };
+function podsBehind(revision: Revision, pods: readonly string[]): Reason {
+  return { reason: 'MembersBehind', revision, names: firstNames(pods) };
 }
 
 function stay(progress: Progress, phase: Progress['phase'], reasons: readonly Reason[], wakeAt: Millis | null = null): Step {

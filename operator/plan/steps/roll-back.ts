@@ -4,12 +4,12 @@ import type { Failure, Millis, Progress, Reason, Revision } from '../situation.t
 import { sayStart } from '../words.ts';
 
 /** How much of a failure's text status keeps, alone and in a list. The text is cut once, here: later passes compare it with what was recorded. */
-export const BECAUSE_MAX = 512;
-export const LISTED_BECAUSE_MAX = 180;
+export const MESSAGE_MAX = 512;
+export const LISTED_MESSAGE_MAX = 180;
 
 const MAX_QUARANTINED = 20;
 
-/** Ends the rollout of a candidate that failed. No member is assigned it any more, and members that were asked return to stable. */
+/** Ends the rollout of a candidate that failed. No pod is assigned it any more, and pods that were asked return to stable. */
 export function failCandidate(progress: Progress, candidate: Revision, seen: Failure, now: Millis): Progress {
   const failure = cutFailure(seen);
   const { undone, stable } = progress;
@@ -30,14 +30,14 @@ export function failCandidate(progress: Progress, candidate: Revision, seen: Fai
 }
 
 /** Puts the revision last in the list, so that it is the last one to be forgotten. */
-export function addToQuarantine(progress: Progress, revision: Revision, { reason, because }: Failure, now: Millis): Progress {
+export function addToQuarantine(progress: Progress, revision: Revision, { reason, message }: Failure, now: Millis): Progress {
   const others = progress.quarantined.filter((entry) => entry.revision !== revision);
   const isFinal = progress.startedBy?.kind === 'SecondTry';
   const entry = {
     revision,
     at: now,
     reason,
-    because: cut(because, LISTED_BECAUSE_MAX),
+    message: cut(message, LISTED_MESSAGE_MAX),
     rollout: progress.rollout,
     ...(isFinal && { isFinal }),
   };
@@ -46,11 +46,11 @@ export function addToQuarantine(progress: Progress, revision: Revision, { reason
 
 /** Why the sources' revision is in quarantine after a person, or a workload, went to another one. */
 export function undoneBy({ startedBy }: Progress): Failure {
-  return { reason: startedBy?.kind === 'Rollback' ? 'ReleaseUndone' : 'Undone', because: sayStart(startedBy) };
+  return { reason: startedBy?.kind === 'Rollback' ? 'ReleaseUndone' : 'Undone', message: sayStart(startedBy) };
 }
 
-export function reasonOfFailure(revision: Revision, { reason, because }: Failure): Reason {
-  return { reason, revision, text: because };
+export function reasonOfFailure(revision: Revision, { reason, message }: Failure): Reason {
+  return { reason, revision, text: message };
 }
 
 /** The failure in the words of the moment when it happened, if `reasons` still has them. Elsewhere status keeps only their beginning. */
@@ -59,6 +59,6 @@ export function recallFailure({ reasons }: Progress, failed: Failure & { readonl
   return said ?? reasonOfFailure(failed.revision, failed);
 }
 
-export function cutFailure({ reason, because }: Failure): Failure {
-  return { reason, because: cut(because, BECAUSE_MAX) };
+export function cutFailure({ reason, message }: Failure): Failure {
+  return { reason, message: cut(message, MESSAGE_MAX) };
 }

@@ -1,9 +1,9 @@
-import { wellAt } from '../pods/evidence.ts';
-import { startedMembers, UNREADY_MS, unreportedMembers } from '../pods/state.ts';
+import { healthyAt } from '../pods/evidence.ts';
+import { startedPods, UNREADY_MS, unreportedPods } from '../pods/state.ts';
 import { isByPerson } from '../reasons.ts';
 import { beginning, isQuarantined, isRelease, isReturning, lastRenewal } from '../progress.ts';
 import type { Belonging, Millis, Progress, Quarantined, Reason, Revision, Snapshot, Source, Start } from '../situation.ts';
-import { awaitingMembers } from '../words.ts';
+import { awaitingPods } from '../words.ts';
 import { holdBeforeStart } from './holds.ts';
 import { addToQuarantine } from './roll-back.ts';
 import { approvalNeeded, openWave } from './wave.ts';
@@ -18,7 +18,7 @@ export function followSources(snapshot: Snapshot): Progress {
   const { revision } = source;
   const { candidate, stable, undone, failed } = progress;
   if (candidate === null) return revision === stable ? progress : followFromRest(snapshot, revision);
-  if (revision === candidate) return stable === null && startedMembers(fleet).length === 0 ? adoptUnproved(snapshot, revision) : progress;
+  if (revision === candidate) return stable === null && startedPods(fleet).length === 0 ? adoptUnproved(snapshot, revision) : progress;
   if (revision === undone) return progress;
   // If the candidate failed and waited for a person, it is not tried again when the sources return to it.
   const left = failed === null ? progress : addToQuarantine(progress, candidate, failed, now);
@@ -55,14 +55,14 @@ export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy:
     edits,
     releases,
     renewed,
-    // If the policy was deleted and made again, counting goes on. Otherwise a new Reload would need a name that is taken, and members would refuse an attempt
+    // If the policy was deleted and made again, counting goes on. Otherwise a new Reload would need a name that is taken, and pods would refuse an attempt
     // as one that they made before.
     rollout: Math.max(progress.rollout, lastReload) + 1,
     candidate,
     startedAt: now,
     startedBy,
     phase: 'Progressing',
-    reasons: [awaitingMembers(candidate, 0, policy)],
+    reasons: [awaitingPods(candidate, 0, policy)],
   };
   const started = { ...snapshot, progress: begun };
   const approval = approvalNeeded(started);
@@ -82,7 +82,7 @@ function overtaken({ fleet, progress }: Snapshot, candidate: Revision): Progress
 
 /** The candidate came with a release, and all pods serve on it. */
 function allServeOn({ fleet, progress }: Snapshot, candidate: Revision): boolean {
-  const started = startedMembers(fleet);
+  const started = startedPods(fleet);
   if (!isRelease(progress) || progress.failed !== null || started.length === 0) return false;
   return started.every(({ ready, running }) => ready && running?.revision === candidate);
 }
@@ -90,13 +90,13 @@ function allServeOn({ fleet, progress }: Snapshot, candidate: Revision): boolean
 function followFromRest(snapshot: Snapshot, revision: Revision): Progress {
   const { fleet, progress, bootable, now } = snapshot;
   if (progress.stable !== null) return startIfAllowed(snapshot, revision);
-  if (unreportedMembers(snapshot).length > 0) return progress;
-  const files = startedMembers(fleet).map(({ running }) => running?.revision ?? null);
+  if (unreportedPods(snapshot).length > 0) return progress;
+  const files = startedPods(fleet).map(({ running }) => running?.revision ?? null);
   const hasOthers = files.some((running) => running !== null && running !== revision);
   const isProved = files.includes(revision) && !hasOthers;
   if (bootable === null || isProved)
     return hasOthers || isQuarantined(progress, revision) ? startIfAllowed(snapshot, revision) : adopt(snapshot, revision);
-  // Pods boot on `bootable`. It was stable before the policy was deleted or its status was lost, so there is something to return to. Members on other revisions may
+  // Pods boot on `bootable`. It was stable before the policy was deleted or its status was lost, so there is something to return to. Pods on other revisions may
   // have had them before or since. Nobody knows, so they are not called back. Where no pod runs, all would start on the sources' content at once.
   const again: Progress = { ...progress, stable: bootable, stableSince: now, reasons: [{ reason: 'AdoptedAgain', revision: bootable }] };
   return revision === bootable ? again : startIfAllowed({ ...snapshot, progress: again }, revision);
@@ -115,17 +115,17 @@ function startIfAllowed(snapshot: Snapshot, revision: Revision): Progress {
 
 /** An edit may have waited for what a machine has renewed since, such as the password of a new user. */
 function isTimeForSecondTry(snapshot: Snapshot, { reason, at, isFinal = false }: Quarantined): boolean {
-  const wellSince = secondTryAt(snapshot);
-  if (reason === 'Undecided') return wellSince !== null && wellSince <= snapshot.now;
+  const healthySince = secondTryAt(snapshot);
+  if (reason === 'Undecided') return healthySince !== null && healthySince <= snapshot.now;
   return !isFinal && !isByPerson(reason) && (lastRenewal(snapshot.progress) ?? 0) > at;
 }
 
-/** When all pods have been well for the first bake, or for as long as a pod may be not Ready. Null where one is not Ready. */
+/** When all pods have been healthy for the first bake, or for as long as a pod may be not Ready. Null where one is not Ready. */
 export function secondTryAt(snapshot: Snapshot): Millis | null {
-  return wellAt(snapshot, Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0));
+  return healthyAt(snapshot, Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0));
 }
 
-/** Members that were asked return to stable, and no other is asked. Without a stable there is nothing to return to: they stay. */
+/** Pods that were asked return to stable, and no other is asked. Without a stable there is nothing to return to: they stay. */
 function callBack(progress: Progress, reason: Reason): Progress {
   const outcome = progress.stable === null ? 'Aborted' : null;
   return {
@@ -142,14 +142,14 @@ function callBack(progress: Progress, reason: Reason): Progress {
 }
 
 /**
- * Takes the sources' content as stable at once, where there is no stable and no member has other files. Members that have these files get no signal, and members
+ * Takes the sources' content as stable at once, where there is no stable and no pod has other files. Pods that have these files get no signal, and pods
  * without files boot on them. So nothing happens when a policy is made again, or installed over a running fleet.
  */
 function adopt({ now, progress }: Snapshot, revision: Revision): Progress {
   return { ...progress, stable: revision, stableSince: now, phase: 'Healthy', reasons: [{ reason: 'Adopted', revision }] };
 }
 
-/** The first rollout has lost its last member with other files. Pods without files wait for a stable, so waiting for members would never end. */
+/** The first rollout has lost its last pod with other files. Pods without files wait for a stable, so waiting for pods would never end. */
 function adoptUnproved({ now, progress }: Snapshot, revision: Revision): Progress {
   return {
     ...progress,

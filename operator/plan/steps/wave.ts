@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { bakeMsOf, nextWave, ownersOf, reachesFurther, waitingForOwner } from '../pods/order.ts';
-import { startedMembers } from '../pods/state.ts';
+import { startedPods } from '../pods/state.ts';
 import { isLastWave, isQuarantined, isRelease, openedWaves } from '../progress.ts';
 import { joinReasons, sayReasons } from '../reasons.ts';
 import type { Failure, Millis, Progress, Reason, Revision, Snapshot, Step, WaveRecord } from '../situation.ts';
 import { countMissing, type View } from '../view.ts';
-import { awaitingMembers, countWave, earliest, inWords } from '../words.ts';
+import { awaitingPods, countWave, earliest, inWords } from '../words.ts';
 import { currentHold, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave } from './judge.ts';
 import { addToQuarantine, cutFailure, failCandidate, undoneBy } from './roll-back.ts';
@@ -14,26 +14,26 @@ import { approverOf, promoterOf } from './actions.ts';
 /** Moves the rollout of the candidate: judges the open wave, then opens the next one, fails, or waits. */
 export function rollForward(view: View, candidate: Revision): Step {
   const { progress, now } = view;
-  const step = moveWave(recording(view, { waves: countMembers(view) }), candidate);
+  const step = moveWave(recording(view, { waves: countPods(view) }), candidate);
   // A hold has just ended. The deadline counts from now.
   const isResumed = progress.phase !== 'Progressing' && step.progress.phase === 'Progressing';
   return isResumed ? { progress: { ...step.progress, progressedAt: now }, wakeAt: now } : step;
 }
 
-/** Opens the next wave. If it reaches no further, the bake goes on: its members do not bake twice. */
+/** Opens the next wave. If it reaches no further, the bake goes on: its pods do not bake twice. */
 export function openWave(snapshot: Snapshot): Progress {
   const { policy, now, progress } = snapshot;
   const { upTo } = nextWave(snapshot);
   const isBakeOver = reachesFurther(snapshot, { upTo }) || countMissing(snapshot) > 0;
   const wave = openedWaves(progress);
-  const record = { upTo, openedAt: now, passedAt: null, members: 0, approvedBy: approverOf(progress) };
+  const record = { upTo, openedAt: now, passedAt: null, pods: 0, approvedBy: approverOf(progress) };
   return {
     ...progress,
     waves: [...progress.waves, record],
     wave,
     bakeStartedAt: isBakeOver ? null : progress.bakeStartedAt,
     phase: 'Progressing',
-    reasons: [awaitingMembers(progress.candidate ?? '', wave, policy)],
+    reasons: [awaitingPods(progress.candidate ?? '', wave, policy)],
   };
 }
 
@@ -45,15 +45,15 @@ export function approvalNeeded(snapshot: Snapshot): Reason | null {
 }
 
 /**
- * When the rollout fails for want of progress: `deadline` after a member's last step, or after the end of the last hold. A bake that runs is progress. Null where
- * there is no member that could make any.
+ * When the rollout fails for want of progress: `deadline` after a pod's last step, or after the end of the last hold. A bake that runs is progress. Null where
+ * there is no pod that could make any.
  */
 export function deadlineOf({ policy, fleet, now, progress }: Snapshot, candidate: Revision): Millis | null {
-  const started = startedMembers(fleet);
+  const started = startedPods(fleet);
   if (started.length === 0) return null;
   const baked = progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + bakeMsOf(policy, progress);
   const applied = started.map(({ running }) => (running?.revision === candidate ? running.at : 0));
-  // An empty fleet makes no progress. The deadline counts from when there is a member.
+  // An empty fleet makes no progress. The deadline counts from when there is a pod.
   const firstBorn = started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Number.POSITIVE_INFINITY);
   const steps = [firstBorn, progress.startedAt ?? 0, progress.waves.at(-1)?.openedAt ?? 0, progress.progressedAt ?? 0, baked];
   const latest = [...steps, ...applied].reduce((last, at) => Math.max(last, at), 0);
@@ -63,7 +63,7 @@ export function deadlineOf({ policy, fleet, now, progress }: Snapshot, candidate
 
 function moveWave(view: View, candidate: Revision): Step {
   const { progress, policy, now } = view;
-  // The first wave waits for approval: no member is asked yet.
+  // The first wave waits for approval: no pod is asked yet.
   if (progress.waves.length === 0) return goBeyondWave(view, candidate, false);
   const isPromoted = promoterOf(progress) !== null;
   const verdict = judgeWave(view, candidate, isPromoted);
@@ -74,7 +74,7 @@ function moveWave(view: View, candidate: Revision): Step {
       return setAside(view, candidate, verdict.failure);
     case 'compare':
       return wait(recording(view, { trialStartedAt: now, bakeStartedAt: null }), {
-        reason: { reason: 'ComparingPods', revision: candidate, text: verdict.failure.because },
+        reason: { reason: 'ComparingPods', revision: candidate, text: verdict.failure.message },
         until: now,
         phase: 'Paused',
       });
@@ -82,19 +82,19 @@ function moveWave(view: View, candidate: Revision): Step {
       return goBeyondWave(recording(view, { trialStartedAt: null }), candidate, !isPromoted);
     case 'wait': {
       const { until, bakeStartedAt, reason, stage, phase } = verdict;
-      // In a bake all members are well, so there is nothing to compare any more.
+      // In a bake all pods are healthy, so there is nothing to compare any more.
       const waiting = recording(view, { bakeStartedAt, ...(stage === 'bake' && { trialStartedAt: null }) });
       if (isPromoted && (stage === 'bake' || !isLastWave(progress))) return goBeyondWave(waiting, candidate, false);
       const isHeld = [progress.phase, phase, currentHold(view)?.phase ?? 'Progressing'].some((each) => each !== 'Progressing');
       const deadline = isHeld ? null : deadlineOf(waiting, candidate);
       if (deadline === null || now < deadline) return wait(waiting, { reason, until: earliest([until, deadline]), phase });
-      const because = `no progress for ${inWords(policy.deadlineMs)} (deadline): ${sayReasons([reason])}`;
-      return fail(waiting, candidate, { reason: 'DeadlineExceeded', because });
+      const message = `no progress for ${inWords(policy.deadlineMs)} (deadline): ${sayReasons([reason])}`;
+      return fail(waiting, candidate, { reason: 'DeadlineExceeded', message });
     }
   }
 }
 
-/** Takes the candidate back from all members, or waits for a person's decision, as `onFailure` says. */
+/** Takes the candidate back from all pods, or waits for a person's decision, as `onFailure` says. */
 function fail(view: View, candidate: Revision, failure: Failure): Step {
   const { policy, now, progress } = view;
   // A template and the config that came with it go back together. The person who released them undoes the release.
@@ -105,14 +105,14 @@ function fail(view: View, candidate: Revision, failure: Failure): Step {
 }
 
 /**
- * Pods on stable are as ill as those on the candidate. Its members go back, and it is tried once more. Where a failure waits for a person, or belongs to a release, the
- * members stay: the rollout waits until pods on stable are well, and is judged then.
+ * Pods on stable are as unhealthy as those on the candidate. Its pods go back, and it is tried once more. Where a failure waits for a person, or belongs to a release, the
+ * pods stay: the rollout waits until pods on stable are healthy, and is judged then.
  */
 function setAside(view: View, candidate: Revision, failure: Failure): Step {
   const { policy, now, progress } = view;
   if (policy.onFailure === 'Rollback' && !isRelease(progress))
     return { progress: failCandidate(progress, candidate, { ...failure, reason: 'Undecided' }, now), wakeAt: now };
-  return wait(view, { reason: { reason: 'PodsWait', text: failure.because }, until: null, phase: 'Paused' });
+  return wait(view, { reason: { reason: 'PodsWait', text: failure.message }, until: null, phase: 'Paused' });
 }
 
 /** Goes beyond the open wave, unless something holds the rollout. `bakeStartedAt` stays meanwhile, so that the next wave opens at once afterwards. */
@@ -184,15 +184,15 @@ function revisionBehind(snapshot: Snapshot, hold: Hold | null): Pick<Hold, 'reas
   return { reasons: [next, ...(isDeepStrictEqual(before.reasons, hold?.reasons) ? [] : before.reasons)], until: before.until };
 }
 
-/** The same view with other records in its progress. What the members answered stays as it was read. */
+/** The same view with other records in its progress. What the pods answered stays as it was read. */
 function recording(view: View, changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed'>>): View {
   return { ...view, progress: { ...view.progress, ...changes } };
 }
 
-function countMembers({ progress, reached }: View): readonly WaveRecord[] {
+function countPods({ progress, reached }: View): readonly WaveRecord[] {
   const last = progress.waves.at(-1);
-  if (last === undefined || last.members === reached.length) return progress.waves;
-  return [...progress.waves.slice(0, -1), { ...last, members: reached.length }];
+  if (last === undefined || last.pods === reached.length) return progress.waves;
+  return [...progress.waves.slice(0, -1), { ...last, pods: reached.length }];
 }
 
 function closeWave(waves: readonly WaveRecord[], now: Millis): readonly WaveRecord[] {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { ALL_RIGHTS, SEES_ALL } from '../../observe/rights.ts';
-import { type Collecting, collectRevisions, mountedIn, openCollector } from './collect.ts';
+import { type Collecting, collectRevisions, mountedIn, createCollector } from './collect.ts';
 import type { Reload, ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
@@ -63,10 +63,10 @@ function open() {
   let failing = false;
   let lists = 0;
   const said: string[] = [];
-  const world = {
+  const context = {
     rights: ALL_RIGHTS,
     reloads: { list: () => [] },
-    recall: { reloads: { told: new Map() } },
+    cache: { reloads: { told: new Map() } },
     kube: {
       list: async () => {
         if (failing) throw new Error('no answer');
@@ -78,7 +78,7 @@ function open() {
     log: { warn: (_: object, message: string) => said.push(message) },
     now: time.wall,
   };
-  const collector = openCollector(world as unknown as Collecting, time);
+  const collector = createCollector(context as unknown as Collecting, time);
   return { collector, said, pass, looks: () => lists / 2, fail: (yes: boolean) => (failing = yes) };
 }
 
@@ -132,20 +132,20 @@ async function collected({ kept = [1], bornMs = 1_200_000, policy = null, ...sho
       return true;
     },
   };
-  const entry = policy === 'unreadable' ? { kind: 'unreadable', because: 'newer' } : { kind: 'policy', policy };
-  const world = {
+  const entry = policy === 'unreadable' ? { kind: 'unreadable', message: 'newer' } : { kind: 'policy', policy };
+  const context = {
     kube,
     rights: { ...ALL_RIGHTS, namespaces: shop.namespaces ?? null },
     sees: { ...SEES_ALL, policiesSince: () => ((shop.seesPolicies ?? true) ? 0 : null) },
     policies: { get: () => undefined, list: () => (policy === null ? [] : [entry]) },
     reloads: { get: () => undefined, list: () => shop.reloads ?? [] },
-    recall: { contents: () => shop.contents ?? [], reloads: { told: shop.told ?? new Map() } },
+    cache: { contents: () => shop.contents ?? [], reloads: { told: shop.told ?? new Map() } },
     revisions: { isKept: () => shop.isOurs ?? true },
     lead: { holds: () => shop.holds ?? true },
     log: { info() {} },
     now: () => NOW,
   };
-  await collectRevisions(world as unknown as Collecting);
+  await collectRevisions(context as unknown as Collecting);
   return removed;
 }
 
@@ -204,7 +204,7 @@ const ended = (name: string, day: number, outcome: ReloadStatus['outcome'] = 'Su
 const records = (outcome: ReloadStatus['outcome'], from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, i) => ended(`web-${from + i}`, from + i, outcome));
 
-/** What is left of the Reloads after a pass. */
+/** What is left of the Reloads after a reconcile. */
 async function left(made: readonly Reload[], limit: number, status: ReloadPolicyStatus = {}): Promise<readonly string[]> {
   const shop = aShop(made);
   await shop.pass(aPolicy(status, limit), idle, { progress: idle });
@@ -219,7 +219,7 @@ test('of ended Reloads beyond the limit the oldest go, and one that has not ende
 test('those of one second go in the order of their numbers', async () =>
   assert.deepEqual(await left([ended('web-9', 1), ended('web-10', 1)], 1), ['web-10']));
 
-test('wishes that are repeated, and refused each time, push no record out', async () => {
+test('requests that are repeated, and refused each time, push no record out', async () => {
   const wishes = [5, 6, 7].map((day) => ended(`web-undo-${day}x`, day, 'Aborted'));
   assert.deepEqual(await left([...records('Succeeded', 1, 2), ...wishes], 2), ['web-1', 'web-2', 'web-undo-6x', 'web-undo-7x']);
 });
@@ -231,7 +231,7 @@ test('a burst of edits, each superseded by the next, leaves what can be gone bac
 });
 
 test('a record stays while what failed in it is in quarantine: only on it a retry can be said', async () => {
-  const failed = { revision: 'r2', at: '2026-01-01T00:00:00Z', reason: 'MemberRefused', because: 'web-1 refused it' };
+  const failed = { revision: 'r2', at: '2026-01-01T00:00:00Z', reason: 'MemberRefused', message: 'web-1 refused it' };
   const all = [...records('RolledBack', 1, 3), ended('web-undo-x', 1)];
   const quarantined = [failed, { ...failed, rollout: 1 }, { ...failed, rollout: 3 }];
   assert.deepEqual(await left(all, 0, { quarantined }), ['web-1', 'web-3']);

@@ -1,4 +1,4 @@
-import { openQueue, type Time } from '../../../lib/kube/queue.ts';
+import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
 import { listInPages } from '../../../lib/kube/list-in-pages.ts';
 import { pathIn, pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
@@ -6,7 +6,7 @@ import { placesOf } from '../../observe/rights.ts';
 import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
 import { KEPT_LABEL, keptName, type SourceRef, stableName } from '../../../lib/sources/revisions.ts';
-import type { World } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
 import { referencesIn, type Referring } from '../../../lib/kube/references.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -25,23 +25,23 @@ const SOON_MS = 30_000;
 const ALL = 'revisions';
 
 /** Looks for revisions that nothing refers to: when this leader begins, when a policy is gone, and every ten minutes. */
-export function openCollector(world: Collecting, time?: Time): Collector {
-  const queue = openQueue({
+export function createCollector(context: Collecting, time?: Time): Collector {
+  const queue = createQueue({
     workers: 1,
     ...(time !== undefined && { time }),
     work: async () => {
-      await collectRevisions(world);
+      await collectRevisions(context);
       queue.addAfter(ALL, EVERY_MS);
     },
     onError: (_, error, awayMs) =>
-      world.log.warn({ because: String(error), retryInMs: Math.round(awayMs) }, 'unused revisions could not be deleted yet'),
+      context.log.warn({ message: String(error), retryInMs: Math.round(awayMs) }, 'unused revisions could not be deleted yet'),
   });
   queue.addAfter(ALL, SOON_MS);
   return { touch: () => queue.addAfter(ALL, SOON_MS), stop: queue.stop };
 }
 
-export type Collecting = Pick<World, 'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'recall' | 'lead' | 'log' | 'now'> & {
-  readonly revisions: Pick<World['revisions'], 'isKept'>;
+export type Collecting = Pick<Context, 'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'> & {
+  readonly revisions: Pick<Context['revisions'], 'isKept'>;
 };
 
 type Kept = {
@@ -56,12 +56,12 @@ const YOUNG_MS = 600_000;
  * Deletes the kept revisions that nothing refers to, wherever we may look: no policy, no Reload, no pod, no `<source>-stable`. Only what we made ourselves, whatever the label says.
  * Throws where the API server does not answer; what could not be looked at stays.
  */
-export async function collectRevisions(world: Collecting): Promise<void> {
-  forgetGone(world);
+export async function collectRevisions(context: Collecting): Promise<void> {
+  forgetGone(context);
   for (const kind of ['ConfigMap', 'Secret'] as const) {
-    for (const place of placesOf(world.rights, kind)) {
+    for (const place of placesOf(context.rights, kind)) {
       try {
-        await collectFrom(pathIn(resourceOf(kind), place), kind, world);
+        await collectFrom(pathIn(resourceOf(kind), place), kind, context);
       } catch (error) {
         // A namespace whose Role is gone: the others are looked at.
         if (place === null || !isRefused(error)) throw error;
@@ -71,53 +71,53 @@ export async function collectRevisions(world: Collecting): Promise<void> {
 }
 
 /** Of a namespace, or of all. */
-async function collectFrom(path: string, kind: SourceKind, world: Collecting): Promise<void> {
+async function collectFrom(path: string, kind: SourceKind, context: Collecting): Promise<void> {
   const options = { query: { labelSelector: `${KEPT_LABEL}=revision` }, metadataOnly: true };
-  for await (const page of listInPages<Kept>(world.kube, path, PAGE, options)) {
-    const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) + YOUNG_MS <= world.now());
-    for (const [namespace, kept] of Map.groupBy(old, ({ metadata }) => metadata.namespace)) await collectIn(namespace, kind, kept, world);
-    if (!world.lead.holds()) return;
+  for await (const page of listInPages<Kept>(context.kube, path, PAGE, options)) {
+    const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) + YOUNG_MS <= context.now());
+    for (const [namespace, kept] of Map.groupBy(old, ({ metadata }) => metadata.namespace)) await collectIn(namespace, kind, kept, context);
+    if (!context.lead.holds()) return;
   }
 }
 
 /** Of Reloads that somebody deleted, nothing is remembered. */
-function forgetGone({ reloads, recall }: Collecting): void {
+function forgetGone({ reloads, cache }: Collecting): void {
   const there = new Set(reloads.list().map(({ metadata }) => metadata.uid));
-  for (const uid of recall.reloads.told.keys()) if (!there.has(uid)) recall.reloads.told.delete(uid);
+  for (const uid of cache.reloads.told.keys()) if (!there.has(uid)) cache.reloads.told.delete(uid);
 }
 
-async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kept[], world: Collecting): Promise<void> {
-  const isNamed = (name: string) => namedIn(namespace, world)?.has(`${kind}/${name}`) ?? true;
-  const named = namedIn(namespace, world);
+async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kept[], context: Collecting): Promise<void> {
+  const isNamed = (name: string) => namedIn(namespace, context)?.has(`${kind}/${name}`) ?? true;
+  const named = namedIn(namespace, context);
   const unnamed = kept.filter(({ metadata }) => named !== null && !named.has(`${kind}/${metadata.name}`));
   const orphans: SourceData['metadata'][] = [];
   for (const { metadata } of unnamed) {
-    const object = await world.kube.get<SourceData>(pathOf(resourceOf(kind), { namespace, name: metadata.name }));
-    if (object !== null && world.revisions.isKept(kind, object) && !(await isBootable(kind, namespace, object, world)))
+    const object = await context.kube.get<SourceData>(pathOf(resourceOf(kind), { namespace, name: metadata.name }));
+    if (object !== null && context.revisions.isKept(kind, object) && !(await isBootable(kind, namespace, object, context)))
       orphans.push(object.metadata);
   }
   // What pods start on is often all there is, and a list of pods is long.
   if (orphans.length === 0) return;
-  const mounted = await mountedIn(namespace, new Set(orphans.map(({ name }) => `${kind}/${name}`)), world);
+  const mounted = await mountedIn(namespace, new Set(orphans.map(({ name }) => `${kind}/${name}`)), context);
   for (const { name, uid, resourceVersion } of orphans) {
     if (mounted.has(`${kind}/${name}`)) continue;
-    // A pass may have taken it up while we looked; and who leads no more has no say in it.
-    if (isNamed(name) || !world.lead.holds()) continue;
-    await world.kube.remove(pathOf(resourceOf(kind), { namespace, name }), { preconditions: { uid, resourceVersion } });
-    world.log.info({ namespace, kind, name }, 'an unused revision was deleted');
+    // A reconcile may have taken it up while we looked; and who leads no more has no say in it.
+    if (isNamed(name) || !context.lead.holds()) continue;
+    await context.kube.remove(pathOf(resourceOf(kind), { namespace, name }), { preconditions: { uid, resourceVersion } });
+    context.log.info({ namespace, kind, name }, 'an unused revision was deleted');
   }
 }
 
-/** By the namespace's policies and Reloads, and by what a pass looks at right now. Null where nobody knows: a policy cannot be read, or none is seen. */
-function namedIn(namespace: string, { sees, policies, reloads, recall }: Collecting): ReadonlySet<string> | null {
+/** By the namespace's policies and Reloads, and by what a reconcile looks at right now. Null where nobody knows: a policy cannot be read, or none is seen. */
+function namedIn(namespace: string, { sees, policies, reloads, cache }: Collecting): ReadonlySet<string> | null {
   if (sees.policiesSince(namespace) === null) return null;
   const entries = policies.list(namespace);
   if (entries.some(({ kind }) => kind === 'unreadable')) return null;
   const ofPolicies = entries.flatMap((entry) => (entry.kind === 'policy' ? (entry.policy.status?.revisions ?? []) : []));
   const ofReloads = reloads.list(namespace).flatMap(({ spec }) => [...(spec.sources ?? []), ...(spec.fromSources ?? [])]);
-  const ofPasses = recall.contents().flatMap(({ sources }): readonly SourceRef[] => sources);
+  const ofReconciles = cache.contents().flatMap(({ sources }): readonly SourceRef[] => sources);
   return new Set(
-    [...ofPolicies.flatMap(({ sources }) => sources), ...ofReloads, ...ofPasses].flatMap(({ kind, name, digest }) =>
+    [...ofPolicies.flatMap(({ sources }) => sources), ...ofReloads, ...ofReconciles].flatMap(({ kind, name, digest }) =>
       digest ? [`${kind}/${keptName(name, digest)}`] : [],
     ),
   );
@@ -128,7 +128,7 @@ function resourceOf(kind: SourceKind) {
 }
 
 /** Whether `<source>-stable` has the same content: of a policy that was deleted, say, and may be made again. */
-async function isBootable(kind: SourceKind, namespace: string, kept: SourceData, { kube }: Pick<World, 'kube'>): Promise<boolean> {
+async function isBootable(kind: SourceKind, namespace: string, kept: SourceData, { kube }: Pick<Context, 'kube'>): Promise<boolean> {
   const source = kept.metadata.name.replace(/-[0-9a-f]{16}$/, '');
   const { plural, filesOf } = kinds[kind];
   const stable = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: stableName(source) }));
@@ -152,7 +152,7 @@ type Mounting = { readonly spec?: Referring; readonly status?: { readonly phase?
 export async function mountedIn(
   namespace: string,
   among: ReadonlySet<string>,
-  { kube }: Pick<World, 'kube'>,
+  { kube }: Pick<Context, 'kube'>,
 ): Promise<ReadonlySet<string>> {
   const mounted = new Set<string>();
   for await (const page of listInPages<Mounting>(kube, `/api/v1/namespaces/${namespace}/pods`, PODS_A_PAGE)) {
@@ -163,26 +163,26 @@ export async function mountedIn(
 }
 
 /**
- * Ended Reloads beyond the limit go, the oldest first: so many stay of each outcome, and so many wishes. So neither a burst that supersedes itself nor
- * a wish that is refused again and again takes away what one can go back to. What a member still runs stays: its revision goes no sooner than its
+ * Ended Reloads beyond the limit go, the oldest first: so many stay of each outcome, and so many requests. So neither a burst that supersedes itself nor
+ * a request that is refused again and again takes away what one can go back to. What a pod still runs stays: its revision goes no sooner than its
  * record. So does what is in quarantine: on its record a retry is said.
  */
-export async function collectReloads(observed: Observed, policy: ReloadPolicy, world: World): Promise<void> {
+export async function collectReloads(observed: Observed, policy: ReloadPolicy, context: Context): Promise<void> {
   const { namespace } = policy.metadata;
   const { revisionHistoryLimit } = policy.spec;
-  const ended = reloadsOf(policy, world.reloads.list(namespace)).filter(({ status }) => status?.outcome !== undefined);
-  const alike = Map.groupBy(ended, (reload) => (rolloutOf(reload) === null ? 'wish' : reload.status?.outcome));
+  const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(({ status }) => status?.outcome !== undefined);
+  const alike = Map.groupBy(ended, (reload) => (rolloutOf(reload) === null ? 'request' : reload.status?.outcome));
   const isQuarantined = (reload: Reload) => policy.status?.quarantined?.some(({ rollout }) => rollout === rolloutOf(reload)) === true;
   const beyond = [...alike.values()]
     .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))
     .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
   if (beyond.length === 0) return;
-  const running = new Set([...observed.addresses.values()].flatMap((address) => world.link.report(address)?.running?.revision ?? []));
+  const running = new Set([...observed.addresses.values()].flatMap((address) => context.link.report(address)?.running?.revision ?? []));
   // What these are made of is in status.
   const alive = [policy.status?.stableRevision, policy.status?.candidateRevision];
   for (const { metadata, spec } of beyond) {
     if (running.has(spec.revision) && !alive.includes(spec.revision)) continue;
-    await world.kube.remove(reloadsAt(namespace, metadata.name));
-    world.recall.reloads.told.delete(metadata.uid);
+    await context.kube.remove(reloadsAt(namespace, metadata.name));
+    context.cache.reloads.told.delete(metadata.uid);
   }
 }

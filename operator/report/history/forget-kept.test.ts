@@ -35,7 +35,7 @@ async function forgotten({ pods = [], seen = [], others = {}, reloads = [], poli
     get: async (path: string) => objects.find(({ metadata }) => path.endsWith(`/configmaps/${metadata.name}`)) ?? null,
     remove: async (path: string) => void removed.push(path.split('/').at(-1) ?? ''),
   };
-  const world = {
+  const context = {
     kube,
     sees: SEES_ALL,
     policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
@@ -46,7 +46,7 @@ async function forgotten({ pods = [], seen = [], others = {}, reloads = [], poli
     log: { info() {} },
   };
   const policy = aPolicy({ revisions: [{ name: 'r', sources: madeOf(digest) }] });
-  const isDone = await forgetKept(policy, world as unknown as Parameters<typeof forgetKept>[1]);
+  const isDone = await forgetKept(policy, context as unknown as Parameters<typeof forgetKept>[1]);
   return { isDone, removed, lists };
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Heard, Plan, Progress } from '../../plan/situation.ts';
+import type { Acknowledged, Plan, Progress } from '../../plan/situation.ts';
 import { beginning } from '../../plan/progress.ts';
 import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
@@ -11,7 +11,7 @@ import { ownersOf } from './history.ts';
 const r = (n: number) => ({ name: `r${n}`, sources: madeOf(String(n)) });
 const policy = aPolicy({ revisions: [r(1), r(2)] });
 const UNDO = 'web-undo-x (uid-web-)';
-const wave = { upTo: 1, openedAt: NOW - 1000, passedAt: null, members: 3, approvedBy: 'alice' } as const;
+const wave = { upTo: 1, openedAt: NOW - 1000, passedAt: null, pods: 3, approvedBy: 'alice' } as const;
 const idle: Progress = { ...beginning, rollout: 2, stable: 'r1', outcome: 'Succeeded' };
 const rolling: Progress = {
   ...idle,
@@ -29,7 +29,7 @@ const done: Progress = {
   outcome: 'Succeeded',
   reasons: [{ reason: 'Succeeded', revision: 'r2' }],
 };
-const heard = (verb: Heard['verb'], more: Partial<Heard> = {}): Heard => ({
+const acknowledged = (verb: Acknowledged['verb'], more: Partial<Acknowledged> = {}): Acknowledged => ({
   verb,
   by: 'alice',
   reason: null,
@@ -81,7 +81,7 @@ test('a record names the pods that had the revision, though they went back since
   const failed: Progress = {
     ...rolling,
     candidate: null,
-    quarantined: [{ revision: 'r2', at: NOW, reason: 'MemberRefused', because: 'no', rollout: 3 }],
+    quarantined: [{ revision: 'r2', at: NOW, reason: 'MemberRefused', message: 'no', rollout: 3 }],
   };
   const shop = aShop();
   await shop.pass(policy, idle, { progress: rolling });
@@ -97,13 +97,15 @@ test('a record names the pods that had the revision, though they went back since
   assert.equal(fourth.status?.digest, sealOf(fourth, fourth.status ?? {}));
 });
 
-test('a record is sealed with what was heard and with the history limit, and a verb that is heard after the end changes nothing', async () => {
+test('a record is sealed with what was heard and with the history limit, and an action that is heard after the end changes nothing', async () => {
   const shop = aShop();
-  const approved = [heard('approve', { wave: 2 })];
+  const approved = [acknowledged('approve', { wave: 2 })];
   const ended = { ...done, heard: approved };
   await shop.pass(policy, idle, { progress: rolling });
   await shop.pass(policy, rolling, { progress: ended });
-  await shop.pass(policy, ended, { progress: { ...done, heard: [...approved, heard('abort', { refused: 'the rollout has ended' })] } });
+  await shop.pass(policy, ended, {
+    progress: { ...done, heard: [...approved, acknowledged('abort', { refused: 'the rollout has ended' })] },
+  });
   const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
   assert.deepEqual([status.heard?.map(({ verb }) => verb), status.historyLimit], [['approve'], 10]);
   assert.equal(status.digest, sealOf(record, status));
@@ -140,7 +142,11 @@ test('a record that is deleted while its rollout runs is made again with what wa
   const shop = aShop();
   const spoken = {
     ...rolling,
-    heard: [heard('pause', { reason: 'lunch' }), heard('approve', { wave: 2 }), heard('promote', { wave: 9, refused: 'no' })],
+    heard: [
+      acknowledged('pause', { reason: 'lunch' }),
+      acknowledged('approve', { wave: 2 }),
+      acknowledged('promote', { wave: 9, refused: 'no' }),
+    ],
   };
   await shop.pass(policy, spoken, { progress: spoken });
   const spec = shop.reloads.get('web-3')?.spec;
@@ -149,11 +155,11 @@ test('a record that is deleted while its rollout runs is made again with what wa
   assert.equal(spec?.promote, undefined);
 });
 
-test('so is one whose members are on their way back; and one that has ended is not', async () => {
+test('so is one whose pods are on their way back; and one that has ended is not', async () => {
   const back: Progress = {
     ...rolling,
     candidate: null,
-    quarantined: [{ revision: 'r2', at: NOW, reason: 'MemberRefused', because: 'no', rollout: 3 }],
+    quarantined: [{ revision: 'r2', at: NOW, reason: 'MemberRefused', message: 'no', rollout: 3 }],
   };
   const shop = aShop();
   await shop.pass(policy, back, { progress: back });
@@ -165,7 +171,7 @@ test('so is one whose members are on their way back; and one that has ended is n
 
 test('what was heard stands on the record, also what was refused, until it is taken back', async () => {
   const shop = aShop([aReload('web-3')]);
-  const said = { ...rolling, heard: [heard('pause'), heard('approve', { wave: 1, refused: 'wave 1 is open already' })] };
+  const said = { ...rolling, heard: [acknowledged('pause'), acknowledged('approve', { wave: 1, refused: 'wave 1 is open already' })] };
   await shop.pass(policy, rolling, { progress: said });
   assert.deepEqual(shop.reloads.get('web-3')?.status?.heard, [
     { verb: 'pause', by: 'alice', at: '2026-02-01T00:00:00.000Z' },
@@ -179,9 +185,9 @@ test('what was heard stands on the record, also what was refused, until it is ta
 
 test('what was heard stays whole on the record where the status of the policy keeps only the beginning of it', async () => {
   const shop = aShop([aReload('web-3')]);
-  const said = { ...rolling, heard: [heard('pause', { reason: 'the service is on fire' })] };
+  const said = { ...rolling, heard: [acknowledged('pause', { reason: 'the service is on fire' })] };
   await shop.pass(policy, rolling, { progress: said });
-  const kept = { ...rolling, heard: [heard('pause', { reason: 'the serv…' })] };
+  const kept = { ...rolling, heard: [acknowledged('pause', { reason: 'the serv…' })] };
   await shop.pass(policy, kept, { progress: kept });
   assert.equal(shop.reloads.get('web-3')?.status?.heard?.[0]?.reason, 'the service is on fire');
   assert.equal(shop.writes.length, 1);
@@ -192,17 +198,17 @@ test('a record counts pods that restarted on its revision', async () => {
   const fleet = [['r2'], ['r2'], ['r1'], null].map((on) => ({ running: null, asked: null, refused: null, pin: { on } }));
   const ended = { ...rolling, candidate: null, outcome: 'Succeeded' as const };
   await shop.pass(policy, rolling, { progress: ended, observed: { situation: { fleet, progress: rolling } } as never });
-  assert.equal(shop.reloads.get('web-3')?.status?.members?.applied, 2);
+  assert.equal(shop.reloads.get('web-3')?.status?.podCounts?.applied, 2);
 });
 
 test('a superseded record says what it reached, though its last count was never recorded', async () => {
   const shop = aShop([aReload('web-3')]);
-  const early = { ...rolling, waves: [{ ...wave, members: 0 }] };
+  const early = { ...rolling, waves: [{ ...wave, pods: 0 }] };
   const fleet = ['r2', 'r2', 'r1'].map((revision) => ({ running: { revision }, asked: null, refused: null }));
   const next = { ...rolling, rollout: 4, candidate: 'r3' };
   await shop.pass(policy, early, { progress: next, observed: { situation: { fleet, progress: early } } as never });
-  const { outcome, because, members } = shop.reloads.get('web-3')?.status ?? {};
-  assert.deepEqual([outcome, because, members], ['Superseded', 'superseded by web-4', { asked: 2, applied: 2, refused: 0 }]);
+  const { outcome, message, podCounts } = shop.reloads.get('web-3')?.status ?? {};
+  assert.deepEqual([outcome, message, podCounts], ['Superseded', 'superseded by web-4', { asked: 2, applied: 2, refused: 0 }]);
 });
 
 test('one that had ended before another began keeps its own outcome, though a crash left it open', async () => {
@@ -225,17 +231,17 @@ test('a number that is not reached yet is of another life of the policy, and lef
   assert.deepEqual(shop.writes, ['create web-3']);
 });
 
-test('a wish that is refused is answered and closed in one write, once', async () => {
+test('a request that is refused is answered and closed in one write, once', async () => {
   const shop = aShop([aReload('web-undo-x')]);
   const answer = { reload: UNDO, refused: 'r9 is not kept' };
   await shop.pass(policy, idle, { progress: idle, answer });
   await shop.pass(policy, idle, { progress: idle });
   assert.deepEqual(shop.writes, ['patch web-undo-x']);
-  const { answer: said, outcome, because } = shop.reloads.get('web-undo-x')?.status ?? {};
-  assert.deepEqual([said?.refused, outcome, because], ['r9 is not kept', 'Aborted', 'refused: r9 is not kept']);
+  const { answer: said, outcome, message } = shop.reloads.get('web-undo-x')?.status ?? {};
+  assert.deepEqual([said?.refused, outcome, message], ['r9 is not kept', 'Aborted', 'refused: r9 is not kept']);
 });
 
-test('a wish that is taken up ends as its rollout does', async () => {
+test('a request that is taken up ends as its rollout does', async () => {
   const shop = aShop([aReload('web-undo-x')]);
   const wished = { ...rolling, request: UNDO };
   await shop.pass(policy, idle, { progress: wished, answer: { reload: UNDO, refused: null } });
@@ -249,10 +255,10 @@ test('a wish that is taken up ends as its rollout does', async () => {
     },
   });
   assert.equal(shop.reloads.get('web-undo-x')?.status?.outcome, 'RolledBack');
-  assert.equal(shop.reloads.get('web-undo-x')?.status?.because, 'web-1 refused');
+  assert.equal(shop.reloads.get('web-undo-x')?.status?.message, 'web-1 refused');
 });
 
-test('a wish to stay on what was adopted begins no rollout, names none, and is over at once', async () => {
+test('a request to stay on what was adopted begins no rollout, names none, and is over at once', async () => {
   const shop = aShop([aReload('web-undo-x')]);
   const stays = { ...idle, rollout: 0, request: UNDO };
   await shop.pass(policy, { ...idle, rollout: 0 }, { progress: stays, answer: { reload: UNDO, refused: null } });
@@ -275,11 +281,16 @@ test('a retry is answered on the Reload that failed: with its rollout where one 
   assert.deepEqual(lifted.reloads.get('web-2')?.status?.answer, { at: '2026-02-01T00:00:00.000Z', reason: 'fixed' });
 });
 
-/** A pass is recorded in status before any of its writes: the next leader sees `after`, and no answer. */
+/** A reconcile is recorded in status before any of its writes: the next leader sees `after`, and no answer. */
 const STORIES: readonly (readonly [string, Progress, Progress, Plan['answer']])[] = [
-  ['a wish begins a rollout over another one', { ...rolling, rollout: 2 }, { ...rolling, request: UNDO }, { reload: UNDO, refused: null }],
-  ['a rollout ends that a wish began', { ...rolling, request: UNDO }, { ...done, request: UNDO }, null],
-  ['a verb is heard', rolling, { ...rolling, heard: [heard('pause')] }, null],
+  [
+    'a request begins a rollout over another one',
+    { ...rolling, rollout: 2 },
+    { ...rolling, request: UNDO },
+    { reload: UNDO, refused: null },
+  ],
+  ['a rollout ends that a request began', { ...rolling, request: UNDO }, { ...done, request: UNDO }, null],
+  ['an action is heard', rolling, { ...rolling, heard: [acknowledged('pause')] }, null],
 ];
 for (const [what, before, after, answer] of STORIES) {
   test(`killed at any write as ${what}, the next pass makes up for it`, async () => {
@@ -293,7 +304,7 @@ for (const [what, before, after, answer] of STORIES) {
       const shop = aShop(made);
       await assert.rejects(shop.pass(policy, before, { progress: after, answer }, diesAt(dieAt)), /died/);
       shop.anotherLeads();
-      // What the planner says of a wish that it has taken up already.
+      // What the planner says of a request that it has taken up already.
       const again = after.request !== null && shop.reloads.get('web-undo-x')?.status?.answer === undefined ? answer : null;
       await shop.pass(policy, after, { progress: after, answer: again });
       await shop.pass(policy, after, { progress: after });

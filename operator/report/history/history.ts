@@ -5,13 +5,13 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isKube } from '../../../lib/kube/errors.ts';
 import { pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
 import type { Observed } from '../../observe/observe.ts';
-import type { Heard, Plan, Progress, Revision } from '../../plan/situation.ts';
-import type { Recall } from '../../runtime/leader-cache.ts';
-import type { World } from '../../runtime/context.ts';
+import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situation.ts';
+import type { LeaderCache } from '../../runtime/leader-cache.ts';
+import type { Context } from '../../runtime/context.ts';
 import { collectReloads } from './collect.ts';
 import { dueStatus, podsAtTurn, type Turn } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
-import { BECAUSE_MAX } from '../../../crds/message.ts';
+import { MESSAGE_MAX } from '../../../crds/message.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { sayStart } from '../../plan/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';
@@ -19,56 +19,56 @@ import type { Kube } from '../../../lib/kube/client.ts';
 
 /**
  * Keeps one Reload a rollout, as a record made of the policy's status: begun with it, closed with it, and made again where somebody deleted it
- * meanwhile, with what was said on it. Answers what people asked for on Reloads. Missed by a crash, it is made up for by the next pass.
+ * meanwhile, with what was said on it. Answers what people asked for on Reloads. Missed by a crash, it is made up for by the next reconcile.
  */
 export async function keepHistory(
   observed: Observed,
   policy: ReloadPolicy,
   { progress: after, answer }: Pick<Plan, 'progress' | 'answer'>,
-  world: World,
+  context: Context,
 ): Promise<void> {
   const { namespace } = policy.metadata;
   const { fleet, progress: before } = observed.situation;
-  const reloads = reloadsOf(policy, world.reloads.list(namespace));
+  const reloads = reloadsOf(policy, context.reloads.list(namespace));
   const { uid } = policy.metadata;
   const turned = podsAtTurn(before, after, fleet);
-  if (turned !== null) world.recall.turnedPods.set(uid, turned);
+  if (turned !== null) context.cache.turnedPods.set(uid, turned);
   const record = recordOf(observed, policy, after);
-  if (record !== null) await begin(policy, record, world);
+  if (record !== null) await begin(policy, record, context);
 
-  const statusOf = (reload: Reload) => knownStatus(reload, world.recall.reloads);
+  const statusOf = (reload: Reload) => knownStatus(reload, context.cache.reloads);
   const recordedOf = (rollout: number): ReloadStatus | null => {
     const reload = reloads.find((it) => rolloutOf(it) === rollout);
     return reload === undefined ? null : statusOf(reload);
   };
   const outcomeOf = (rollout: number) => recordedOf(rollout)?.outcome ?? null;
   const digestOf = (rollout: number) => recordedOf(rollout)?.digest ?? null;
-  const pods = world.recall.turnedPods.get(uid) ?? null;
-  const turn: Turn = { policy, before, after, answer, fleet, now: world.now(), outcomeOf, digestOf, pods, receivers: world.receivers };
+  const pods = context.cache.turnedPods.get(uid) ?? null;
+  const turn: Turn = { policy, before, after, answer, fleet, now: context.now(), outcomeOf, digestOf, pods, receivers: context.receivers };
   // Each record names the digest of the one before.
   for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
     const known = statusOf(reload);
     const due = dueStatus(reload, known, turn);
     if (!isDeepStrictEqual(known, due)) await tell(reload, due);
-    else forgetTold(reload, world.recall);
+    else forgetTold(reload, context.cache);
   }
-  await collectReloads(observed, policy, world);
+  await collectReloads(observed, policy, context);
 
   async function tell({ metadata }: Reload, status: ReloadStatus): Promise<void> {
     try {
       // Of what was looked at: a record that says more by now is not written over.
       const body = { metadata: { resourceVersion: metadata.resourceVersion }, status };
-      await world.kube.patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge');
+      await context.kube.patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge');
     } catch (error) {
       // Somebody deleted it.
       if (!isKube(error, 'NotFound')) throw error;
     }
-    world.recall.reloads.told.set(metadata.uid, toldIn(status));
+    context.cache.reloads.told.set(metadata.uid, toldIn(status));
   }
 }
 
 /** Once the watch tells of it. */
-function forgetTold({ metadata, status = {} }: Reload, { reloads: { told } }: Recall): void {
+function forgetTold({ metadata, status = {} }: Reload, { reloads: { told } }: LeaderCache): void {
   if (isDeepStrictEqual(told.get(metadata.uid), toldIn(status))) told.delete(metadata.uid);
 }
 
@@ -76,11 +76,11 @@ function toldIn({ outcome, heard, answer, templates, digest }: ReloadStatus): Re
   return { outcome, heard, answer, templates, digest };
 }
 
-async function begin(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, recall, now }: World): Promise<void> {
+async function begin(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, cache, now }: Context): Promise<void> {
   const { namespace } = policy.metadata;
   const name = `${spec.policy}-${spec.rollout}`;
   const key = `${namespace}/${name}`;
-  const { made } = recall.reloads;
+  const { made } = cache.reloads;
   if (reloads.get(key)) {
     made.delete(key);
     return;
@@ -114,12 +114,12 @@ function recordOf({ policy: read, reading, situation }: Observed, policy: Reload
     ...(from !== null && { from }),
     ...(fromSources && { fromSources }),
     ...(changedBy !== null && { changedBy }),
-    because: cut(sayStart(after.startedBy), BECAUSE_MAX),
-    ...verbsIn(after),
+    because: cut(sayStart(after.startedBy), MESSAGE_MAX),
+    ...actionsIn(after),
   };
 }
 
-/** Until its members are back, one that failed is under way. One that began and ended without a Reload was left out by a crash. */
+/** Until its pods are back, one that failed is under way. One that began and ended without a Reload was left out by a crash. */
 function rollingRevision(before: Progress | null, after: Progress): Revision | null {
   if (after.rollout === 0) return null;
   for (const progress of [after, before]) {
@@ -131,11 +131,11 @@ function rollingRevision(before: Progress | null, after: Progress): Revision | n
 }
 
 /** Nothing when it is begun. Where somebody deleted it meanwhile: what was taken up, so that deleting a record resumes nothing. */
-function verbsIn({ heard }: Progress): Pick<ReloadSpec, 'abort' | 'pause' | 'promote' | 'approve'> {
+function actionsIn({ heard }: Progress): Pick<ReloadSpec, 'abort' | 'pause' | 'promote' | 'approve'> {
   return Object.fromEntries(heard.filter(({ refused }) => refused === null).map((it) => [it.verb, spokenAgain(it)]));
 }
 
-function spokenAgain({ by, reason, wave }: Heard) {
+function spokenAgain({ by, reason, wave }: Acknowledged) {
   return { by, ...(reason !== null && { reason }), ...(wave !== null && { wave }) };
 }
 

@@ -1,27 +1,27 @@
-import { BECAUSE_MAX } from '../../../crds/message.ts';
+import { MESSAGE_MAX } from '../../../crds/message.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isOn } from '../../plan/pods/state.ts';
 import { sayReasons } from '../../plan/reasons.ts';
-import type { Member, Millis, Plan, Progress } from '../../plan/situation.ts';
+import type { TargetPod, Millis, Plan, Progress } from '../../plan/situation.ts';
 import { timeOf } from '../../../crds/time.ts';
-import { heardOf, wavesOf } from '../../../lib/policy/status.ts';
+import { acknowledgedOf, wavesOf } from '../../../lib/policy/status.ts';
 import { DUE } from '../messages/message.ts';
 import { rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { sealOf } from '../../../lib/policy/seal.ts';
-import { wishOn } from '../../observe/actions-and-requests.ts';
+import { requestOn } from '../../observe/actions-and-requests.ts';
 import { saidOf } from '../../observe/actions-and-requests.ts';
 
 export type TurnedPods = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
 
-/** What a pass knows of the rollouts: before it, and as it was recorded. */
+/** What a reconcile knows of the rollouts: before it, and as it was recorded. */
 export type Turn = {
   readonly policy: ReloadPolicy;
   readonly before: Progress | null;
   readonly after: Progress;
   readonly answer: Plan['answer'];
-  readonly fleet: readonly Member[];
+  readonly fleet: readonly TargetPod[];
   readonly now: Millis;
   /** Of an earlier rollout, as its own Reload says; null where that is gone. */
   readonly outcomeOf: (rollout: number) => ReloadStatus['outcome'] | null;
@@ -33,41 +33,41 @@ export type Turn = {
   readonly receivers: readonly string[];
 };
 
-/** What the Reload's status should say by now. Made anew from the progress on each pass, so that what a crash left out is made up for. */
+/** What the Reload's status should say by now. Made anew from the progress on each reconcile, so that what a crash left out is made up for. */
 export function dueStatus(reload: Reload, known: ReloadStatus, turn: Turn): ReloadStatus {
   const rollout = rolloutOf(reload);
   const answered = { ...known, ...answerTo(reload, turn) };
-  if (rollout === null) return { ...answered, ...(known.outcome === undefined && endOfWish(answered, turn)) };
-  const released = { ...answered, ...releasedIn(reload, rollout, turn) };
-  // The record is sealed. A verb that came too late is refused in the policy's status, and by an Event.
-  if (known.outcome !== undefined) return released;
-  const running = { ...released, ...heardIn(rollout, known, turn) };
+  if (rollout === null) return { ...answered, ...(known.outcome === undefined && endOfRequest(answered, turn)) };
+  const detached = { ...answered, ...detachedIn(reload, rollout, turn) };
+  // The record is sealed. An action that came too late is refused in the policy's status, and by an Event.
+  if (known.outcome !== undefined) return detached;
+  const running = { ...detached, ...acknowledgedIn(rollout, known, turn) };
   return { ...running, ...endOf(reload, rollout, running, turn) };
 }
 
 function answerTo(reload: Reload, { before, after, answer, now }: Turn): Pick<ReloadStatus, 'answer'> {
-  if (answer?.reload !== wishOn(reload)) return {};
+  if (answer?.reload !== requestOn(reload)) return {};
   const { retry } = reload.spec;
-  const isWish = rolloutOf(reload) === null;
-  const reason = isWish || retry === undefined ? null : saidOf(reload, 'retry', retry).reason;
+  const isRequest = rolloutOf(reload) === null;
+  const reason = isRequest || retry === undefined ? null : saidOf(reload, 'retry', retry).reason;
   const said = { at: timeOf(now), ...(reason !== null && { reason }) };
-  if (answer.refused !== null) return { answer: { ...said, refused: cut(answer.refused, BECAUSE_MAX) } };
-  // A retry that only lifts a quarantine begins nothing, nor does a wish to stay on what was adopted.
-  const begun = isWish ? after.rollout > 0 : after.rollout > (before?.rollout ?? 0);
+  if (answer.refused !== null) return { answer: { ...said, refused: cut(answer.refused, MESSAGE_MAX) } };
+  // A retry that only lifts a quarantine begins nothing, nor does a request to stay on what was adopted.
+  const begun = isRequest ? after.rollout > 0 : after.rollout > (before?.rollout ?? 0);
   return { answer: { ...said, ...(begun && { rollout: after.rollout }) } };
 }
 
-/** A wish ends with the rollout that it began, or at once where it was refused. */
-function endOfWish({ answer }: ReloadStatus, turn: Turn): ReloadStatus {
+/** A request ends with the rollout that it began, or at once where it was refused. */
+function endOfRequest({ answer }: ReloadStatus, turn: Turn): ReloadStatus {
   if (answer === undefined) return {};
   const finishedAt = timeOf(turn.now);
-  if (answer.refused !== undefined) return { outcome: 'Aborted', because: cut(`refused: ${answer.refused}`, BECAUSE_MAX), finishedAt };
+  if (answer.refused !== undefined) return { outcome: 'Aborted', message: cut(`refused: ${answer.refused}`, MESSAGE_MAX), finishedAt };
   const { policy, after, outcomeOf } = turn;
   const { rollout } = answer;
-  if (rollout === undefined) return { outcome: 'Succeeded', because: 'the fleet stays on what is stable', finishedAt };
+  if (rollout === undefined) return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', finishedAt };
   if (rollout === after.rollout) return endedBy(after, turn);
   const outcome = outcomeOf(rollout) ?? 'Superseded';
-  return { outcome, because: `it ended as Reload ${policy.metadata.name}-${rollout} says`, finishedAt };
+  return { outcome, message: `it ended as Reload ${policy.metadata.name}-${rollout} says`, finishedAt };
 }
 
 function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, turn: Turn): ReloadStatus {
@@ -86,7 +86,7 @@ function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, turn: T
   const record = {
     ...end,
     ...times,
-    members: membersOf(fleet, own, spec.revision),
+    podCounts: countPods(fleet, own, spec.revision),
     ...(turn.pods?.rollout === rollout && { pods: turn.pods.pods }),
     ...(heard !== undefined && { heard }),
     historyLimit: turn.policy.spec.revisionHistoryLimit,
@@ -96,46 +96,46 @@ function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, turn: T
 }
 
 function endedBy({ outcome, reasons }: Progress, { now }: Turn): ReloadStatus {
-  return outcome === null ? {} : { outcome, because: cut(sayReasons(reasons), BECAUSE_MAX), finishedAt: timeOf(now) };
+  return outcome === null ? {} : { outcome, message: cut(sayReasons(reasons), MESSAGE_MAX), finishedAt: timeOf(now) };
 }
 
 function supersededBy({ rollout }: Progress, own: Progress | null, { policy, now }: Turn): ReloadStatus {
-  const failed = own?.failed ? `; it had failed: ${own.failed.because}` : '';
-  const because = cut(`superseded by ${policy.metadata.name}-${rollout}${failed}`, BECAUSE_MAX);
-  return { outcome: 'Superseded', because, finishedAt: timeOf(now) };
+  const failed = own?.failed ? `; it had failed: ${own.failed.message}` : '';
+  const message = cut(`superseded by ${policy.metadata.name}-${rollout}${failed}`, MESSAGE_MAX);
+  return { outcome: 'Superseded', message, finishedAt: timeOf(now) };
 }
 
 /** As they stand at the rollout's end: after a way back, nobody runs its revision any more. Counts are recorded along with transitions, so that the last one may be short. */
-function membersOf(fleet: readonly Member[], progress: Progress | null, revision: string): NonNullable<ReloadStatus['members']> {
-  const count = (matches: (member: Member) => boolean) => fleet.filter(matches).length;
+function countPods(fleet: readonly TargetPod[], progress: Progress | null, revision: string): NonNullable<ReloadStatus['podCounts']> {
+  const count = (matches: (pod: TargetPod) => boolean) => fleet.filter(matches).length;
   return {
     asked: Math.max(
-      progress?.waves.at(-1)?.members ?? 0,
-      count((member) => isOn(member, revision) || member.refused?.revision === revision),
+      progress?.waves.at(-1)?.pods ?? 0,
+      count((pod) => isOn(pod, revision) || pod.refused?.revision === revision),
     ),
-    applied: count((member) => hasApplied(member, revision)),
+    applied: count((pod) => hasApplied(pod, revision)),
     refused: count(({ refused }) => refused?.revision === revision),
   };
 }
 
-/** Which pods have the candidate, in the pass in which its rollout ends or turns back: later they run something else. Null in other passes. */
-export function podsAtTurn(before: Progress | null, after: Progress, fleet: readonly Member[]): TurnedPods | null {
+/** Which pods have the candidate, in the reconcile in which its rollout ends or turns back: later they run something else. Null in other passes. */
+export function podsAtTurn(before: Progress | null, after: Progress, fleet: readonly TargetPod[]): TurnedPods | null {
   const revision = before?.candidate ?? null;
   if (before === null || revision === null || (after.rollout === before.rollout && after.candidate === revision)) return null;
-  const names = (matches: (member: Member) => boolean) => fleet.flatMap((member) => (matches(member) ? member.name : [])).toSorted();
-  const refused = names((member) => member.refused?.revision === revision);
-  const applied = names((member) => member.refused?.revision !== revision && hasApplied(member, revision));
+  const names = (matches: (pod: TargetPod) => boolean) => fleet.flatMap((pod) => (matches(pod) ? pod.name : [])).toSorted();
+  const refused = names((pod) => pod.refused?.revision === revision);
+  const applied = names((pod) => pod.refused?.revision !== revision && hasApplied(pod, revision));
   const others = Math.max(0, refused.length - PODS_MAX) + Math.max(0, applied.length - PODS_MAX);
   const pods = { applied: applied.slice(0, PODS_MAX), refused: refused.slice(0, PODS_MAX), ...(others > 0 && { others }) };
   return { rollout: before.rollout, pods };
 }
 
-function hasApplied({ running, pin }: Member, revision: string): boolean {
+function hasApplied({ running, pin }: TargetPod, revision: string): boolean {
   return running?.revision === revision || pin?.on?.includes(revision) === true;
 }
 
 /** The templates that its revision came with. */
-function releasedIn({ spec }: Reload, rollout: number, { after }: Turn): Pick<ReloadStatus, 'templates'> {
+function detachedIn({ spec }: Reload, rollout: number, { after }: Turn): Pick<ReloadStatus, 'templates'> {
   if (rollout !== after.rollout || after.candidate !== spec.revision) return {};
   const templates = after.templates
     .filter(({ revision }) => revision === spec.revision)
@@ -144,10 +144,10 @@ function releasedIn({ spec }: Reload, rollout: number, { after }: Turn): Pick<Re
 }
 
 /** What was heard on it stays on it; and whole, where the policy's status keeps only the beginning. */
-function heardIn(rollout: number, known: ReloadStatus, { before, after }: Turn): Pick<ReloadStatus, 'heard'> {
+function acknowledgedIn(rollout: number, known: ReloadStatus, { before, after }: Turn): Pick<ReloadStatus, 'heard'> {
   const progress = [after, before].find((it) => it?.rollout === rollout);
   if (!progress || (progress.heard.length === 0 && (known.heard ?? []).length === 0)) return {};
   const told = (known.heard ?? []).map((it) => [`${it.verb} ${it.at}`, it] as const);
   const whole = new Map(told);
-  return { heard: heardOf(progress).map((it) => whole.get(`${it.verb} ${it.at}`) ?? it) };
+  return { heard: acknowledgedOf(progress).map((it) => whole.get(`${it.verb} ${it.at}`) ?? it) };
 }

@@ -3,7 +3,7 @@ import type { Ask } from '../../../lib/http/ask.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { backoffMs, isKube } from '../../../lib/kube/errors.ts';
 import { reloadsAt } from '../../../lib/kube/paths.ts';
-import type { World } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
 import { FORMATS } from './formats.ts';
@@ -11,9 +11,9 @@ import { dueMessages, type Message } from './message.ts';
 import { signed } from '../../../lib/http/receiver-secret.ts';
 import type { Address, Messages, Receiver } from './receivers.ts';
 
-export type Delivering = Pick<World, 'reloads' | 'policies' | 'turns' | 'now' | 'log'> & {
+export type Delivering = Pick<Context, 'reloads' | 'policies' | 'turns' | 'now' | 'log'> & {
   readonly kube: Pick<Kube, 'list' | 'patch'>;
-  readonly lead: Pick<World['lead'], 'holds'>;
+  readonly lead: Pick<Context['lead'], 'holds'>;
   readonly messages: Messages;
   readonly ask: Ask;
   readonly addressOf: (receiver: Receiver) => Promise<Address | string>;
@@ -46,14 +46,14 @@ export function retryMs(times: number): number {
 export async function deliver(
   receiver: Receiver,
   refusals: Map<string, Refusal>,
-  world: Delivering,
+  context: Delivering,
   signal: AbortSignal,
 ): Promise<Away | null> {
-  const { kube, lead, messages, onAnswer, now, log } = world;
-  const turn = world.turns();
+  const { kube, lead, messages, onAnswer, now, log } = context;
+  const turn = context.turns();
   const due: Reload[] = [];
   const waiting = new Set<string>();
-  for (const reload of world.reloads.list()) {
+  for (const reload of context.reloads.list()) {
     await turn();
     const last = messagesOf(reload).at(-1);
     if (last === undefined) continue;
@@ -78,13 +78,13 @@ export async function deliver(
       const told = found.items.flatMap(messagesOf).find(({ message }) => !refused.has(message.id));
       if (told === undefined || signal.aborted || !lead.holds()) return null;
       const { id } = told.message;
-      const delivery = await send(receiver, told.message, world, signal);
+      const delivery = await send(receiver, told.message, context, signal);
       onAnswer(receiver.name, delivery.kind);
       if (delivery.kind === 'away') return delivery;
       if (delivery.kind === 'refused') {
         refused.add(id);
         refusals.set(uid, { lastId: id, times, until: now() + retryMs(times) });
-        log.warn({ receiver: receiver.name, id, because: delivery.because }, 'a message did not arrive: the receiver refused it');
+        log.warn({ receiver: receiver.name, id, message: delivery.because }, 'a message did not arrive: the receiver refused it');
         continue;
       }
       refusals.delete(uid);
@@ -94,7 +94,7 @@ export async function deliver(
   }
 
   function messagesOf(reload: Reload) {
-    const entry = world.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`);
+    const entry = context.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`);
     return dueMessages(reload, entry?.kind === 'policy' ? entry.policy : undefined, receiver, messages.cluster);
   }
 }
@@ -133,7 +133,7 @@ async function send(
     },
     signal,
   );
-  if (answer.kind !== 'answer') return { kind: 'away', because: answer.because, retryAfterMs };
+  if (answer.kind !== 'answer') return { kind: 'away', because: answer.message, retryAfterMs };
   const { status } = answer;
   if (status >= 200 && status < 300) return { kind: 'accepted' };
   // Only our own relay is quoted: another server may repeat its secret address.

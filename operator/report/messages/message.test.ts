@@ -5,7 +5,7 @@ import { aPolicy, aReload } from '../history/testing/a-shop.ts';
 import { dueMessages, type MessageKind } from './message.ts';
 
 const waits = aPolicy({ rollout: 3, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] });
-const done = { outcome: 'Succeeded', because: 'every wave passed', finishedAt: '2026-02-01T00:00:00Z' } as const;
+const done = { outcome: 'Succeeded', message: 'every wave passed', finishedAt: '2026-02-01T00:00:00Z' } as const;
 
 const cases: readonly [ReloadStatus, typeof waits | undefined, readonly MessageKind[] | undefined, string | null, string][] = [
   [{}, undefined, undefined, 'Started', 'a rollout that runs began'],
@@ -28,7 +28,7 @@ for (const [status, policy, only, expected, why] of cases)
     assert.equal(told?.message.kind ?? null, expected);
   });
 
-test('a person’s wish is no rollout', () => {
+test('a person’s request is no rollout', () => {
   assert.deepEqual(dueMessages(aReload('web-undo-x'), undefined, { name: 'team' }), []);
 });
 

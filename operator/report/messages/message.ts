@@ -81,7 +81,7 @@ function messageOf(
   const { policy, revision, from, changedBy } = spec;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
   const time = kind === 'Started' ? creationTimestamp : isApproval ? undefined : status.finishedAt;
-  const because = oneLine((kind === 'Started' || isApproval ? undefined : status.because) ?? spec.because);
+  const because = oneLine((kind === 'Started' || isApproval ? undefined : status.message) ?? spec.because);
   const command = isApproval ? `kubectl reload approve ${policy} -n ${namespace} --wave ${wave}` : undefined;
   const about = `${cluster && `${cluster}: `}${namespace}/${policy}, rollout ${rollout}`;
   return {

@@ -6,10 +6,10 @@ import type { Answer, Question } from '../../../lib/http/ask.ts';
 import type { CallOptions } from '../../../lib/kube/client.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { aReload } from '../history/testing/a-shop.ts';
-import { openMessenger } from './messenger.ts';
+import { createMessenger } from './messenger.ts';
 import { parseMessages } from './receivers.ts';
 
-const ENDED: ReloadStatus = { outcome: 'Succeeded', because: 'every wave passed', messages: { team: 'Due', pager: 'Due' } };
+const ENDED: ReloadStatus = { outcome: 'Succeeded', message: 'every wave passed', messages: { team: 'Due', pager: 'Due' } };
 
 test('a receiver that was away is told all in order once it is back, and keeps no other waiting', async () => {
   const shop = aMessenger([aReload('web-3', {}, ENDED)]);
@@ -105,7 +105,7 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
   const messages = parseMessages('{"receivers":[{"name":"team","kind":"Webhook"},{"name":"pager","kind":"CloudEvents"}]}');
   assert.ok(typeof messages === 'object');
   const log = { debug() {}, info() {}, warn() {}, error() {} };
-  const messenger = openMessenger(
+  const messenger = createMessenger(
     {
       messages,
       log,

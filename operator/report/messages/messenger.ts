@@ -1,4 +1,4 @@
-import { openQueue, type Time } from '../../../lib/kube/queue.ts';
+import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { deliver, type Delivering, type Refusal, retryMs } from './deliver.ts';
 
 export type Messenger = {
@@ -13,13 +13,13 @@ const TOGETHER_MS = 500;
 const REST_MS = 1_000;
 const LONGEST_MS = 3_600_000;
 
-/** Tells receivers of rollouts, beside all passes: no rollout waits for it. Each receiver has its own turn, so that one that is away keeps no other waiting. */
-export function openMessenger(world: Delivering, time?: Time): Messenger {
-  const { log, messages, now } = world;
+/** Tells receivers of rollouts, beside all reconciles: no rollout waits for it. Each receiver has its own turn, so that one that is away keeps no other waiting. */
+export function createMessenger(context: Delivering, time?: Time): Messenger {
+  const { log, messages, now } = context;
   const ending = new AbortController();
   const away = new Map<string, { readonly times: number; readonly until: number }>();
   const refusalsBy = new Map<string, Map<string, Refusal>>();
-  const queue = openQueue({
+  const queue = createQueue({
     workers: Math.max(1, messages.receivers.length),
     ...(time !== undefined && { time }),
     work: async (name) => {
@@ -29,7 +29,7 @@ export function openMessenger(world: Delivering, time?: Time): Messenger {
       if (now() < until) return queue.addAfter(name, until - now());
       const refusals = refusalsBy.get(name) ?? new Map<string, Refusal>();
       refusalsBy.set(name, refusals);
-      const trouble = await deliver(receiver, refusals, world, ending.signal);
+      const trouble = await deliver(receiver, refusals, context, ending.signal);
       if (trouble === null) {
         away.delete(name);
         for (const refusal of refusals.values()) queue.addAfter(name, refusal.until - now());
@@ -38,12 +38,12 @@ export function openMessenger(world: Delivering, time?: Time): Messenger {
       const awayMs = Math.min(LONGEST_MS, Math.max(trouble.retryAfterMs ?? 0, retryMs(times + 1)));
       away.set(name, { times: times + 1, until: now() + awayMs });
       queue.addAfter(name, awayMs);
-      log.warn({ receiver: name, because: trouble.because, retryInMs: awayMs }, 'a message did not arrive: trying again');
+      log.warn({ receiver: name, message: trouble.because, retryInMs: awayMs }, 'a message did not arrive: trying again');
     },
     restMs: () => REST_MS,
     onError: (receiver, error, awayMs) => {
       if (!ending.signal.aborted)
-        log.warn({ receiver, because: String(error), retryInMs: Math.round(awayMs) }, 'what there is to tell could not be read or noted');
+        log.warn({ receiver, message: String(error), retryInMs: Math.round(awayMs) }, 'what there is to tell could not be read or noted');
     },
   });
   const touch = () => {

@@ -9,7 +9,7 @@ export function wordsOf<T extends string>(words: Readonly<Record<T, true>>): rea
 
 const LABELS = ['namespace', 'policy'] as const;
 const VERDICTS = wordsOf<GateVerdict['kind']>({ pass: true, wait: true, fail: true, unknown: true, pause: true });
-const STATES = wordsOf<keyof Standing['members']>({
+const STATES = wordsOf<keyof Standing['pods']>({
   total: true,
   managed: true,
   connected: true,
@@ -23,15 +23,15 @@ const STATES = wordsOf<keyof Standing['members']>({
 
 const RESULTS = ['stopped', 'passed', 'unknown'] as const;
 
-function resultOf({ wave, because, ready }: Standing['edits'][number]): (typeof RESULTS)[number] {
+function resultOf({ wave, message, ready }: Standing['edits'][number]): (typeof RESULTS)[number] {
   if (wave !== null) return 'stopped';
-  return because === null && ready > 0 ? 'passed' : 'unknown';
+  return message === null && ready > 0 ? 'passed' : 'unknown';
 }
 
-/** How each policy stands, as the last pass saw it. */
+/** How each policy stands, as the last reconcile saw it. */
 export function policyMetrics(registry: Registry, now: () => number) {
   const registers = [registry];
-  /** By policy: since when its members are on different revisions. */
+  /** By policy: since when its pods are on different revisions. */
   const skewed = new Map<string, { readonly namespace: string; readonly policy: string; readonly since: number | null }>();
 
   const version = new Gauge({
@@ -54,13 +54,13 @@ export function policyMetrics(registry: Registry, now: () => number) {
   });
   const revisions = new Gauge({
     name: 'config_revisions_running',
-    help: 'Revisions that started members run: 1 at rest, 2 in a canary. Leader only.',
+    help: 'Revisions that started pods run: 1 at rest, 2 in a canary. Leader only.',
     labelNames: LABELS,
     registers,
   });
   const skew = new Gauge({
     name: 'config_skew_seconds',
-    help: 'For how long started members have not all been on one revision; 0 while they are. Leader only.',
+    help: 'For how long started pods have not all been on one revision; 0 while they are. Leader only.',
     labelNames: LABELS,
     registers,
     collect() {
@@ -68,9 +68,9 @@ export function policyMetrics(registry: Registry, now: () => number) {
         this.set({ namespace, policy }, since === null ? 0 : Math.max(0, now() - since) / 1000);
     },
   });
-  const members = new Gauge({
+  const pods = new Gauge({
     name: 'fleet_members',
-    help: 'Members, as in status.members. The states overlap: do not add them up. total less managed take no part. Leader only.',
+    help: 'Pods, as in status.pods. The states overlap: do not add them up. total less managed take no part. Leader only.',
     labelNames: [...LABELS, 'state'] as const,
     registers,
   });
@@ -88,7 +88,7 @@ export function policyMetrics(registry: Registry, now: () => number) {
   });
   const step = new Gauge({
     name: 'rollout_step_timestamp_seconds',
-    help: 'The last step of a rollout or of a member; while a wave bakes, the end of the bake. Leader only.',
+    help: 'The last step of a rollout or of a pod; while a wave bakes, the end of the bake. Leader only.',
     labelNames: LABELS,
     registers,
   });
@@ -101,7 +101,7 @@ export function policyMetrics(registry: Registry, now: () => number) {
   const versions = oneSeries(version);
   const phases = oneSeries(phase);
   const reasons = oneSeries(reason);
-  const gates = openGateVerdicts(
+  const gates = createGateVerdicts(
     (labels) => verdicts.inc(labels),
     (its, gate) => VERDICTS.forEach((verdict) => verdicts.remove({ ...its, gate, verdict })),
   );
@@ -118,7 +118,7 @@ export function policyMetrics(registry: Registry, now: () => number) {
         if (standing.edits.length === 0) edits.remove({ ...its, result });
         else edits.set({ ...its, result }, standing.edits.filter((edit) => resultOf(edit) === result).length);
       skewed.set(`${namespace}/${policy}`, { ...its, since: standing.skewedSince });
-      for (const state of STATES) members.set({ ...its, state }, standing.members[state] ?? 0);
+      for (const state of STATES) pods.set({ ...its, state }, standing.pods[state] ?? 0);
       if (standing.lastStepAt === null) step.remove(its);
       else step.set(its, standing.lastStepAt / 1000);
       gates.look(its, standing.gates);
@@ -131,7 +131,7 @@ export function policyMetrics(registry: Registry, now: () => number) {
       phases.set(its, null);
       reasons.set(its, null);
       for (const gauge of [revisions, refusal, skew, step]) gauge.remove(its);
-      for (const state of STATES) members.remove({ ...its, state });
+      for (const state of STATES) pods.remove({ ...its, state });
       for (const result of RESULTS) edits.remove({ ...its, result });
       gates.gone(its);
     },
@@ -142,7 +142,7 @@ export function policyMetrics(registry: Registry, now: () => number) {
       phases.reset();
       reasons.reset();
       gates.reset();
-      for (const gauge of [revisions, refusal, edits, skew, members, step]) gauge.reset();
+      for (const gauge of [revisions, refusal, edits, skew, pods, step]) gauge.reset();
     },
   };
 }
@@ -151,10 +151,10 @@ type Policy = { readonly namespace: string; readonly policy: string };
 type Labels = Policy & { readonly gate: string; readonly verdict: string };
 
 /** A policy keeps the series of so many gates. Each new name of a gate makes new series. */
-const MOST_GATE_NAMES = 32;
+const MAX_GATE_NAMES = 32;
 
 /** Counts a gate's verdict as it becomes another one. Between two bakes nothing is measured, so that the next bake counts anew. */
-function openGateVerdicts(count: (labels: Labels) => void, remove: (policy: Policy, gate: string) => void) {
+function createGateVerdicts(count: (labels: Labels) => void, remove: (policy: Policy, gate: string) => void) {
   const last = new Map<string, ReadonlyMap<string, string>>();
   /** By policy: the gates that have series. The one that was counted longest ago is first. */
   const named = new Map<string, Set<string>>();
@@ -168,7 +168,7 @@ function openGateVerdicts(count: (labels: Labels) => void, remove: (policy: Poli
         names.delete(gate);
         named.set(key, names.add(gate));
         const [oldest = ''] = names;
-        if (names.size > MOST_GATE_NAMES && names.delete(oldest)) remove(policy, oldest);
+        if (names.size > MAX_GATE_NAMES && names.delete(oldest)) remove(policy, oldest);
         count({ ...policy, gate, verdict: kind });
       }
       if (gates.length === 0) last.delete(key);

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
-import type { Member, Progress } from '../../plan/situation.ts';
+import type { TargetPod, Progress } from '../../plan/situation.ts';
 import { lastStepOf } from './policy-standing.ts';
 import { skewOf } from './policy-standing.ts';
 
 type Runs = readonly [revision: string | null, at: number];
 
-const cases: readonly (readonly [fleet: readonly Runs[], live: number, since: number | null, because: string])[] = [
+const cases: readonly (readonly [fleet: readonly Runs[], live: number, since: number | null, message: string])[] = [
   [
     [
       ['r1', 9],
@@ -58,9 +58,9 @@ const cases: readonly (readonly [fleet: readonly Runs[], live: number, since: nu
   [[], 0, null, 'nobody is there'],
 ];
 
-for (const [fleet, live, since, because] of cases)
-  test(`revisions alive: ${because}`, () => {
-    assert.deepEqual(skewOf(fleet.map(([revision, at]) => member({ running: { revision, at, proof: 'Confirmed' } }))), {
+for (const [fleet, live, since, message] of cases)
+  test(`revisions alive: ${message}`, () => {
+    assert.deepEqual(skewOf(fleet.map(([revision, at]) => pod({ running: { revision, at, proof: 'Confirmed' } }))), {
       revisions: live,
       since,
     });
@@ -68,7 +68,7 @@ for (const [fleet, live, since, because] of cases)
 
 test('revisions alive: who has not reported, or has no sidecar, counts for nothing', () => {
   const other = { running: { revision: 'r2', at: 1, proof: 'Confirmed' } } as const;
-  assert.equal(skewOf([member({}), member({ ...other, managed: false }), member({ running: null })]).revisions, 1);
+  assert.equal(skewOf([pod({}), pod({ ...other, managed: false }), pod({ running: null })]).revisions, 1);
 });
 
 test('the last step of a rollout is what its deadline counts from: the end of a bake that is to come', () => {
@@ -83,7 +83,7 @@ test('the last step of a rollout is what its deadline counts from: the end of a 
   assert.ok(baked > now, `${baked}`);
 });
 
-test('between rollouts the last step is the last member’s; of an empty fleet there is none', () => {
+test('between rollouts the last step is the last pod’s; of an empty fleet there is none', () => {
   const fleet = aFleet(2, aPolicy({}));
   const { progress } = fleet.reconcile();
   change(fleet, 'pod-2', { running: { revision: 'r1', at: 4_000_000, proof: 'Confirmed' } });
@@ -92,6 +92,6 @@ test('between rollouts the last step is the last member’s; of an empty fleet t
   assert.equal(lastStepOf({ ...fleet.situation(), fleet: [] }, resting), null);
 });
 
-function member(its: Partial<Member>): Member {
-  return { managed: true, phase: 'running', running: { revision: 'r1', at: 1, proof: 'Confirmed' }, ...its } as Member;
+function pod(its: Partial<TargetPod>): TargetPod {
+  return { managed: true, phase: 'running', running: { revision: 'r1', at: 1, proof: 'Confirmed' }, ...its } as TargetPod;
 }

@@ -1,11 +1,11 @@
 import { countsOf } from '../../../lib/policy/status.ts';
 import { codeOf, type ReasonCode } from '../../plan/reasons.ts';
-import type { GateVerdict, Member, Millis, Outcome, Plan, Progress, Revision, Situation } from '../../plan/situation.ts';
+import type { GateVerdict, TargetPod, Millis, Outcome, Plan, Progress, Revision, Situation } from '../../plan/situation.ts';
 import type { ObservedEdit } from '../../plan/progress.ts';
-import { startedMembers } from '../../plan/pods/state.ts';
+import { startedPods } from '../../plan/pods/state.ts';
 import { deadlineOf } from '../../plan/steps/wave.ts';
 
-/** What metrics say of one policy after a pass. */
+/** What metrics say of one policy after a reconcile. */
 export type Standing = {
   readonly stable: Revision | null;
   readonly phase: Progress['phase'];
@@ -14,7 +14,7 @@ export type Standing = {
   readonly revisionsRunning: number;
   readonly skewedSince: Millis | null;
   readonly lastStepAt: Millis | null;
-  readonly members: ReturnType<typeof countsOf>;
+  readonly pods: ReturnType<typeof countsOf>;
   readonly gates: readonly GateVerdict[];
   /** What edits did while the policy only observed. */
   readonly edits: readonly ObservedEdit[];
@@ -34,7 +34,7 @@ export function standingOf(situation: Situation, { progress, assignments, gates 
     revisionsRunning: revisions,
     skewedSince: since,
     lastStepAt: lastStepOf(situation, progress),
-    members: countsOf({ fleet, assignments, progress }),
+    pods: countsOf({ fleet, assignments, progress }),
     gates,
     edits: progress.edits.filter(({ isFirst }) => !isFirst),
     isRefusalLive: reasons.some((it) => it.reason === 'RefusedEditLive'),
@@ -42,14 +42,14 @@ export function standingOf(situation: Situation, { progress, assignments, gates 
 }
 
 /**
- * On how many revisions the started members are, and since when on more than one: since the second of these came. Read off what members report,
+ * On how many revisions the started pods are, and since when on more than one: since the second of these came. Read off what pods report,
  * so that the next leader says the same. Who has not reported counts for nothing.
  *
  * All on r1 since 9:00, a canary on r2 since 10:00: 2, since 10:00. All but one on r2: still since 10:00.
  */
-export function skewOf(fleet: readonly Member[]): { readonly revisions: number; readonly since: Millis | null } {
+export function skewOf(fleet: readonly TargetPod[]): { readonly revisions: number; readonly since: Millis | null } {
   const cameAt = new Map<string, Millis>();
-  for (const { running } of startedMembers(fleet)) {
+  for (const { running } of startedPods(fleet)) {
     if (running === null || running.revision === null) continue;
     cameAt.set(running.revision, Math.min(running.at, cameAt.get(running.revision) ?? running.at));
   }
@@ -59,7 +59,7 @@ export function skewOf(fleet: readonly Member[]): { readonly revisions: number; 
 
 /**
  * When anything moved last: what the deadline of a rollout counts from, so that a bake is no standstill. Between rollouts, when the last
- * member applied, or the members were called back. Null where there is nobody to make a step.
+ * pod applied, or the pods were called back. Null where there is nobody to make a step.
  */
 export function lastStepOf(situation: Situation, progress: Progress): Millis | null {
   const { policy, fleet } = situation;
@@ -68,7 +68,7 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
     const deadline = deadlineOf({ ...situation, progress }, candidate);
     return deadline === null ? null : deadline - policy.deadlineMs;
   }
-  const started = startedMembers(fleet);
+  const started = startedPods(fleet);
   if (started.length === 0) return null;
   const applied = started.map(({ running }) => running?.at ?? 0);
   return applied.reduce((last, at) => Math.max(last, at), Math.max(stableSince ?? 0, quarantined.at(-1)?.at ?? 0));

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Standing } from './policy-standing.ts';
-import { openMetrics, openWebhookMetrics } from './registry.ts';
+import { createMetrics, createWebhookMetrics } from './registry.ts';
 
 test('the article’s metrics are there, with namespace, policy and reason', async () => {
-  const metrics = openMetrics();
+  const metrics = createMetrics();
   metrics.reloaded('shop', 'web', true, 'Confirmed', 40);
   metrics.reloaded('shop', 'web', false, 'refused', null);
   const text = await metrics.text();
@@ -15,7 +15,7 @@ test('the article’s metrics are there, with namespace, policy and reason', asy
 });
 
 test('a policy has one current_config_version and one policy_phase, and nothing at all when it is gone', async () => {
-  const metrics = openMetrics();
+  const metrics = createMetrics();
   const series = async () => (await metrics.text()).split('\n').filter((line) => line.includes('policy="web"'));
   const told = async (name: string) => (await series()).filter((line) => line.startsWith(name));
   metrics.stands('shop', 'web', standing({ stable: 'r1', phase: 'Progressing', reason: 'Baking' }));
@@ -28,10 +28,10 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   metrics.reloaded('shop', 'web', false, 'refused', null);
   metrics.rolledOut('shop', 'web', 'Succeeded');
   for (const refused of [null, 'too late']) metrics.heard('shop', 'web', { ...PAUSE, refused });
-  metrics.stands('shop', 'web', standing({ gates: [{ gate: 'errors', kind: 'unknown', because: '' }] }));
+  metrics.stands('shop', 'web', standing({ gates: [{ gate: 'errors', kind: 'unknown', message: '' }] }));
   // The other leader's time: what was counted stays meanwhile.
   metrics.forget();
-  metrics.stands('shop', 'web', standing({ gates: [{ gate: 'latency', kind: 'pass', because: '' }] }));
+  metrics.stands('shop', 'web', standing({ gates: [{ gate: 'latency', kind: 'pass', message: '' }] }));
   metrics.stands('shop', 'other', standing());
   metrics.gone('shop', 'web');
   assert.deepEqual(await series(), []);
@@ -39,7 +39,7 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
 });
 
 test('when a policy goes, the series of the others are not looked through: a namespace may go with a thousand', () => {
-  const metrics = openMetrics();
+  const metrics = createMetrics();
   metrics.stands('shop', 'web', standing());
   // The way to look through them is there, and only left out of prom-client's types.
   const all = metrics.registry.getMetricsAsArray() as unknown as { get: () => unknown }[];
@@ -48,7 +48,7 @@ test('when a policy goes, the series of the others are not looked through: a nam
 });
 
 test('who leads no more says nothing of what runs, and what it counted stays', async () => {
-  const metrics = openMetrics();
+  const metrics = createMetrics();
   metrics.stands('shop', 'web', standing({ skewedSince: 1 }));
   metrics.queue(() => 3);
   metrics.rolledOut('shop', 'web', 'RolledBack');
@@ -62,9 +62,9 @@ test('who leads no more says nothing of what runs, and what it counted stays', a
   );
 });
 
-test('the skew grows while members are on different revisions, and is 0 when they are on one', async () => {
+test('the skew grows while pods are on different revisions, and is 0 when they are on one', async () => {
   let now = 60_000;
-  const metrics = openMetrics(() => now);
+  const metrics = createMetrics(() => now);
   const skew = async () => /^config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.text())?.[1];
   metrics.stands('shop', 'web', standing({ skewedSince: 50_000 }));
   assert.equal(await skew(), '10');
@@ -75,8 +75,8 @@ test('the skew grows while members are on different revisions, and is 0 when the
 });
 
 test('a gate’s verdict is counted as it comes, and anew in the next bake', async () => {
-  const metrics = openMetrics();
-  const gate = (kind: 'wait' | 'fail') => standing({ gates: [{ gate: 'errors', kind, because: '' }] });
+  const metrics = createMetrics();
+  const gate = (kind: 'wait' | 'fail') => standing({ gates: [{ gate: 'errors', kind, message: '' }] });
   for (const it of [gate('wait'), gate('wait'), gate('fail'), standing(), gate('fail')]) metrics.stands('shop', 'web', it);
   const counts = [...(await metrics.text()).matchAll(/^gate_verdicts_total\{.*gate="errors",verdict="(\w+)"\} (\d)/gm)];
   assert.deepEqual(
@@ -89,20 +89,20 @@ test('a gate’s verdict is counted as it comes, and anew in the next bake', asy
 });
 
 test('a policy that is new has its outcomes at 0, so that the first one is a rise', async () => {
-  const metrics = openMetrics();
+  const metrics = createMetrics();
   metrics.stands('shop', 'web', standing());
   assert.match(await metrics.text(), /rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/);
 });
 
-test('members that had seen a higher epoch are counted by how they said so', async () => {
-  const metrics = openMetrics();
+test('pods that had seen a higher epoch are counted by how they said so', async () => {
+  const metrics = createMetrics();
   metrics.counters.outranked('hello');
   metrics.counters.outranked('ack');
   assert.match(await metrics.text(), /link_outranked_total\{by="hello"\} 1\n.*by="ack"\} 1/);
 });
 
 test('each watch says when it heard of the API server last, and whether it fails', async () => {
-  const metrics = openMetrics();
+  const metrics = createMetrics();
   const health = { lastHeardAt: 1_700_000_000_000, failing: null, relists: 2, reconnects: 9, stalls: 0, garbled: 0, handlerErrors: 0 };
   metrics.watches({
     pods: { health: () => health },
@@ -117,7 +117,7 @@ test('each watch says when it heard of the API server last, and whether it fails
 });
 
 test('reviews of pods are counted by what came of them, and timed', async () => {
-  const metrics = openWebhookMetrics();
+  const metrics = createWebhookMetrics();
   metrics.reviewed('injected', 3);
   metrics.reviewed('refused', 0.2);
   const text = await metrics.text();
@@ -129,7 +129,7 @@ test('reviews of pods are counted by what came of them, and timed', async () => 
 const PAUSE = { verb: 'pause', by: 'alice', reason: null, wave: null, at: 1000 } as const;
 
 function standing(its: Partial<Standing> = {}): Standing {
-  const members = { total: 3, managed: 3, connected: 3, assigned: 3, applied: 3, confirmed: 3, refused: 0, ready: 3 };
+  const pods = { total: 3, managed: 3, connected: 3, assigned: 3, applied: 3, confirmed: 3, refused: 0, ready: 3 };
   const rest = {
     stable: 'r1',
     phase: 'Healthy',
@@ -141,12 +141,12 @@ function standing(its: Partial<Standing> = {}): Standing {
     edits: [],
     isRefusalLive: false,
   } as const;
-  return { ...rest, members, gates: [], ...its };
+  return { ...rest, pods, gates: [], ...its };
 }
 
 test('a gate that is renamed again and again leaves series of its last 32 names', async () => {
-  const metrics = openMetrics();
-  for (let i = 0; i < 100; i++) metrics.stands('shop', 'web', standing({ gates: [{ gate: `name-${i}`, kind: 'wait', because: '' }] }));
+  const metrics = createMetrics();
+  for (let i = 0; i < 100; i++) metrics.stands('shop', 'web', standing({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }));
   const names = [...(await metrics.text()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm)].map(([, name]) => name);
   assert.deepEqual([names.length, names[0], names.at(-1)], [32, 'name-68', 'name-99']);
 });

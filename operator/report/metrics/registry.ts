@@ -3,24 +3,24 @@ import { certificateMetrics } from './replica-metrics.ts';
 import { injectionMetrics } from './replica-metrics.ts';
 import { linkMetrics } from './replica-metrics.ts';
 import { messageMetrics } from './replica-metrics.ts';
-import { passMetrics } from './replica-metrics.ts';
+import { reconcileMetrics } from './replica-metrics.ts';
 import { policyMetrics } from './policy-metrics.ts';
 import { reloadMetrics } from './reload-metrics.ts';
 import type { Standing } from './policy-standing.ts';
 import { watchMetrics } from '../../../lib/kube/watch-metrics.ts';
 
-export type Metrics = ReturnType<typeof openMetrics>;
+export type Metrics = ReturnType<typeof createMetrics>;
 
 /**
- * All that /metrics has. Labels are bounded: no member, no text; `reason` is one word of few. A policy has some
+ * All that /metrics has. Labels are bounded: no pod, no text; `reason` is one word of few. A policy has some
  * 20 series at rest and 45 after its first rollout, all of them on the leader and gone with the policy; all else together has fewer than 150.
  */
-export function openMetrics(now: () => number = Date.now) {
+export function createMetrics(now: () => number = Date.now) {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   const { beginAtZero, gone: uncount, ...reloads } = reloadMetrics(registry);
   const policies = policyMetrics(registry, now);
-  const passes = passMetrics(registry);
+  const passes = reconcileMetrics(registry);
 
   return {
     registry,
@@ -53,7 +53,7 @@ export function openMetrics(now: () => number = Date.now) {
 }
 
 /** All that /metrics of the webhook has. */
-export function openWebhookMetrics() {
+export function createWebhookMetrics() {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   return {

@@ -1,5 +1,5 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
-import type { Heard, Outcome } from '../../plan/situation.ts';
+import type { Acknowledged, Outcome } from '../../plan/situation.ts';
 import type { Proof } from '../../../lib/protocol/protocol.ts';
 import { wordsOf } from './policy-metrics.ts';
 
@@ -8,27 +8,27 @@ type Reason = Proof | 'refused';
 const LABELS = ['namespace', 'policy', 'reason'] as const;
 const REASONS = wordsOf<Reason>({ Delivered: true, Confirmed: true, Booted: true, Adopted: true, refused: true });
 const OUTCOMES = wordsOf<Outcome>({ Succeeded: true, RolledBack: true, RollbackFailed: true, Superseded: true, Aborted: true });
-const VERBS = wordsOf<Heard['verb']>({ abort: true, pause: true, promote: true, approve: true });
+const ACTIONS = wordsOf<Acknowledged['verb']>({ abort: true, pause: true, promote: true, approve: true });
 const RESULTS = ['taken', 'refused'] as const;
 
-/** `reload_*` count members' reloads, `rollouts_total` rollouts. `reason` is one word of few. */
+/** `reload_*` count pods' reloads, `rollouts_total` rollouts. `reason` is one word of few. */
 export function reloadMetrics(registry: Registry) {
   const registers = [registry];
   const total = new Counter({
     name: 'reload_total',
-    help: 'Reloads of members that ended; reason is the proof, or refused. Leader only.',
+    help: 'Reloads of pods that ended; reason is the proof, or refused. Leader only.',
     labelNames: LABELS,
     registers,
   });
   const success = new Counter({
     name: 'reload_success_total',
-    help: 'Reloads that a member applied; reason is the proof. Leader only.',
+    help: 'Reloads that a pod applied; reason is the proof. Leader only.',
     labelNames: LABELS,
     registers,
   });
   const failure = new Counter({
     name: 'reload_failure_total',
-    help: 'Reloads that a member refused. Leader only.',
+    help: 'Reloads that a pod refused. Leader only.',
     labelNames: LABELS,
     registers,
   });
@@ -45,15 +45,15 @@ export function reloadMetrics(registry: Registry) {
     labelNames: ['namespace', 'policy', 'outcome'] as const,
     registers,
   });
-  const verbs = new Counter({
+  const actions = new Counter({
     name: 'verbs_total',
-    help: 'Verbs that people said to rollouts: taken up, or refused. Leader only.',
+    help: 'Actions that people said to rollouts: taken up, or refused. Leader only.',
     labelNames: ['namespace', 'policy', 'verb', 'result'] as const,
     registers,
   });
 
   return {
-    /** A member's reload ended. `reason` is the proof, or `refused`; `tookMs` is null where nothing was fired. */
+    /** A pod's reload ended. `reason` is the proof, or `refused`; `tookMs` is null where nothing was fired. */
     reloaded: (namespace: string, policy: string, ok: boolean, reason: Reason, tookMs: number | null) => {
       total.inc({ namespace, policy, reason });
       (ok ? success : failure).inc({ namespace, policy, reason });
@@ -64,13 +64,13 @@ export function reloadMetrics(registry: Registry) {
     beginAtZero: (namespace: string, policy: string) => {
       for (const outcome of OUTCOMES) rollouts.inc({ namespace, policy, outcome }, 0);
     },
-    heard: (namespace: string, policy: string, { verb, refused }: Heard) =>
-      verbs.inc({ namespace, policy, verb, result: refused === null ? 'taken' : 'refused' }),
+    heard: (namespace: string, policy: string, { verb, refused }: Acknowledged) =>
+      actions.inc({ namespace, policy, verb, result: refused === null ? 'taken' : 'refused' }),
     gone: (namespace: string, policy: string) => {
       for (const reason of REASONS) for (const metric of [total, success, failure]) metric.remove({ namespace, policy, reason });
       duration.remove({ namespace, policy });
       for (const outcome of OUTCOMES) rollouts.remove({ namespace, policy, outcome });
-      for (const verb of VERBS) for (const result of RESULTS) verbs.remove({ namespace, policy, verb, result });
+      for (const verb of ACTIONS) for (const result of RESULTS) actions.remove({ namespace, policy, verb, result });
     },
   };
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
-import { openMetrics } from './registry.ts';
+import { createMetrics } from './registry.ts';
 
 const HOUR_MS = 3_600_000;
 const NOW = Date.parse('2026-01-01T00:00:00Z');
@@ -10,7 +10,7 @@ test('what is served, and the CA that signed it, say when they expire: another C
   const other = await makeAuthority(NOW, 500 * HOUR_MS);
   const signer = await makeAuthority(NOW, 100 * HOUR_MS);
   const serving = await issue(signer, ['localhost'], NOW, 10 * HOUR_MS);
-  const metrics = openMetrics();
+  const metrics = createMetrics();
   metrics.serves(serving.cert, `${other.cert}\n${signer.cert}\n`);
   const text = await metrics.text();
   const expires = (certificate: string) =>

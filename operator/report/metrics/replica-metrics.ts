@@ -5,8 +5,8 @@ import type { Result } from '../../webhook/webhook.ts';
 
 const SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
-/** The leader's loop: who leads, what waits for its pass, and how long passes take. */
-export function passMetrics(registry: Registry) {
+/** The leader's loop: who leads, what waits for its reconcile, and how long passes take. */
+export function reconcileMetrics(registry: Registry) {
   const registers = [registry];
   let depth = (): number => 0;
 
@@ -89,13 +89,13 @@ export function linkMetrics(registry: Registry): Counters {
   });
   const outranked = new Counter({
     name: 'link_outranked_total',
-    help: 'Members that had seen a higher epoch than ours: as they dialled (hello), or as they refused what we told them (ack).',
+    help: 'Pods that had seen a higher epoch than ours: as they dialled (hello), or as they refused what we told them (ack).',
     labelNames: ['by'] as const,
     registers,
   });
   const acks = new Counter({
     name: 'link_acks_total',
-    help: 'Answers of members, by proof, or refused. Also where nothing had to be fired, which reload_total leaves out.',
+    help: 'Answers of pods, by proof, or refused. Also where nothing had to be fired, which reload_total leaves out.',
     labelNames: ['outcome'] as const,
     registers,
   });
@@ -137,7 +137,7 @@ export function certificateMetrics(registry: Registry) {
     expiry.set({ certificate }, Date.parse(validTo) / 1000);
   };
   return {
-    /** Of our own; `bundle`: the CAs that members trust, of which one has signed it. */
+    /** Of our own; `bundle`: the CAs that pods trust, of which one has signed it. */
     serves: (cert: string, bundle: string) => {
       const serving = new X509Certificate(cert);
       tell('serving', serving);

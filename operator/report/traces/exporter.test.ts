@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
 import { VERSION } from '../../../lib/process/process.ts';
-import { endpointIn, openTraces } from './exporter.ts';
+import { endpointIn, createTraces } from './exporter.ts';
 import { idsOf, type Span } from './span.ts';
 
 const BASE = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://otel:4318/' };
@@ -80,7 +80,7 @@ test('spans that the collector refuses are not sent again', async (t) => {
   clock.turn(5_000);
   await traces.stop();
   assert.equal(requests.length, 1);
-  assert.deepEqual(warnings, [{ because: 'answered 400' }]);
+  assert.deepEqual(warnings, [{ message: 'answered 400' }]);
 });
 
 function aSpan(name: string): Span {
@@ -115,6 +115,6 @@ async function start(t: TestContext, env: NodeJS.ProcessEnv = {}) {
   const clock = turnedClock();
   const warnings: object[] = [];
   const log = { debug() {}, info() {}, warn: (fields: object) => void warnings.push(fields), error() {} };
-  const traces = await openTraces(new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`), clock, log);
+  const traces = await createTraces(new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`), clock, log);
   return { traces, clock, requests, server, statuses, warnings };
 }

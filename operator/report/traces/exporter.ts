@@ -29,7 +29,7 @@ const BATCH_SIZE = 512;
  * Sends spans in batches, in the background. While the collector is away, the newest MAX_KEPT spans are kept.
  * OpenTelemetry's BatchSpanProcessor is not used, because it drops every batch that fails.
  */
-export async function openTraces(url: URL, clock: Clock, log: Log): Promise<Traces> {
+export async function createTraces(url: URL, clock: Clock, log: Log): Promise<Traces> {
   const { createSend } = await import('./otlp.ts');
   const [send, sendLast] = [createSend(url, TIMEOUT_MS), createSend(url, LAST_TIMEOUT_MS)];
   let kept: readonly Span[] = [];
@@ -55,7 +55,7 @@ export async function openTraces(url: URL, clock: Clock, log: Log): Promise<Trac
     while (kept.length > 0) {
       const batch = kept.slice(0, BATCH_SIZE);
       const failure = await sendBatch(batch);
-      if (failure !== null && failure.message !== logged) log.warn({ because: failure.message }, 'traces do not arrive');
+      if (failure !== null && failure.message !== logged) log.warn({ message: failure.message }, 'traces do not arrive');
       logged = failure?.message;
       if (failure !== null && !failure.isRefused) return;
       const sent = new Set(batch);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { beginning } from '../../plan/progress.ts';
-import type { Member, Pin, Progress, Situation } from '../../plan/situation.ts';
+import type { TargetPod, Pin, Progress, Situation } from '../../plan/situation.ts';
 import { noteReplaced, reloadSpans, type Replaced, replaceSpans, traceparentOf } from './pod-spans.ts';
 import type { Span } from './span.ts';
 
@@ -20,7 +20,7 @@ const ack = (changes: Partial<Ack>): Ack => ({
 });
 const REFUSED = { kind: 'refused', because: 'no', agoMs: 0 } as const;
 const pod = { uid: 'p', namespace: 'shop', name: 'web-1' };
-const answered = { uid: 'u', waves: [{ upTo: 1 }], members: 10, askedAt: 3_000, pod, now: 5_000 };
+const answered = { uid: 'u', waves: [{ upTo: 1 }], pods: 10, askedAt: 3_000, pod, now: 5_000 };
 
 /** `verify 4900-5000`, and the error where there is one. */
 const lines = (spans: readonly Span[]) => spans.map(({ name, start, end, error }) => `${name} ${start}-${end}${error ? `: ${error}` : ''}`);
@@ -59,10 +59,10 @@ test('the steps, and the spans of the app, are below the reload', () => {
   assert.equal(traceparentOf(answered, '1.1'), `00-${reload?.traceId}-${reload?.spanId}-01`);
 });
 
-test('of 10,000 members every canary has a span, about 100 of a large wave, and all that refuse', () => {
-  const asked = (upTo: string | number, i: number) => ({ ...answered, members: 10_000, waves: [{ upTo }], pod: { ...pod, uid: `p${i}` } });
-  const count = (upTo: string | number, members: number, changes: Partial<Ack> = {}) =>
-    Array.from({ length: members }, (_, i) => reloadSpans(asked(upTo, i), ack(changes))).flat().length;
+test('of 10,000 pods every canary has a span, about 100 of a large wave, and all that refuse', () => {
+  const asked = (upTo: string | number, i: number) => ({ ...answered, pods: 10_000, waves: [{ upTo }], pod: { ...pod, uid: `p${i}` } });
+  const count = (upTo: string | number, pods: number, changes: Partial<Ack> = {}) =>
+    Array.from({ length: pods }, (_, i) => reloadSpans(asked(upTo, i), ack(changes))).flat().length;
   assert.deepEqual([count(1, 1), count('3', 3), count('1%', 100)], [1, 3, 100]);
   assert.match(traceparentOf(asked(1, 0), '1.1') ?? '', /-01$/);
   for (const spans of [count('10%', 1_000), count('100%', 10_000)]) assert.ok(spans > 50 && spans < 150, `${spans} spans`);
@@ -70,20 +70,20 @@ test('of 10,000 members every canary has a span, about 100 of a large wave, and 
   assert.ok(refusals > 10_000 && refusals < 10_150, `${refusals} spans`);
 });
 
-const wave = { upTo: '100%', openedAt: 10_200, passedAt: null, members: 2, approvedBy: null } as const;
+const wave = { upTo: '100%', openedAt: 10_200, passedAt: null, pods: 2, approvedBy: null } as const;
 const progress: Progress = { ...beginning, rollout: 1, stable: 'r1', candidate: 'r2', waves: [wave] };
 
-function aPod(name: string, bornAt: number, pin: Partial<Pin> = {}): Member {
+function aPod(name: string, bornAt: number, pin: Partial<Pin> = {}): TargetPod {
   const usual = { owner: 'Deployment web', ordinal: null, on: ['r2'], begunAt: null, firstReadyAt: null, trouble: null };
-  return { uid: `${name}@${bornAt}`, name, bornAt, ready: pin.firstReadyAt != null, pin: { ...usual, ...pin } } as Member;
+  return { uid: `${name}@${bornAt}`, name, bornAt, ready: pin.firstReadyAt != null, pin: { ...usual, ...pin } } as TargetPod;
 }
 
-function evict(before: Replaced | null, fleet: readonly Member[], now: number, after = progress): Replaced | null {
-  const replace = fleet.map(({ uid, name }) => ({ uid, member: name, way: 'evict' as const }));
-  return noteReplaced(before, { progress: after, restarts: { places: 1, replace, leave: [] } }, { fleet, now } as Situation);
+function evict(before: Replaced | null, fleet: readonly TargetPod[], now: number, after = progress): Replaced | null {
+  const replace = fleet.map(({ uid, name }) => ({ uid, pod: name, way: 'evict' as const }));
+  return noteReplaced(before, { progress: after, restarts: { slots: 1, replace, leave: [] } }, { fleet, now } as Situation);
 }
 
-function spansOf(fleet: readonly Member[], replaced: Replaced | null, scheduledAt?: number): readonly Span[] {
+function spansOf(fleet: readonly TargetPod[], replaced: Replaced | null, scheduledAt?: number): readonly Span[] {
   const pods = new Map(fleet.map(({ uid }) => [uid, scheduledAt === undefined ? {} : { scheduledAt }]));
   return replaceSpans({ policy: { ...pod, uid: 'u' }, situation: { fleet, now: 30_000 } as Situation, replaced, pods }, progress);
 }
@@ -103,7 +103,7 @@ test('a replaced pod has its steps, from the first try to evict the old pod unti
 });
 
 test('a pod that is not Ready has the error in the step where it stands', () => {
-  const trouble = { cause: 'outside', because: 'no node' } as const;
+  const trouble = { cause: 'outside', message: 'no node' } as const;
   assert.deepEqual(lines(spansOf([aPod('web-b', 12_000, { trouble })], null)), [
     'replace 12000-30000: no node',
     'scheduled 12000-30000: no node',

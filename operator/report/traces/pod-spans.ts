@@ -1,10 +1,10 @@
-/** The spans of members: a reload with the steps that its sidecar measured, and a replaced pod with the steps that Kubernetes tells. */
+/** The spans of pods: a reload with the steps that its sidecar measured, and a replaced pod with the steps that Kubernetes tells. */
 
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
 import { shareOf } from '../../../lib/policy/status.ts';
 import { reach } from '../../plan/pods/limits.ts';
-import type { Member, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
+import type { TargetPod, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
 import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './span.ts';
 
 /** OpenTelemetry's own name. A span's name has no pod in it: stores make a list, and metrics, of all names. */
@@ -15,17 +15,17 @@ const PODS_MAX = 100;
 /** A sidecar may report any duration. Where this leader did not ask for the reload, no more than this is believed. */
 const LONGEST_RELOAD_MS = 3_600_000;
 
-/** `uid`: the policy's. `members`: how many the fleet has. `waves`: those that are open or passed. */
+/** `uid`: the policy's. `pods`: how many the fleet has. `waves`: those that are open or passed. */
 type Asked = {
   readonly uid: string;
-  readonly members: number;
+  readonly pods: number;
   readonly waves: readonly { readonly upTo: string | number }[];
   readonly pod: Named;
 };
 /** `askedAt`: when this leader sent the assignment. */
 type Answered = Asked & { readonly askedAt: Millis | undefined; readonly now: Millis };
 
-/** A reload of one member, and its steps. None where it is of no rollout. A member that is not sampled has a span only if it refused, and no steps. */
+/** A reload of one pod, and its steps. None where it is of no rollout. A pod that is not sampled has a span only if it refused, and no steps. */
 export function reloadSpans(answered: Answered, { attempt, revision, outcome, tookMs, stepsMs = {} }: Ack): readonly Span[] {
   const { uid, waves, askedAt, pod, now } = answered;
   const { rollout, isBack } = triedIn(attempt);
@@ -71,9 +71,9 @@ function triedIn(attempt: Attempt): { readonly rollout: number; readonly isBack:
   return { rollout: Number(rollout ?? 0), isBack: back === 'r' };
 }
 
-/** About 100 of the members that the open wave reaches: a canary is always sampled, also among 10,000. By the pod's uid, so that each leader picks the same ones. */
-function isSampled({ pod, members, waves }: Asked): boolean {
-  const reached = reach(shareOf(String(waves.at(-1)?.upTo ?? '100%')), members);
+/** About 100 of the pods that the open wave reaches: a canary is always sampled, also among 10,000. By the pod's uid, so that each leader picks the same ones. */
+function isSampled({ pod, pods, waves }: Asked): boolean {
+  const reached = reach(shareOf(String(waves.at(-1)?.upTo ?? '100%')), pods);
   return Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < PODS_MAX / reached;
 }
 
@@ -82,7 +82,7 @@ type OldPod = Replacement & { readonly owner: string; readonly at: Millis };
 /** The first pods that a wave has replaced. */
 export type Replaced = { readonly rollout: number; readonly wave: number; readonly pods: readonly OldPod[] };
 
-/** What to remember after a pass. Null between rollouts. */
+/** What to remember after a reconcile. Null between rollouts. */
 export function noteReplaced(
   before: Replaced | null,
   { progress, restarts }: Pick<Plan, 'progress' | 'restarts'>,
@@ -101,7 +101,7 @@ export function noteReplaced(
 export type Replacing = {
   readonly policy: Named;
   readonly situation: Situation;
-  /** As `noteReplaced` answered after the pass before. */
+  /** As `noteReplaced` answered after the reconcile before. */
   readonly replaced: Replaced | null;
   /** By uid. */
   readonly pods: ReadonlyMap<string, { readonly scheduledAt?: Millis }>;
@@ -127,8 +127,8 @@ export function replaceSpans({ policy, situation, replaced, pods }: Replacing, p
       name: 'replace',
       start,
       end: Math.max(start, pin?.firstReadyAt ?? now),
-      fields: { [NAMESPACE]: policy.namespace, [POD]: name, 'fleetreload.replaces': old?.member, 'fleetreload.way': old?.way },
-      error: ready ? null : (pin?.trouble?.because ?? 'not Ready'),
+      fields: { [NAMESPACE]: policy.namespace, [POD]: name, 'fleetreload.replaces': old?.pod, 'fleetreload.way': old?.way },
+      error: ready ? null : (pin?.trouble?.message ?? 'not Ready'),
     };
     const times = { evict: old && bornAt, scheduled: pods.get(uid)?.scheduledAt, started: pin?.begunAt, ready: pin?.firstReadyAt };
     const all = Object.entries(times).map(([step, end]) => ({ name: step, end: end ?? null }));
@@ -141,12 +141,12 @@ export function replaceSpans({ policy, situation, replaced, pods }: Replacing, p
 }
 
 /** By the uid of a new pod: the pod that it replaces. In a StatefulSet that has the same name. Elsewhere Kubernetes does not say, and pods of one owner are paired in order. */
-function pairPods(made: readonly Member[], oldPods: readonly OldPod[]): ReadonlyMap<string, OldPod> {
+function pairPods(made: readonly TargetPod[], oldPods: readonly OldPod[]): ReadonlyMap<string, OldPod> {
   const left = new Set(oldPods);
   const pairs = new Map<string, OldPod>();
   for (const { uid, name, bornAt, pin } of made) {
-    const isIt = ({ owner, member, at }: OldPod) =>
-      owner === pin?.owner && (pin.ordinal === null || member === name) && wholeSecond(at) <= bornAt;
+    const isIt = ({ owner, pod, at }: OldPod) =>
+      owner === pin?.owner && (pin.ordinal === null || pod === name) && wholeSecond(at) <= bornAt;
     const old = left.values().find(isIt);
     if (old === undefined) continue;
     left.delete(old);

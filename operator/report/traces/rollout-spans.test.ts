@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change, type Fleet } from '../../../test/fleet/index.ts';
 import { trace } from '../../../test/fleet/trace.ts';
-import type { Member } from '../../plan/situation.ts';
+import type { TargetPod } from '../../plan/situation.ts';
 import type { Span } from './span.ts';
 
-const WELL = { answer: () => ({ tookMs: 40 }) };
+const HEALTHY = { answer: () => ({ tookMs: 40 }) };
 const refusing = (refusal: string) => ({
-  answer: ({ asked }: Member) => (asked?.revision === 'r2' ? { tookMs: 40, refusal } : { tookMs: 40 }),
+  answer: ({ asked }: TargetPod) => (asked?.revision === 'r2' ? { tookMs: 40, refusal } : { tookMs: 40 }),
 });
 
 test('a rollout is one trace: its waves, with their gates, and the rollout above them', () => {
   const fleet = begun();
-  const spans = trace(fleet, 60, WELL);
+  const spans = trace(fleet, 60, HEALTHY);
   const wave = (reloads: number) => [
     ...Array.from({ length: reloads }, () => '    reload'),
     '    AwaitingMembers',
@@ -40,7 +40,7 @@ test('a refusal is an error of the wave and of the rollout, and the way back has
 test('each stage of a wave has a span, so that the time has a reason', () => {
   const fleet = begun();
   const spans = trace(fleet, 60, {
-    ...WELL,
+    ...HEALTHY,
     happen: (second) => void (fleet.freeze = second > 2 && second < 22 ? 'incident 7' : null),
   });
   const hold = spans.find(({ name }) => name === 'Frozen');
@@ -50,8 +50,8 @@ test('each stage of a wave has a span, so that the time has a reason', () => {
 
 test('a fleet at rest has no spans', () => {
   const fleet = begun();
-  trace(fleet, 60, WELL);
-  assert.deepEqual(trace(fleet, 60, WELL), []);
+  trace(fleet, 60, HEALTHY);
+  assert.deepEqual(trace(fleet, 60, HEALTHY), []);
 });
 
 test('a reload is part of its wave, or of the way back', () => {
@@ -72,7 +72,7 @@ function begun(): Fleet {
   ] as const;
   const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'smoke' }] as never }));
   fleet.reconcile();
-  for (const { name } of fleet.members.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
+  for (const { name } of fleet.scriptedPods.values()) change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   return fleet;

@@ -5,13 +5,13 @@ import { viewOf } from '../../plan/view.ts';
 import { replaceSpans, type Replacing } from './pod-spans.ts';
 import { idsOf, type Named, NAMESPACE, type Part, type Rollout, type Span } from './span.ts';
 
-/** `stage`: as `stageOf` answered after the pass before. */
+/** `stage`: as `stageOf` answered after the reconcile before. */
 type Step = Replacing & { readonly after: Progress; readonly stage: Stage | null };
 
 /** For as long as a rollout stands for one reason, such as Baking or AwaitingApproval. `wave`: the open one, from 1; 0 before the first. */
 export type Stage = { readonly rollout: number; readonly wave: number; readonly reason: string; readonly since: Millis };
 
-/** The same object as before where nothing changed. Null between rollouts. A new leader counts from its first pass. */
+/** The same object as before where nothing changed. Null between rollouts. A new leader counts from its first reconcile. */
 export function stageOf({ rollout, waves, candidate, reasons }: Progress, before: Stage | null, now: Millis): Stage | null {
   if (candidate === null) return null;
   const [wave, reason] = [waves.length, codeOf(reasons)];
@@ -19,7 +19,7 @@ export function stageOf({ rollout, waves, candidate, reasons }: Progress, before
   return isSame ? before : { rollout, wave, reason, since: now };
 }
 
-/** What came to its end in this pass: a stage, a wave with its gates and the pods that it replaced, the way back, or the rollout. */
+/** What came to its end in this reconcile: a stage, a wave with its gates and the pods that it replaced, the way back, or the rollout. */
 export function rolloutSpans(step: Step): readonly Span[] {
   const { policy, situation, after, stage } = step;
   const { progress: before, now } = situation;
@@ -60,8 +60,8 @@ function rolloutSpan(of: Rollout, { namespace, name }: Named, before: Progress, 
   const isSuperseded = after.rollout !== before.rollout;
   const outcome = isSuperseded ? 'Superseded' : after.outcome;
   const revision = before.candidate ?? before.quarantined.findLast(({ rollout }) => rollout === before.rollout)?.revision;
-  const because = isSuperseded ? `superseded by rollout ${after.rollout}` : sayReasons(after.reasons);
-  const isWell = outcome === 'Succeeded' || outcome === 'Superseded';
+  const message = isSuperseded ? `superseded by rollout ${after.rollout}` : sayReasons(after.reasons);
+  const isHealthy = outcome === 'Succeeded' || outcome === 'Superseded';
   return {
     ...idsOf(of, 'rollout', null),
     name: `rollout ${namespace}/${name}`,
@@ -73,9 +73,9 @@ function rolloutSpan(of: Rollout, { namespace, name }: Named, before: Progress, 
       'fleetreload.rollout': before.rollout,
       'fleetreload.revision': revision,
       'fleetreload.outcome': outcome ?? undefined,
-      'fleetreload.because': because,
+      'fleetreload.because': message,
     },
-    error: isWell ? null : because,
+    error: isHealthy ? null : message,
   };
 }
 
@@ -98,13 +98,13 @@ function waveSpans(
       fields: { 'fleetreload.revision': candidate ?? undefined, 'fleetreload.approved_by': before.waves.at(-1)?.approvedBy ?? undefined },
       error,
     },
-    ...gates.map(({ gate, kind, because }) => ({
+    ...gates.map(({ gate, kind, message }) => ({
       ...idsOf(of, `${part} gate ${gate}`, part),
       name: `gate ${gate}`,
       start: bakeStartedAt ?? now,
       end: now,
-      fields: { 'fleetreload.verdict': kind, 'fleetreload.because': because },
-      error: kind === 'fail' ? because : null,
+      fields: { 'fleetreload.verdict': kind, 'fleetreload.because': message },
+      error: kind === 'fail' ? message : null,
     })),
   ];
 }

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { Millis } from '../../plan/situation.ts';
 
-/** A piece of a rollout's trace, whole as it is made: nothing is kept open between two passes. */
+/** A piece of a rollout's trace, whole as it is made: nothing is kept open between two reconciles. */
 export type Span = {
   readonly traceId: string;
   readonly spanId: string;

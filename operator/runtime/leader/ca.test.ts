@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openCa, openCaPublisher } from './ca.ts';
+import { createCa, createCaPublisher } from './ca.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import type { Kube } from '../../../lib/pki/authority.ts';
 import { certificatesIn } from '../../../lib/pki/certificates.ts';
@@ -11,7 +11,7 @@ import { turnedClock } from '../../link/testing/turned-clock.ts';
 const MINUTE = 60_000;
 const CONFIG_MAP = '/api/v1/namespaces/shop/configmaps/fleetreload-ca';
 
-test('who takes the Lease looks at the CA before it publishes: what members trust never goes back to what it was', async () => {
+test('who takes the Lease looks at the CA before it publishes: what pods trust never goes back to what it was', async () => {
   const { kube, clock, published } = aCluster();
   const [one, other] = [await aReplica(kube, clock), await aReplica(kube, clock)];
   one.lead();
@@ -26,7 +26,7 @@ test('who takes the Lease looks at the CA before it publishes: what members trus
   assert.equal(published().length, 2);
 });
 
-test('the next leader counts the overlap from when it told members itself', async () => {
+test('the next leader counts the overlap from when it told pods itself', async () => {
   const { kube, clock, signer } = aCluster();
   const [one, other] = [await aReplica(kube, clock), await aReplica(kube, clock)];
   const first = signer();
@@ -56,7 +56,7 @@ test('a CA that cannot be read is no reason to end a pass, but an API server tha
 
 function aReplica(kube: Kube, clock: ReturnType<typeof turnedClock>) {
   const quiet = () => {};
-  return openCa({
+  return createCa({
     kube,
     clock,
     namespace: 'fleet-reload-system',
@@ -97,47 +97,47 @@ function aCluster() {
 }
 
 test('a refusal ends no pass, is said once, and tried again until it is written', async () => {
-  const { publisher, world } = aPublisher({ because: 'quota' });
+  const { publisher, context } = aPublisher({ message: 'quota' });
   await publisher.publish('shop');
   await publisher.publish('shop');
-  assert.deepEqual([world.writes, world.warned], [2, [{ namespace: 'shop', because: 'quota' }]]);
-  world.because = 'an admission policy';
+  assert.deepEqual([context.writes, context.warned], [2, [{ namespace: 'shop', message: 'quota' }]]);
+  context.message = 'an admission policy';
   await publisher.publish('shop');
-  assert.equal(world.warned.length, 2, 'another reason is news');
-  world.because = null;
+  assert.equal(context.warned.length, 2, 'another reason is news');
+  context.message = null;
   await publisher.publish('shop');
-  world.because = 'an admission policy';
+  context.message = 'an admission policy';
   await publisher.publish('shop');
-  assert.equal(world.warned.length, 3, 'and so is one that comes back');
+  assert.equal(context.warned.length, 3, 'and so is one that comes back');
 });
 
 test('what a refused write left there is not taken for published', async () => {
-  const { publisher, world } = aPublisher({ because: 'immutable', version: '7' });
+  const { publisher, context } = aPublisher({ message: 'immutable', version: '7' });
   await publisher.publish('shop');
-  world.because = null;
+  context.message = null;
   await publisher.publish('shop');
-  assert.equal(world.writes, 2);
+  assert.equal(context.writes, 2);
 });
 
 test('it looks again where somebody changed it, and everywhere once there is another CA', async () => {
-  const { publisher, world } = aPublisher({ version: '7' });
+  const { publisher, context } = aPublisher({ version: '7' });
   await publisher.publish('shop');
   await publisher.publish('shop');
-  assert.equal(world.writes, 1);
-  world.version = '8';
+  assert.equal(context.writes, 1);
+  context.version = '8';
   await publisher.publish('shop');
-  assert.equal(world.writes, 2);
+  assert.equal(context.writes, 2);
   publisher.forget();
   await publisher.publish('shop');
-  assert.equal(world.writes, 3);
+  assert.equal(context.writes, 3);
 });
 
-function aPublisher(given: { because?: string | null; version?: string | null }) {
-  const world = { because: null as string | null, version: null as string | null, writes: 0, warned: [] as object[], ...given };
-  const publisher = openCaPublisher({
-    write: async () => (world.writes++, world.because),
-    versionOf: () => world.version,
-    log: { warn: (fields) => void world.warned.push(fields) },
+function aPublisher(given: { message?: string | null; version?: string | null }) {
+  const context = { message: null as string | null, version: null as string | null, writes: 0, warned: [] as object[], ...given };
+  const publisher = createCaPublisher({
+    write: async () => (context.writes++, context.message),
+    versionOf: () => context.version,
+    log: { warn: (fields) => void context.warned.push(fields) },
   });
-  return { publisher, world };
+  return { publisher, context };
 }

@@ -10,15 +10,15 @@ import {
 } from '../../../lib/pki/authority.ts';
 import type { Log } from '../../../lib/process/process.ts';
 
-/** The CA and the serving certificate: every replica has them, the leader changes the CA in time and puts it where members mount it. */
+/** The CA and the serving certificate: every replica has them, the leader changes the CA in time and puts it where pods mount it. */
 type Ca = Pick<Renewal, 'serving' | 'stop'> & {
-  /** The CAs that members trust now. */
+  /** The CAs that pods trust now. */
   readonly bundle: string;
   readonly lead: () => void;
   readonly follow: () => void;
-  /** As it was looked at in this reign. */
+  /** As it was looked at in this leadership. */
   readonly trusted: () => Promise<Trusted>;
-  /** Null, or why members of that namespace do not get it. Throws where nobody answers. */
+  /** Null, or why pods of that namespace do not get it. Throws where nobody answers. */
   readonly publish: (namespace: string) => Promise<string | null>;
 };
 
@@ -30,10 +30,10 @@ type CaOptions = Omit<RenewOptions, 'authority'> & {
   readonly caLifeMs?: number | undefined;
 };
 
-export async function openCa({ kube, namespace, caLifeMs, ...options }: CaOptions): Promise<Ca> {
+export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOptions): Promise<Ca> {
   const { clock } = options;
   let ledSince: number | null = null;
-  /** In this reign: another leader may have changed the CA since we looked last, and what members trust must not go back to what it was. */
+  /** In this leadership: another leader may have changed the CA since we looked last, and what pods trust must not go back to what it was. */
   let looked: Promise<void> | null = null;
   const renewal = await keepServing({
     ...options,
@@ -82,7 +82,7 @@ export async function openCa({ kube, namespace, caLifeMs, ...options }: CaOption
   };
 }
 
-/** Puts the CA where the members of a namespace mount it. */
+/** Puts the CA where the pods of a namespace mount it. */
 type CaPublisher = {
   /** Looks only where somebody, ourselves too, has changed it since; a refusal holds up nothing else. Throws where nobody answers. */
   readonly publish: (namespace: string) => Promise<void>;
@@ -98,23 +98,23 @@ type CaPublisherOptions = {
   readonly log: Pick<Log, 'warn'>;
 };
 
-export function openCaPublisher({ write, versionOf, log }: CaPublisherOptions): CaPublisher {
+export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions): CaPublisher {
   /** By namespace: the resourceVersion before we looked last and all was well. */
   const published = new Map<string, string | null>();
-  /** By namespace: why it was refused last. It is tried in each pass, and said once. */
+  /** By namespace: why it was refused last. It is tried in each reconcile, and said once. */
   const refused = new Map<string, string>();
 
   return {
     publish: async (namespace) => {
       const version = versionOf(namespace);
       if (version !== null && published.get(namespace) === version) return;
-      const because = await write(namespace);
-      if (because === null) {
+      const message = await write(namespace);
+      if (message === null) {
         published.set(namespace, version);
         refused.delete(namespace);
-      } else if (refused.get(namespace) !== because) {
-        refused.set(namespace, because);
-        log.warn({ namespace, because }, 'members do not get the CA');
+      } else if (refused.get(namespace) !== message) {
+        refused.set(namespace, message);
+        log.warn({ namespace, message }, 'pods do not get the CA');
       }
     },
     forget: () => published.clear(),

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../test/support/until.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { openChangedPods } from './changed-pods.ts';
+import { createChangedPods } from './changed-pods.ts';
 
 const WEB = { app: 'web' };
 const aPod = (name: string, labels: Pod['labels'] = WEB) => ({ name, namespace: 'shop', labels }) as Pod;
 
 test('a thousand pods with the same labels cost one search for policies, and later news cost another', async () => {
   const touched: string[] = [];
-  const changed = openChangedPods(({ name }) => touched.push(name));
+  const changed = createChangedPods(({ name }) => touched.push(name));
   for (let i = 0; i < 1_000; i++) changed(aPod(`web-${i}`));
   changed(aPod('api', { app: 'api' }));
   await until('both workloads are touched', () => touched.length >= 2);
@@ -20,7 +20,7 @@ test('a thousand pods with the same labels cost one search for policies, and lat
 
 test('news that comes while the pods are worked through is not lost', async () => {
   const touched: string[] = [];
-  const changed = openChangedPods(({ name }) => {
+  const changed = createChangedPods(({ name }) => {
     if (touched.push(name) === 1) changed(aPod('meanwhile'));
   });
   changed(aPod('first'));

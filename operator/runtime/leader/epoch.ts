@@ -1,5 +1,5 @@
 import type { Election } from '../../../lib/kube/lease.ts';
-import { openBucket } from '../../../lib/limits/rate-limits.ts';
+import { createBucket } from '../../../lib/limits/rate-limits.ts';
 import type { Cancel, Clock, Log } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 
@@ -8,9 +8,9 @@ export type Epoch = {
   readonly value: () => number;
   /** A sidecar or a status has seen this epoch, and listens to nobody below it: the Lease was deleted, or restored from a backup. */
   readonly raiseAbove: (seen: number) => Promise<void>;
-  /** Members may have seen a higher one: looks, and raises the Lease above it, at once or when it is due. */
+  /** Pods may have seen a higher one: looks, and raises the Lease above it, at once or when it is due. */
   readonly hear: () => void;
-  /** The reign is over: what was put off is not done in the next one, which has an epoch of its own. */
+  /** The leadership is over: what was put off is not done in the next one, which has an epoch of its own. */
   readonly stop: () => void;
 };
 
@@ -18,7 +18,7 @@ export type Epoch = {
 const HIGHEST = 1_000_000_000;
 
 /**
- * What a member claims is believed so often, and each time up to a hundred above ours: one that lies needs decades to push the Lease to its end,
+ * What a pod claims is believed so often, and each time up to a hundred above ours: one that lies needs decades to push the Lease to its end,
  * and costs a write a minute. What a status says is our own word, and is followed at once.
  */
 const HEARD = { perSecond: 1 / 60, burst: 10 };
@@ -32,8 +32,8 @@ type EpochOptions = {
   readonly clock: Pick<Clock, 'now' | 'after'>;
 };
 
-export function openEpoch({ transitions, election, link, log, clock }: EpochOptions): Epoch {
-  const mayHear = openBucket(HEARD, clock);
+export function createEpoch({ transitions, election, link, log, clock }: EpochOptions): Epoch {
+  const mayHear = createBucket(HEARD, clock);
   let epoch = transitions;
   let raising: Promise<void> | null = null;
   let again: Cancel | null = null;
@@ -61,7 +61,7 @@ export function openEpoch({ transitions, election, link, log, clock }: EpochOpti
     if (isOver || seen === null || raising !== null || again !== null) return;
     if (mayHear()) {
       // Who was too far above ours to be believed may be near by now.
-      raiseAbove(seen[0]).then(hear, (error: unknown) => log.warn({ because: String(error) }, 'the Lease could not be raised yet'));
+      raiseAbove(seen[0]).then(hear, (error: unknown) => log.warn({ message: String(error) }, 'the Lease could not be raised yet'));
       return;
     }
     again = clock.after(AGAIN_MS, () => {

@@ -4,34 +4,34 @@ import type { Kube } from '../../../lib/kube/client.ts';
 import { pathOf } from '../../../lib/kube/paths.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import type { Pod as LinkPod } from '../../link/authenticate.ts';
-import type { Places } from '../../webhook/slots/slots.ts';
+import type { Slots } from '../../webhook/slots/slots.ts';
 import type { Listener } from '../watches/watch-objects.ts';
 import type { Watches } from '../watches/watches.ts';
-import { openCaPublisher } from './ca.ts';
-import { openReign, type Reign, type ReignOptions } from './leadership.ts';
+import { createCaPublisher } from './ca.ts';
+import { createLeadership, type Reign, type LeadershipOptions } from './leadership.ts';
 
-type LeadOptions = Pick<ReignOptions, 'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'traces' | 'log'> & {
+type LeadOptions = Pick<LeadershipOptions, 'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'traces' | 'log'> & {
   /** The own pod, which is labelled while it leads; null: none is. */
   readonly podName: string | null;
   /** Null, or why it was refused. */
   readonly publishCa: (namespace: string) => Promise<string | null>;
 };
 
-type Begin = Pick<ReignOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;
+type Begin = Pick<LeadershipOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;
 
-/** Passes on what happens to the present reign. While another replica leads there is none: the next reign looks all up in the watches. */
+/** Passes on what happens to the present leadership. While another replica leads there is none: the next leadership looks all up in the watches. */
 type Lead = {
   readonly listener: Listener;
   readonly linkChanged: (address: string) => void;
   readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
-  /** Members should trust other CAs from now on. */
+  /** Pods should trust other CAs from now on. */
   readonly caChanged: () => void;
   readonly begin: (options: Begin) => void;
   readonly end: () => Promise<void>;
   /** To be called when the Lease was released: other replicas follow our pods, and look at the Lease as the label goes. */
   readonly resign: () => Promise<void>;
   /** What new pods start with; null while another replica leads. */
-  readonly places: () => Places | null;
+  readonly slots: () => Slots | null;
 };
 
 /** The API server refused the label, or did not answer. No event tells when it would take it. */
@@ -39,12 +39,12 @@ const LABEL_AGAIN_MS = 2_000;
 /** The copy of all pods has the label a moment after it was set. */
 const LOOK_MS = 20;
 
-export function openLead({ podName, publishCa, ...options }: LeadOptions): Lead {
+export function createLead({ podName, publishCa, ...options }: LeadOptions): Lead {
   const { kube, namespace: own, metrics, log } = options;
   let reign: Reign | null = null;
   let watches: Watches | null = null;
   let hasLed = false;
-  const ca = openCaPublisher({
+  const ca = createCaPublisher({
     write: publishCa,
     versionOf: (namespace) => watches?.versionOf('ConfigMap', namespace, CA_CONFIG_MAP) ?? null,
     log,
@@ -77,7 +77,7 @@ export function openLead({ podName, publishCa, ...options }: LeadOptions): Lead 
       metrics.leads(true);
       hasLed = true;
       ({ watches } = begun);
-      reign = openReign({ ...options, ...begun, publishCa: ca.publish });
+      reign = createLeadership({ ...options, ...begun, publishCa: ca.publish });
       if (podName !== null) void keepLabelling(reign, podName);
     },
     end: async () => {
@@ -91,13 +91,13 @@ export function openLead({ podName, publishCa, ...options }: LeadOptions): Lead 
     resign: async () => {
       if (podName === null || !hasLed) return;
       await labelPod(kube, own, podName, null).catch((error: unknown) =>
-        log.debug({ because: String(error) }, 'the leader label was not taken off'),
+        log.debug({ message: String(error) }, 'the leader label was not taken off'),
       );
     },
-    places: () => reign?.places ?? null,
+    slots: () => reign?.slots ?? null,
   };
 
-  /** Until the label is set, or the reign is over. */
+  /** Until the label is set, or the leadership is over. */
   async function keepLabelling(during: Reign, name: string): Promise<void> {
     while (reign === during) {
       try {
@@ -106,7 +106,7 @@ export function openLead({ podName, publishCa, ...options }: LeadOptions): Lead 
         if (isNew && options.rights.namespaces === null) await untilLabelled(during, name);
         return;
       } catch (error) {
-        log.warn({ because: String(error) }, 'the leader label could not be set: sidecars may not find this pod yet');
+        log.warn({ message: String(error) }, 'the leader label could not be set: sidecars may not find this pod yet');
         await sleep(LABEL_AGAIN_MS);
       }
     }

@@ -1,29 +1,29 @@
 import type { Ack } from '../../../lib/protocol/protocol.ts';
-import { openAsk } from '../../../lib/http/ask.ts';
-import { openGates } from '../../gates/measuring.ts';
+import { createAsk } from '../../../lib/http/ask.ts';
+import { createGates } from '../../gates/measuring.ts';
 import { sidecarOf } from '../../../lib/inject/claim.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import type { Election } from '../../../lib/kube/lease.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { openQueue, type Queue } from '../../../lib/kube/queue.ts';
+import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
 import type { Pod as LinkPod } from '../../link/authenticate.ts';
 import { type Log, machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
-import { openMessenger } from '../../report/messages/messenger.ts';
+import { createMessenger } from '../../report/messages/messenger.ts';
 import { type Messages, readAddress } from '../../report/messages/receivers.ts';
 import type { Metrics } from '../../report/metrics/registry.ts';
 import { sidecarsIn } from '../../observe/selected-pods.ts';
-import type { World } from '../context.ts';
-import { openChecks } from '../../../lib/preflight/preflight.ts';
-import { openCollector } from '../../report/history/collect.ts';
-import { openDiscovery } from '../../observe/discover.ts';
-import { openPlaces, type Places } from '../../webhook/slots/slots.ts';
-import { openHeld } from '../../act/hold-pods.ts';
-import { openReleased } from '../../act/restart.ts';
-import { openRefusals } from '../../../lib/kube/refusals.ts';
-import { openScales } from '../../../lib/kube/scales.ts';
+import type { Context } from '../context.ts';
+import { createChecks } from '../../../lib/preflight/preflight.ts';
+import { createCollector } from '../../report/history/collect.ts';
+import { createDiscovery } from '../../observe/discover.ts';
+import { createSlots, type Slots } from '../../webhook/slots/slots.ts';
+import { createHeld } from '../../act/hold-pods.ts';
+import { createDetached } from '../../act/restart.ts';
+import { createRefusals } from '../../../lib/kube/refusals.ts';
+import { createScales } from '../../../lib/kube/scales.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
 import type { Revisions } from '../../../lib/sources/revisions.ts';
 import type { Stables } from '../../../lib/sources/stable.ts';
@@ -31,23 +31,23 @@ import { reloadSpans } from '../../report/traces/pod-spans.ts';
 import { policyWithUid } from '../../../lib/policy/read-policy.ts';
 import type { Rights } from '../../observe/rights.ts';
 import type { Watches } from '../watches/watches.ts';
-import { openEpoch } from './epoch.ts';
-import { openLoop, openTurns } from './loop.ts';
-import { openChangedPods } from './changed-pods.ts';
-import { openRecall } from '../leader-cache.ts';
-import { openWebhookPods } from './webhook-pods.ts';
+import { createEpoch } from './epoch.ts';
+import { createLoop, createTurns } from './loop.ts';
+import { createChangedPods } from './changed-pods.ts';
+import { createLeaderCache } from '../leader-cache.ts';
+import { createWebhookPods } from './webhook-pods.ts';
 
-export type ReignOptions = {
+export type LeadershipOptions = {
   readonly kube: Kube;
   /** The operator's own. */
   readonly namespace: string;
   readonly rights: Rights;
   readonly metrics: Metrics;
   readonly log: Log;
-  readonly publishCa: World['publishCa'];
+  readonly publishCa: Context['publishCa'];
   readonly messages: Messages;
-  readonly traces: World['traces'];
-  /** How often the Lease had changed hands when this reign began. */
+  readonly traces: Context['traces'];
+  /** How often the Lease had changed hands when this leadership began. */
   readonly transitions: number;
   readonly watches: Watches;
   readonly link: Link;
@@ -58,7 +58,7 @@ export type ReignOptions = {
 
 /** All that one replica does between taking the Lease and losing it. The next leader knows nothing of it but what the cluster says. */
 export type Reign = {
-  readonly places: Places;
+  readonly slots: Slots;
   /** Passes over the policy soon. */
   readonly touch: (key: string) => void;
   /** Passes over all policies of a namespace; null: of all namespaces. */
@@ -77,18 +77,18 @@ export type Reign = {
   readonly end: () => Promise<void>;
 };
 
-/** A pass over a policy that is at rest takes about a millisecond. */
+/** A reconcile over a policy that is at rest takes about a millisecond. */
 const REST_MS_A_POLICY = 5;
 
-export function openReign(options: ReignOptions): Reign {
+export function createLeadership(options: LeadershipOptions): Reign {
   const { kube, metrics, log, watches, link, sources, election } = options;
   const touch = (key: string) => loop.touch(key);
   let hasCaughtUp = false;
-  const recall = openRecall();
-  const epoch = openEpoch({ transitions: options.transitions, election, link, log, clock: machineClock });
-  const gates = openGates({ kube, podOf: watches.podOf, askMember: link.ask, onNews: touch, clock: machineClock, log });
-  const checks = openChecks({ kube, onNews: touch, log });
-  const places = openPlaces({
+  const cache = createLeaderCache();
+  const epoch = createEpoch({ transitions: options.transitions, election, link, log, clock: machineClock });
+  const gates = createGates({ kube, podOf: watches.podOf, askPod: link.ask, onNews: touch, clock: machineClock, log });
+  const checks = createChecks({ kube, onNews: touch, log });
+  const slots = createSlots({
     now: Date.now,
     look: (uid) => {
       const policy = policyWithUid(watches.policies.list(), uid);
@@ -96,8 +96,8 @@ export function openReign(options: ReignOptions): Reign {
       return policy !== undefined;
     },
   });
-  const webhookPods = openWebhookPods({ kube, namespace: options.namespace, onTurn: () => touchAll(null), log });
-  const world: World = {
+  const webhookPods = createWebhookPods({ kube, namespace: options.namespace, onTurn: () => touchAll(null), log });
+  const context: Context = {
     webhookPods,
     kube,
     namespace: options.namespace,
@@ -113,23 +113,23 @@ export function openReign(options: ReignOptions): Reign {
     workloadOf: watches.workloadOf,
     templatesOf: watches.templatesOf,
     isLabelled: watches.isLabelled,
-    scales: openScales(kube),
-    refusals: openRefusals(kube),
-    discovery: openDiscovery(kube, watches.versionOf, watches.sees, openTurns),
-    places,
+    scales: createScales(kube),
+    refusals: createRefusals(kube),
+    discovery: createDiscovery(kube, watches.versionOf, watches.sees, createTurns),
+    slots,
     gates,
     checks,
     link,
     sources,
     revisions: options.revisions,
-    recall,
+    cache,
     receivers: options.messages.receivers.map(({ name }) => name),
     publishCa: options.publishCa,
     metrics,
     traces: options.traces,
     log,
     now: Date.now,
-    turns: openTurns,
+    turns: createTurns,
     lead: {
       transitions: epoch.value,
       since: Date.now(),
@@ -138,24 +138,24 @@ export function openReign(options: ReignOptions): Reign {
       raiseAbove: epoch.raiseAbove,
     },
   };
-  // The sidecars hear of this epoch before the first pass tells them anything.
+  // The sidecars hear of this epoch before the first reconcile tells them anything.
   link.lead(options.transitions);
-  const loop = openLoop(world, forgetPolicy);
-  const podChanged = openChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
+  const loop = createLoop(context, forgetPolicy);
+  const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
   const claims = openClaims();
-  const collector = openCollector(world);
-  const released = openReleased(world);
-  const held = openHeld(world);
-  const messenger = openMessenger({
-    ...world,
+  const collector = createCollector(context);
+  const released = createDetached(context);
+  const held = createHeld(context);
+  const messenger = createMessenger({
+    ...context,
     messages: options.messages,
-    ask: openAsk(machineClock),
+    ask: createAsk(machineClock),
     addressOf: readAddress,
     onAnswer: metrics.told,
   });
 
   return {
-    places,
+    slots,
     touch: (key) => {
       touch(key);
       messenger.touch();
@@ -205,7 +205,7 @@ export function openReign(options: ReignOptions): Reign {
   };
 
   function forgetPolicy(key: string, uid: string): void {
-    for (const memory of [recall, places, gates, checks]) memory.forget(uid);
+    for (const memory of [cache, slots, gates, checks]) memory.forget(uid);
     forgetSources(key);
     collector.touch();
   }
@@ -218,8 +218,8 @@ export function openReign(options: ReignOptions): Reign {
   function trace(key: string, pod: Pod, ack: Ack, askedAt: number | undefined): void {
     const entry = watches.policies.get(key);
     if (options.traces === null || entry?.kind !== 'policy') return;
-    const { metadata, status } = recall.newest(entry.policy);
-    const of = { uid: metadata.uid, waves: status?.waves ?? [], members: status?.members?.total ?? 1 };
+    const { metadata, status } = cache.newest(entry.policy);
+    const of = { uid: metadata.uid, waves: status?.waves ?? [], pods: status?.pods?.total ?? 1 };
     options.traces.add(reloadSpans({ ...of, askedAt, pod, now: Date.now() }, ack));
   }
 
@@ -229,7 +229,7 @@ export function openReign(options: ReignOptions): Reign {
 
   /** Edits that come one after another are looked at once: each look goes over every pod and every policy of the namespace. */
   function openClaims(): Queue {
-    return openQueue({
+    return createQueue({
       workers: 1,
       work: async (namespace) => {
         await forgetUnclaimed(namespace);
@@ -241,9 +241,9 @@ export function openReign(options: ReignOptions): Reign {
     });
   }
 
-  /** Members that no policy claims any more stay as they are: what was assigned to them must not reach them later. */
+  /** Pods that no policy claims any more stay as they are: what was assigned to them must not reach them later. */
   async function forgetUnclaimed(namespace: string): Promise<void> {
-    const turn = openTurns();
+    const turn = createTurns();
     for (const pod of watches.pods.list(namespace)) {
       const claimed = new Set(watches.policiesOf(pod).map((key) => sidecarIn(pod, key)));
       for (const { container, address } of sidecarsIn(pod)) if (!claimed.has(container)) link.forget(address);

@@ -91,7 +91,7 @@ test('who leads no more writes nothing', async () => {
 const OURS = Buffer.from('ours').toString('base64');
 const service = { namespace: 'fleet-reload-system', name: 'fleet-reload-webhook' };
 
-const cases: [webhooks: WebhookConfiguration['webhooks'], written: readonly string[], because: string][] = [
+const cases: [webhooks: WebhookConfiguration['webhooks'], written: readonly string[], message: string][] = [
   [[{ clientConfig: { service } }], ['/webhooks/0/clientConfig/caBundle'], 'as it is installed, it trusts nobody'],
   [[{ clientConfig: { service, caBundle: 'b3RoZXI=' } }], ['/webhooks/0/clientConfig/caBundle'], 'somebody wrote over it'],
   [[{ clientConfig: { service, caBundle: OURS } }], [], 'all is well'],
@@ -103,8 +103,8 @@ const cases: [webhooks: WebhookConfiguration['webhooks'], written: readonly stri
   [[], [], 'there is nothing to write'],
 ];
 
-for (const [webhooks, written, because] of cases) {
-  test(`${JSON.stringify(webhooks)}: ${because}`, () => {
+for (const [webhooks, written, message] of cases) {
+  test(`${JSON.stringify(webhooks)}: ${message}`, () => {
     const [test, ...steps] = bundlePatch(aConfiguration(webhooks), 'ours');
     assert.deepEqual(
       steps,

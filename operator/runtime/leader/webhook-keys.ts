@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { CA, type Secret, SECRETS, servingIn, type Texts, textsIn, TOKEN } from '../../webhook/keys.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { pathIn, pathOf } from '../../../lib/kube/paths.ts';
-import { openQueue } from '../../../lib/kube/queue.ts';
+import { createQueue } from '../../../lib/kube/queue.ts';
 import type { Trusted } from '../../../lib/pki/authority.ts';
 import { EARLY_MS, issue } from '../../../lib/pki/certificates.ts';
 import { LABELS } from '../../../lib/pki/ca-secret.ts';
@@ -26,7 +26,7 @@ export type WebhookKeysOptions = {
   readonly isLeading: () => boolean;
   readonly clock: Clock;
   readonly log: Pick<Log, 'info' | 'warn'>;
-  /** Ends with our reign. */
+  /** Ends with our leadership. */
   readonly signal: AbortSignal;
 };
 
@@ -44,7 +44,7 @@ const LOOK_MS = 60_000;
  */
 export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
   const { kube, namespace, name, dnsNames, trusted, token, lifeMs, isLeading, clock, log, signal } = options;
-  const queue = openQueue({
+  const queue = createQueue({
     workers: 1,
     work: async () => {
       const { authority, bundle } = await trusted();
@@ -61,7 +61,7 @@ export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
       else await kube.replace(pathOf(SECRETS, { namespace, name }), secret);
       log.info({ secret: name }, 'the webhook has a new certificate');
     },
-    onError: (_name, error) => log.warn({ secret: name, because: String(error) }, 'the webhook could not be given a certificate yet'),
+    onError: (_name, error) => log.warn({ secret: name, message: String(error) }, 'the webhook could not be given a certificate yet'),
   });
   const look = () => queue.add(name);
   const stop = clock.every(LOOK_MS, look);
@@ -113,7 +113,7 @@ export type CaBundleOptions = {
   /** By the clock: a process that was frozen writes nothing old. */
   readonly isLeading: () => boolean;
   readonly log: Log;
-  /** Ends with our reign. */
+  /** Ends with our leadership. */
   readonly signal: AbortSignal;
 };
 
@@ -126,7 +126,7 @@ const CONFIGURATIONS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 
 
 /** The API server trusts whom the configuration names: the leader keeps our CA there, whoever else writes to it. */
 export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: CaBundleOptions): CaBundle {
-  const queue = openQueue({
+  const queue = createQueue({
     workers: 1,
     work: async () => {
       const { bundle } = await trusted();
@@ -135,7 +135,7 @@ export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: Ca
       await kube.patch(pathOf(CONFIGURATIONS, { name }), patch, 'json');
       log.info({ configuration: name }, 'the API server is told our CA');
     },
-    onError: (_name, error) => log.warn({ configuration: name, because: String(error) }, 'the API server could not be told our CA yet'),
+    onError: (_name, error) => log.warn({ configuration: name, message: String(error) }, 'the API server could not be told our CA yet'),
   });
   const look = () => queue.add(name);
   const configurations = reflect<WebhookConfiguration, WebhookConfiguration>({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../../lib/kube/client.ts';
-import { openWebhookPods } from './webhook-pods.ts';
+import { createWebhookPods } from './webhook-pods.ts';
 
 test('the webhook is away when no pod of it is Ready at two looks in a row', async () => {
   const waiting: (() => void)[] = [];
@@ -14,7 +14,7 @@ test('the webhook is away when no pod of it is Ready at two looks in a row', asy
   };
   let turns = 0;
   let now = 0;
-  const pods = openWebhookPods({
+  const pods = createWebhookPods({
     kube,
     namespace: 'fleet-reload-system',
     onTurn: () => (turns += 1),

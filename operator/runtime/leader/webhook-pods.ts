@@ -1,6 +1,6 @@
 import type { Kube } from '../../../lib/kube/client.ts';
 import { pathOf } from '../../../lib/kube/paths.ts';
-import { openQueue, type Time } from '../../../lib/kube/queue.ts';
+import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import type { Log } from '../../../lib/process/process.ts';
 
 type Pod = { readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] } };
@@ -24,10 +24,10 @@ const EVERY_MS = 10_000;
 const LABELS = { labelSelector: 'app.kubernetes.io/name=fleet-reload-webhook' };
 
 /** Looks after the webhook's own pods. They count as away at the second look: an upgrade may leave none for a moment. */
-export function openWebhookPods({ kube, namespace, onTurn, log, time }: Options): WebhookPods {
+export function createWebhookPods({ kube, namespace, onTurn, log, time }: Options): WebhookPods {
   let looksWithout = 0;
   const areAway = () => looksWithout >= 2;
-  const queue = openQueue({
+  const queue = createQueue({
     workers: 1,
     ...(time !== undefined && { time }),
     work: async (key) => {
@@ -39,7 +39,7 @@ export function openWebhookPods({ kube, namespace, onTurn, log, time }: Options)
       log.info({ namespace }, areAway() ? 'no pod of the webhook is Ready: new pods read the live objects' : 'the webhook is back');
       onTurn();
     },
-    onError: (_, error) => log.warn({ namespace, because: String(error) }, 'whether the webhook is there is not known: looking again'),
+    onError: (_, error) => log.warn({ namespace, message: String(error) }, 'whether the webhook is there is not known: looking again'),
   });
   queue.add('webhook');
   return { areAway, stop: queue.stop };

@@ -22,10 +22,10 @@ export type ConcernedPolicies = {
 };
 
 /** Above this number of pairs of a policy and a pod, all policies of the namespace are looked at: that costs less than to compare them. */
-const MOST_PAIRS = 10_000;
+const MAX_PAIRS = 10_000;
 
 /** `policies` is called for each question, since the copy of the policies is opened last. */
-export function openConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 'list'>): ConcernedPolicies {
+export function createConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 'list'>): ConcernedPolicies {
   const matching = (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean): Keys => {
     const keys: string[] = [];
     for (const entry of policies().list(namespace))
@@ -40,12 +40,12 @@ export function openConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 'l
     selectingAny: (namespace, pods) => {
       // Pods with the same labels are selected by the same policies.
       const distinct = [...new Map(pods.map((pod) => [pod.labels, pod])).values()];
-      if (distinct.length * policies().list(namespace).length > MOST_PAIRS) return matching(namespace, () => true);
+      if (distinct.length * policies().list(namespace).length > MAX_PAIRS) return matching(namespace, () => true);
       return new Set(distinct.flatMap(selecting));
     },
     reading: (kind, key) => {
       const [namespace, object = ''] = key.split('/');
-      // The CA is of the whole namespace: one pass over any policy puts it right.
+      // The CA is of the whole namespace: one reconcile over any policy puts it right.
       if (kind === 'ConfigMap' && object === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);
       const isRead = (source: string | undefined) => source !== undefined && (source === object || isStableOf(source, object));
       // Each edit in a namespace asks this of all its policies, so nothing is allocated for sources that the spec names.

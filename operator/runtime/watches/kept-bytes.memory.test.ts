@@ -25,7 +25,7 @@ const TEXTS: readonly (readonly [string, (object: number) => Text])[] = [
   ['texts of 250 wide characters', (object) => (n) => `${object}-${n}`.padEnd(250, WIDE)],
 ];
 
-const KINDS: readonly (readonly [kind: string, mostKb: number, keep: (text: Text) => object])[] = [
+const KINDS: readonly (readonly [kind: string, maxKb: number, keep: (text: Text) => object])[] = [
   ['pending pod', 90, (text) => stripPod(parsed(aPod(text)))],
   [
     'pod whose containers have restarted a hundred times',
@@ -35,15 +35,15 @@ const KINDS: readonly (readonly [kind: string, mostKb: number, keep: (text: Text
   ['Deployment', 10, (text) => stripWorkload('Deployment', parsed(aWorkload(text)))],
   ['ReplicaSet', 30, (text) => stripTemplate(parsed(aWorkload(text)))],
   ['PodDisruptionBudget', 60, (text) => stripBudget(parsed(aBudget(text)))],
-  ['Reload', 100, (text) => stripReload(parsed(aWish(text)))],
+  ['Reload', 100, (text) => stripReload(parsed(aRequest(text)))],
 ];
 
-for (const [kind, mostKb, keep] of KINDS)
-  test(`a ${kind} takes at most ${mostKb} KB of memory, whatever a tenant writes into it`, (t) => {
+for (const [kind, maxKb, keep] of KINDS)
+  test(`a ${kind} takes at most ${maxKb} KB of memory, whatever a tenant writes into it`, (t) => {
     for (const [what, textOf] of TEXTS) {
       const kb = kbOfEach((object) => keep(textOf(object)));
       t.diagnostic(`${what}: ${kb} KB`);
-      assert.ok(kb <= mostKb, `with ${what} it takes ${kb} KB`);
+      assert.ok(kb <= maxKb, `with ${what} it takes ${kb} KB`);
     }
   });
 
@@ -126,7 +126,7 @@ function aBudget(text: Text): object {
   return { metadata: metadataOf(text), spec: { selector: { matchLabels: labelsOf(text, 100) } } };
 }
 
-function aWish(text: Text): object {
+function aRequest(text: Text): object {
   const sourcesFrom = (first: number) => many(64, (n) => ({ kind: 'Secret', name: text(first + n) }));
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',

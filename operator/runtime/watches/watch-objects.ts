@@ -101,7 +101,7 @@ export function watchPods(
       if (kind === 'removed') byUid.delete(object.uid);
       else byUid.set(object.uid, object);
       if (kind === 'removed' || object.terminating || object.phase === 'ended') listener.podGone(object);
-      if (kind !== 'removed' && (object.isReleased || object.isHeld)) listener.podLeftAlone(change.key);
+      if (kind !== 'removed' && (object.isDetached || object.isHeld)) listener.podLeftAlone(change.key);
       // New labels may take a pod out of one policy and into another.
       const after = concerned.selecting(object);
       const before =
@@ -249,7 +249,7 @@ export function watchPolicies({ reflectors, listener, rights, once, log }: Watch
       const { namespace, name, uid } = raw.metadata;
       if (entry.kind === 'unreadable') {
         // The API server checks each policy: the definitions of another version let this one in.
-        log.error({ namespace, policy: name, because: entry.because }, 'policy is not understood by this version, and left alone');
+        log.error({ namespace, policy: name, message: entry.message }, 'policy is not understood by this version, and left alone');
         return { ...entry, uid };
       }
       const policy = once(entry.policy, 'apiVersion');

@@ -1,6 +1,6 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { Source } from '../../../crds/source.ts';
-import { openOnce } from '../../../lib/kube/cache.ts';
+import { createOnce } from '../../../lib/kube/cache.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import type { DisruptionBudget } from '../../../lib/kube/disruption-budgets.ts';
 import { POLICIES } from '../../../lib/kube/paths.ts';
@@ -11,9 +11,9 @@ import type { Template, Workload } from '../../../lib/kube/workloads.ts';
 import { partsOf } from '../../link/authenticate.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
-import { openConcernedPolicies } from './concerned-policies.ts';
+import { createConcernedPolicies } from './concerned-policies.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
-import { openReflectors } from '../../../lib/kube/reflectors.ts';
+import { createReflectors } from '../../../lib/kube/reflectors.ts';
 import type { Rights, Sees } from '../../observe/rights.ts';
 import {
   type Labels,
@@ -76,11 +76,11 @@ type WatchOptions = {
   readonly isTraced?: boolean;
 };
 
-/** Copies of all that a pass looks at. ConfigMaps and Secrets are copied without their content, which is read by name. */
-export function openWatches({ kube, rights, namespace: own, listener, log, signal, isTraced = false }: WatchOptions): Watches {
-  const reflectors = openReflectors({ kube, log, signal });
-  const concerned = openConcernedPolicies(() => policies);
-  const watching: Watching = { reflectors, concerned, listener, rights, once: openOnce(), log };
+/** Copies of all that a reconcile looks at. ConfigMaps and Secrets are copied without their content, which is read by name. */
+export function createWatches({ kube, rights, namespace: own, listener, log, signal, isTraced = false }: WatchOptions): Watches {
+  const reflectors = createReflectors({ kube, log, signal });
+  const concerned = createConcernedPolicies(() => policies);
+  const watching: Watching = { reflectors, concerned, listener, rights, once: createOnce(), log };
   const podsByUid = new Map<string, Pod>();
 
   const reloads = watchReloads(watching);

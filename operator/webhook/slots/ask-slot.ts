@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, request } from 'undici';
 import type { z } from 'zod';
-import { HOLD_PATH, HoldAnswer, type HoldQuestion, PLACE_PATH, PlaceAnswer, type PlaceQuestion } from './slot-question.ts';
+import { HOLD_PATH, HoldAnswer, type HoldQuestion, SLOT_PATH, SlotAnswer, type SlotQuestion } from './slot-question.ts';
 
 export type LeaderOptions = {
-  /** The leader's port for places: `https://fleet-reload.fleet-reload-system.svc:9443`. */
+  /** The leader's port for slots: `https://fleet-reload.fleet-reload-system.svc:9443`. */
   readonly origin: string;
   /** The name in its certificate. */
   readonly servername: string;
@@ -13,18 +13,18 @@ export type LeaderOptions = {
   readonly timeoutMs: number;
 };
 
-/** The leader's answer; `away` where none comes in time. `isForRollout`: the pod may have a place in a wave, and waits while the leader changes. */
-export type AskPlace = (question: PlaceQuestion, isForRollout?: boolean) => Promise<PlaceAnswer | 'away'>;
+/** The leader's answer; `away` where none comes in time. `isForRollout`: the pod may have a slot in a wave, and waits while the leader changes. */
+export type AskSlot = (question: SlotQuestion, isForRollout?: boolean) => Promise<SlotAnswer | 'away'>;
 export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
 
-/** As many pods as wait for a place at the same time: a new template waits for the leader's next pass. */
+/** As many pods as wait for a slot at the same time: a new template waits for the leader's next reconcile. */
 const CONNECTIONS = 64;
 
 /**
- * The first pod of a new template waits for the leader's next pass: else a release may reach all pods, or begin with old config. In the middle of a rollout a pod waits
+ * The first pod of a new template waits for the leader's next reconcile: else a release may reach all pods, or begin with old config. In the middle of a rollout a pod waits
  * for another leader, too: a pod that starts on stable is replaced once more. The API server waits longer still.
  */
-const PATIENT_TIMES = 3.5;
+const TIMEOUT_FACTOR = 3.5;
 /** Without this answer, a release may reach all pods. */
 const HOLD_TIMES = 2.5;
 /** Between two tries while no replica leads. */
@@ -43,9 +43,9 @@ type Asking<T> = {
 
 type Line = { readonly ca: string; readonly agent: Agent };
 
-/** Asks the leader, who alone gives places, and knows which new pods wait. */
-export function openLeaderAsking({ origin, servername, access, timeoutMs }: LeaderOptions): {
-  readonly askPlace: AskPlace;
+/** Asks the leader, who alone gives slots, and knows which new pods wait. */
+export function createLeaderAsking({ origin, servername, access, timeoutMs }: LeaderOptions): {
+  readonly askSlot: AskSlot;
   readonly askHold: AskHold;
 } {
   let line: Line | null = null;
@@ -53,20 +53,20 @@ export function openLeaderAsking({ origin, servername, access, timeoutMs }: Lead
   /** Until then, a review whose first question took all its time may ask the second one. */
   let hurriedUntil = 0;
   return {
-    askPlace: (question, isForRollout = false) => {
+    askSlot: (question, isForRollout = false) => {
       const isPatient = isForRollout && (awaySince === null || performance.now() < awaySince + CHANGE_MS);
       return askLeader({
-        path: PLACE_PATH,
+        path: SLOT_PATH,
         question,
-        answers: PlaceAnswer,
-        withinMs: timeoutMs * (isPatient || awaySince === null ? PATIENT_TIMES : 1),
+        answers: SlotAnswer,
+        withinMs: timeoutMs * (isPatient || awaySince === null ? TIMEOUT_FACTOR : 1),
         isPatient,
       });
     },
     askHold: (question) => askLeader({ path: HOLD_PATH, question, answers: HoldAnswer, withinMs: holdMs(), isPatient: false }),
   };
 
-  /** One review may ask for a place and then this, and the API server waits for 5 s in all. */
+  /** One review may ask for a slot and then this, and the API server waits for 5 s in all. */
   function holdMs(): number {
     return timeoutMs * (performance.now() < hurriedUntil ? 1 : HOLD_TIMES);
   }

@@ -3,34 +3,34 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, test } from 'node:test';
 import { until } from '../../../test/support/until.ts';
-import { openLeaderAsking } from './ask-slot.ts';
-import type { PlaceQuestion } from './slot-question.ts';
+import { createLeaderAsking } from './ask-slot.ts';
+import type { SlotQuestion } from './slot-question.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
 import { type Clock, machineClock } from '../../../lib/process/process.ts';
-import { openPlaces, type Places } from './slots.ts';
-import { servePlaces } from './serve-slots.ts';
+import { createSlots, type Slots } from './slots.ts';
+import { serveSlots } from './serve-slots.ts';
 
 const NAME = 'fleet-reload.system.svc';
 const authority = await makeAuthority(Date.now());
 const serving = await issue(authority, [NAME], Date.now());
-const QUESTION: PlaceQuestion = { policy: 'web', place: null, template: null, refersTo: [], isTrial: false };
+const QUESTION: SlotQuestion = { policy: 'web', slot: null, template: null, refersTo: [], isTrial: false };
 
 /** `revision`: what it says of new pods; null where it does not lead. */
 async function aReplica(revision: string | null, clock: Clock = machineClock) {
-  const state: { places: Places | null } = { places: null };
+  const state: { slots: Slots | null } = { slots: null };
   if (revision !== null) {
-    state.places = openPlaces({ now: () => 0 });
+    state.slots = createSlots({ now: () => 0 });
     const stable = { revision, sources: [] };
-    state.places.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
+    state.slots.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
   }
-  const served = await servePlaces({ port: 0, serving, token: 'ours', places: () => state.places, namespaceOf: (uid) => uid, clock });
+  const served = await serveSlots({ port: 0, serving, token: 'ours', slots: () => state.slots, namespaceOf: (uid) => uid, clock });
   after(() => served.close());
   return { port: served.port, state };
 }
 
 function asking(port: number, access: { ca: string; token: string } | null = { ca: authority.cert, token: 'ours' }) {
-  const { askPlace: ask } = openLeaderAsking({
+  const { askSlot: ask } = createLeaderAsking({
     origin: `https://localhost:${port}`,
     servername: NAME,
     access: () => access,
@@ -53,13 +53,13 @@ test('the webhook is told what a new pod starts with, and nobody else is', async
 
 test('the webhook is told whether a new pod waits for the first one of its release', async () => {
   const { port, state } = await aReplica('r1');
-  state.places?.hold(QUESTION.policy, { known: new Set(['web-a', 'web-b']), held: new Set(['web-b']) });
+  state.slots?.hold(QUESTION.policy, { known: new Set(['web-a', 'web-b']), held: new Set(['web-b']) });
   const access = () => ({ ca: authority.cert, token: 'ours' });
-  const { askHold } = openLeaderAsking({ origin: `https://localhost:${port}`, servername: NAME, access, timeoutMs: 5_000 });
+  const { askHold } = createLeaderAsking({ origin: `https://localhost:${port}`, servername: NAME, access, timeoutMs: 5_000 });
   const waits = (template: string | null) => askHold({ policy: QUESTION.policy, template });
   assert.deepEqual([await waits('web-a'), await waits('web-b'), await waits(null)], [false, true, false]);
   assert.equal(await waits('x'.repeat(254)), 'away');
-  state.places = null;
+  state.slots = null;
   assert.equal(await waits('web-b'), 'away');
 });
 
@@ -85,18 +85,18 @@ test('after a change of the leader the next question goes to the new one, though
   const ask = asking((service.address() as AddressInfo).port);
   assert.deepEqual([await ask(), await ask()], ['r1', 'r1']);
   leader = next;
-  old.state.places = null;
+  old.state.slots = null;
   assert.deepEqual([await ask(), await ask()], ['r2', 'r2']);
 });
 
 test('while the leader changes, a new pod waits for a place in a rollout, and for nothing else', async () => {
   const { port, state } = await aReplica('r1');
-  const { places } = state;
-  state.places = null;
+  const { slots } = state;
+  state.slots = null;
   const ask = asking(port);
   const waiting = ask(QUESTION, true);
   assert.equal(await ask(), 'away');
-  state.places = places;
+  state.slots = slots;
   assert.equal(await waiting, 'r1');
 });
 
@@ -114,10 +114,8 @@ test('of one namespace only 32 questions wait for a pass: the others leave the c
   const { port, state } = await aReplica('r1', turnedClock());
   const pass = Promise.withResolvers<null>();
   const asked: string[] = [];
-  const take: Places['take'] = (policy, { isHurried } = {}) => (
-    asked.push(`${policy} ${isHurried ? 'is hurried' : 'waits'}`), pass.promise
-  );
-  state.places = { ...openPlaces({ now: () => 0 }), take };
+  const take: Slots['take'] = (policy, { isHurried } = {}) => (asked.push(`${policy} ${isHurried ? 'is hurried' : 'waits'}`), pass.promise);
+  state.slots = { ...createSlots({ now: () => 0 }), take };
   const ask = asking(port);
   const questions = [];
   for (const policy of [...Array<string>(33).fill('flood'), 'web']) {

@@ -2,28 +2,28 @@ import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { z } from 'zod';
-import { HOLD_PATH, HoldQuestion, PLACE_PATH, PlaceQuestion } from './slot-question.ts';
+import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './slot-question.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
-import { type Limits, openFront } from '../../../lib/http/listener.ts';
-import { openBuckets, openExpiring } from '../../../lib/limits/rate-limits.ts';
+import { type Limits, createListener } from '../../../lib/http/listener.ts';
+import { createBuckets, createExpiring } from '../../../lib/limits/rate-limits.ts';
 import { stopReadingAfter } from '../../../lib/limits/stop-reading.ts';
-import type { Places } from './slots.ts';
+import type { Slots } from './slots.ts';
 
-type PlacePortOptions = {
+type SlotPortOptions = {
   /** 0 takes a free one. */
   readonly port: number;
   readonly serving: Serving;
   /** Of the webhook: nobody else is answered. */
   readonly token: string;
   /** Null while another replica leads. */
-  readonly places: () => Places | null;
+  readonly slots: () => Slots | null;
   /** The namespace of the policy with that uid. */
   readonly namespaceOf: (policyUid: string) => string | undefined;
   readonly clock: Clock;
 };
 
-type PlacePort = {
+type SlotPort = {
   readonly port: number;
   /** Another certificate, for connections from now on. */
   readonly serve: (serving: Serving) => void;
@@ -43,21 +43,21 @@ const LIMITS: Limits = {
 };
 /** For each namespace. A controller makes some 20 pods a second. A flood of the webhook makes it ask for more. */
 const QUESTIONS = { perSecond: 200, burst: 2_000 };
-/** So many questions of one namespace may wait for a pass. Each one takes one of the webhook's 64 connections. */
-const MOST_WAITING = 32;
+/** So many questions of one namespace may wait for a reconcile. Each one takes one of the webhook's 64 connections. */
+const MAX_WAITING = 32;
 /** The namespaces of policies are remembered: to find one takes a search through all policies. */
 const KNOWN = { most: 10_000, forMs: 60_000 };
 /** The longest names in all fields have 18 KB. */
-const MOST_BYTES = 32 * 1024;
+const MAX_BYTES = 32 * 1024;
 const TIMES = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 60_000 };
 
 type Answer = { readonly status: number; readonly body: string };
 
-/** `POST /place` and `POST /hold`, for the webhook alone. The leader gives places, and reads nothing of a pod but the names in a `PlaceQuestion`. */
-export async function servePlaces({ port, serving, token, places, namespaceOf, clock }: PlacePortOptions): Promise<PlacePort> {
-  const mayAsk = openBuckets(QUESTIONS, clock);
+/** `POST /place` and `POST /hold`, for the webhook alone. The leader gives slots, and reads nothing of a pod but the names in a `SlotQuestion`. */
+export async function serveSlots({ port, serving, token, slots, namespaceOf, clock }: SlotPortOptions): Promise<SlotPort> {
+  const mayAsk = createBuckets(QUESTIONS, clock);
   const waiting = new Map<string, number>();
-  const namespaces = openExpiring<string>(KNOWN.most, clock.now);
+  const namespaces = createExpiring<string>(KNOWN.most, clock.now);
   const isWebhook = ({ headers }: IncomingMessage) => isSame(headers.authorization, `Bearer ${token}`);
   const tls = { minVersion: 'TLSv1.2', handshakeTimeout: 2_000 } as const;
   const server = createServer({ ...TIMES, ...tls, ...serving, maxHeaderSize: 4096 }, (request, response) => {
@@ -71,22 +71,22 @@ export async function servePlaces({ port, serving, token, places, namespaceOf, c
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   // Begins the server's timers, since it does not listen itself.
   server.emit('listening');
-  const front = await openFront({ port, limits: LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
+  const listener = await createListener({ port, limits: LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
   return {
-    port: front.port,
+    port: listener.port,
     serve: (next) => server.setSecureContext({ ...tls, ...next }),
     close: async () => {
       server.close();
-      await front.close();
+      await listener.close();
     },
   };
 
   async function answer(request: IncomingMessage): Promise<Answer> {
     if (!isWebhook(request)) return { status: 401, body: 'the token is not that of the webhook' };
     const isHold = request.url === HOLD_PATH;
-    if (request.method !== 'POST' || (!isHold && request.url !== PLACE_PATH))
-      return { status: 404, body: `there is POST ${PLACE_PATH} and POST ${HOLD_PATH}` };
-    const own = places();
+    if (request.method !== 'POST' || (!isHold && request.url !== SLOT_PATH))
+      return { status: 404, body: `there is POST ${SLOT_PATH} and POST ${HOLD_PATH}` };
+    const own = slots();
     // The Service leads the next connection to the leader.
     if (own === null) return { status: 503, body: 'this replica does not lead' };
     const text = await read(request);
@@ -96,7 +96,7 @@ export async function servePlaces({ port, serving, token, places, namespaceOf, c
       const { policy, template } = question;
       return await inShare(question, async (isHurried) => template !== null && (await own.waits(policy, template, isHurried)));
     }
-    const question = questionIn(text, PlaceQuestion);
+    const question = questionIn(text, SlotQuestion);
     if (question === null) return { status: 400, body: 'no question for a place' };
     const { policy, ...asking } = question;
     return await inShare(question, (isHurried) => own.take(policy, { ...asking, isHurried, isGivenUp: () => request.socket.destroyed }));
@@ -115,7 +115,7 @@ export async function servePlaces({ port, serving, token, places, namespaceOf, c
     const others = waiting.get(namespace) ?? 0;
     waiting.set(namespace, others + 1);
     try {
-      return { status: 200, body: JSON.stringify(await decide(isHurried || others >= MOST_WAITING)) };
+      return { status: 200, body: JSON.stringify(await decide(isHurried || others >= MAX_WAITING)) };
     } finally {
       const left = (waiting.get(namespace) ?? 1) - 1;
       if (left > 0) waiting.set(namespace, left);
@@ -126,7 +126,7 @@ export async function servePlaces({ port, serving, token, places, namespaceOf, c
   /** A connection of the webhook to the leader is kept for the next question. Other namespaces need it, also after a 429. */
   function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: Answer): void {
     const isKept = status === 200 || status === 429;
-    if (isKept) front.entered(socket);
+    if (isKept) listener.entered(socket);
     const type = status === 200 ? 'application/json' : 'text/plain';
     response.writeHead(status, { 'content-type': type, ...(!isKept && { connection: 'close' }) }).end(body);
   }
@@ -145,7 +145,7 @@ async function read(request: IncomingMessage): Promise<string | null> {
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > MOST_BYTES) return null;
+    if (size > MAX_BYTES) return null;
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');

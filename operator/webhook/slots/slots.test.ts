@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { openPlaces } from './slots.ts';
+import { createSlots } from './slots.ts';
 
 const stable = { revision: 'r1', sources: [] };
 const candidate = { revision: 'r2', sources: [] };
@@ -9,11 +9,11 @@ const candidate = { revision: 'r2', sources: [] };
 function aLedger() {
   const clock = { now: 0 };
   let last = 0;
-  const places = openPlaces({ now: () => clock.now, newPlace: () => `p${++last}` });
-  const take = async (asking: Parameters<typeof places.take>[1] = {}) => (await places.take('web', asking))?.revision ?? null;
+  const slots = createSlots({ now: () => clock.now, newSlot: () => `p${++last}` });
+  const take = async (asking: Parameters<typeof slots.take>[1] = {}) => (await slots.take('web', asking))?.revision ?? null;
   const offer = (room: number, ...seen: readonly string[]) =>
-    places.offer('web', { stable, candidate, room, seen: new Set(seen), known: null, templates: new Map() });
-  return { clock, places, take, offer };
+    slots.offer('web', { stable, candidate, room, seen: new Set(seen), known: null, templates: new Map() });
+  return { clock, slots, take, offer };
 }
 
 test('20 pods that ask at once get no more places than the wave has', async () => {
@@ -24,22 +24,22 @@ test('20 pods that ask at once get no more places than the wave has', async () =
 });
 
 test('a second call for the same pod has the same answer, and a trial takes no place', async () => {
-  const { take, places, offer } = aLedger();
+  const { take, slots, offer } = aLedger();
   offer(1);
   assert.equal(await take({ isTrial: true }), 'r1');
-  const first = await places.take('web');
-  const again = () => places.take('web', { place: first?.place ?? null });
+  const first = await slots.take('web');
+  const again = () => slots.take('web', { slot: first?.slot ?? null });
   assert.deepEqual(await again(), first);
   assert.equal((await again())?.revision, 'r1', 'it is another pod by now');
   assert.deepEqual([first?.revision, await take()], ['r2', 'r1']);
 });
 
 test('a place that the leader did not give counts for nothing: pods of a template that has one get no more than the wave has', async () => {
-  const { places, offer } = aLedger();
+  const { slots, offer } = aLedger();
   offer(1);
-  const given = await Promise.all(Array.from({ length: 12 }, () => places.take('web', { place: 'copied' })));
+  const given = await Promise.all(Array.from({ length: 12 }, () => slots.take('web', { slot: 'copied' })));
   assert.equal(given.filter((it) => it?.revision === 'r2').length, 1);
-  assert.equal(new Set(given.map((it) => it?.place)).size, 12);
+  assert.equal(new Set(given.map((it) => it?.slot)).size, 12);
 });
 
 test('a place whose pod was not seen yet is taken, and is given back after a minute', async () => {
@@ -54,47 +54,47 @@ test('a place whose pod was not seen yet is taken, and is given back after a min
 });
 
 test('a pod that was seen is counted by the pass, and no more by its place', async () => {
-  const { places, take, offer } = aLedger();
+  const { slots, take, offer } = aLedger();
   offer(1);
-  const first = await places.take('web');
-  offer(1, first?.place ?? '');
+  const first = await slots.take('web');
+  offer(1, first?.slot ?? '');
   assert.equal(await take(), 'r2');
 });
 
 test('of a policy that is not there nothing is kept', async () => {
-  const places = openPlaces({ now: () => 0, look: () => false });
-  assert.equal(await places.take('gone', { refersTo: ['ConfigMap/web'] }), null);
-  assert.equal(places.expected('gone').size, 0);
+  const slots = createSlots({ now: () => 0, look: () => false });
+  assert.equal(await slots.take('gone', { refersTo: ['ConfigMap/web'] }), null);
+  assert.equal(slots.expected('gone').size, 0);
 });
 
 test('of what new pods refer to, a hundred names are kept', async () => {
-  const { places, offer } = aLedger();
-  const waiting = places.take('web', { refersTo: Array.from({ length: 1_000 }, (_, i) => `ConfigMap/c${i}`) });
-  assert.equal(places.expected('web').size, 100);
+  const { slots, offer } = aLedger();
+  const waiting = slots.take('web', { refersTo: Array.from({ length: 1_000 }, (_, i) => `ConfigMap/c${i}`) });
+  assert.equal(slots.expected('web').size, 100);
   offer(0);
   await waiting;
 });
 
 test('pods of a template that came with the candidate take no room, and those of older ones start on stable', async () => {
-  const { places, take } = aLedger();
+  const { slots, take } = aLedger();
   const given = [
     ['web-1', 'stable'],
     ['web-2', 'candidate'],
     ['api-1', 'waves'],
   ] as const;
-  places.offer('web', { stable, candidate, room: 1, seen: new Set(), known: null, templates: new Map(given) });
+  slots.offer('web', { stable, candidate, room: 1, seen: new Set(), known: null, templates: new Map(given) });
   const of = (template: string) => take({ template });
   assert.deepEqual([await of('web-2'), await of('web-2'), await of('web-1')], ['r2', 'r2', 'r1']);
   assert.deepEqual([await of('api-1'), await take()], ['r2', 'r1']);
 });
 
 test('the first pod of a new template waits for a pass that has looked at it', async (t) => {
-  const { places } = aLedger();
+  const { slots } = aLedger();
   const offer = (...templates: readonly (readonly [string, 'candidate' | 'waves'])[]) =>
-    places.offer('web', { stable, candidate, room: 0, seen: new Set(), known: null, templates: new Map(templates) });
+    slots.offer('web', { stable, candidate, room: 0, seen: new Set(), known: null, templates: new Map(templates) });
   offer(['web-1', 'waves']);
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  const first = places.take('web', { template: 'web-2' });
+  const first = slots.take('web', { template: 'web-2' });
   // A busy leader's pass may be late.
   t.mock.timers.tick(2_500);
   await setImmediate();
@@ -103,18 +103,18 @@ test('the first pod of a new template waits for a pass that has looked at it', a
 });
 
 test('a pod that is made together with its policy waits for the first pass, and not for long', async () => {
-  const { places, take, offer } = aLedger();
+  const { slots, take, offer } = aLedger();
   const early = take();
   offer(0);
   assert.equal(await early, 'r1');
-  assert.equal(await places.take('other'), null);
+  assert.equal(await slots.take('other'), null);
 });
 
 test('what pods refer to that are being made is forgotten by the next offer, also where the policy names its sources', async () => {
-  const { places, offer } = aLedger();
-  const first = places.take('web', { refersTo: ['ConfigMap/web'] });
-  assert.deepEqual([...places.expected('web')], ['ConfigMap/web']);
+  const { slots, offer } = aLedger();
+  const first = slots.take('web', { refersTo: ['ConfigMap/web'] });
+  assert.deepEqual([...slots.expected('web')], ['ConfigMap/web']);
   offer(0);
   await first;
-  assert.deepEqual([...places.expected('web')], []);
+  assert.deepEqual([...slots.expected('web')], []);
 });

@@ -3,7 +3,7 @@ import type { TemplateRule } from '../../plan/pods/order.ts';
 import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 
-/** What new pods of a policy may start with, as its last pass says. */
+/** What new pods of a policy may start with, as its last reconcile says. */
 export type Offer = {
   readonly stable: Content | null;
   readonly candidate: Content | null;
@@ -13,24 +13,24 @@ export type Offer = {
   readonly room: number;
   /** The leader is new, and is yet to see what the one before did: there may be room in a moment. */
   readonly isEarly?: boolean;
-  /** Places of the pods that the pass has seen: these are counted already. */
+  /** Places of the pods that the reconcile has seen: these are counted already. */
   readonly seen: ReadonlySet<string>;
   /** By ReplicaSet or ControllerRevision: what its pods start with, whatever room there is. `waves`: it depends on the room. */
   readonly templates: ReadonlyMap<string, ReturnType<TemplateRule>>;
-  /** What pods may refer to that the pass has looked at; null where the policy names its sources. */
+  /** What pods may refer to that the reconcile has looked at; null where the policy names its sources. */
   readonly known: ReadonlySet<string> | null;
 };
 
 export type Content = { readonly revision: string; readonly sources: readonly SourceRef[] };
 
-/** What a pod starts with, and the place by which it is known until a pass has seen the pod. */
-export type Given = Content & { readonly place: string; readonly renewed?: readonly Renewed[] | undefined };
+/** What a pod starts with, and the slot by which it is known until a reconcile has seen the pod. */
+export type Given = Content & { readonly slot: string; readonly renewed?: readonly Renewed[] | undefined };
 
-/** What new pods of a release wait for. `known`: the templates that the pass has looked at. `held`: those whose new pods wait. */
+/** What new pods of a release wait for. `known`: the templates that the reconcile has looked at. `held`: those whose new pods wait. */
 type Holding = { readonly known: ReadonlySet<string>; readonly held: ReadonlySet<string> };
 
-/** The leader gives each new pod a place. So a hundred pods that are created at once do not get the candidate beyond the wave's room. */
-export type Places = {
+/** The leader gives each new pod a slot. So a hundred pods that are created at once do not get the candidate beyond the wave's room. */
+export type Slots = {
   readonly offer: (policyUid: string, offer: Offer) => void;
   /** Null where there is no stable yet, or no such policy. */
   readonly take: (policyUid: string, asking?: Asking) => Promise<Given | null>;
@@ -43,13 +43,13 @@ export type Places = {
 };
 
 type Asking = {
-  /** The place that this pod was given before. */
-  readonly place?: string | null;
+  /** The slot that this pod was given before. */
+  readonly slot?: string | null;
   /** Nothing may come of it. */
   readonly isTrial?: boolean;
-  /** The answer does not wait for a pass. */
+  /** The answer does not wait for a reconcile. */
   readonly isHurried?: boolean | undefined;
-  /** The webhook waits for the answer no more: the pod starts on stable, and takes no place. */
+  /** The webhook waits for the answer no more: the pod starts on stable, and takes no slot. */
   readonly isGivenUp?: () => boolean;
   /** What the pod refers to, such as `ConfigMap/web`. */
   readonly refersTo?: readonly string[];
@@ -60,29 +60,29 @@ type Asking = {
 type Ledger = {
   offer: Offer | null;
   holding: Holding | null;
-  /** Places in the open wave whose pods no pass has seen yet: never more than the wave has room for. */
+  /** Places in the open wave whose pods no reconcile has seen yet: never more than the wave has room for. */
   readonly taken: Map<string, { readonly content: Content; readonly at: number; wasAskedAgain: boolean }>;
   readonly expected: Set<string>;
   readonly offered: Set<() => void>;
 };
 
-/** A place is free again if its pod does not appear in this time. A quota, for one, is checked after the webhooks. */
+/** A slot is free again if its pod does not appear in this time. A quota, for one, is checked after the webhooks. */
 const UNSEEN_MS = 60_000;
-/** A pod waits so long for the first pass over its policy, since both may be created together. */
+/** A pod waits so long for the first reconcile over its policy, since both may be created together. */
 const FIRST_MS = 800;
-/** A pod of a new template waits so long for the pass that looks at it. */
+/** A pod of a new template waits so long for the reconcile that looks at it. */
 const KNOWN_MS = 3_000;
-/** Of a policy. The next pass finds what else its pods refer to, when they are there. */
-const MOST_EXPECTED = 100;
+/** Of a policy. The next reconcile finds what else its pods refer to, when they are there. */
+const MAX_EXPECTED = 100;
 
-export type PlacesOptions = {
+export type SlotsOptions = {
   readonly now: () => number;
-  /** A pod asks for what no pass has looked at yet. False: there is no such policy. */
+  /** A pod asks for what no reconcile has looked at yet. False: there is no such policy. */
   readonly look?: (policyUid: string) => boolean;
-  readonly newPlace?: () => string;
+  readonly newSlot?: () => string;
 };
 
-export function openPlaces({ now, look = () => true, newPlace = randomUUID }: PlacesOptions): Places {
+export function createSlots({ now, look = () => true, newSlot = randomUUID }: SlotsOptions): Slots {
   const ledgers = new Map<string, Ledger>();
   const ledgerOf = (uid: string): Ledger => {
     const ledger = ledgers.get(uid) ?? { offer: null, holding: null, taken: new Map(), expected: new Set(), offered: new Set() };
@@ -94,13 +94,13 @@ export function openPlaces({ now, look = () => true, newPlace = randomUUID }: Pl
     offer: (uid, offer) => {
       const ledger = ledgerOf(uid);
       ledger.offer = offer;
-      for (const [place, { at }] of ledger.taken) if (offer.seen.has(place) || now() >= at + UNSEEN_MS) ledger.taken.delete(place);
+      for (const [slot, { at }] of ledger.taken) if (offer.seen.has(slot) || now() >= at + UNSEEN_MS) ledger.taken.delete(slot);
       for (const ref of offer.known ?? ledger.expected) ledger.expected.delete(ref);
       for (const onOffer of ledger.offered) onOffer();
     },
     take: async (
       uid,
-      { place = null, isTrial = false, isHurried = false, isGivenUp = () => false, refersTo = [], template = null } = {},
+      { slot = null, isTrial = false, isHurried = false, isGivenUp = () => false, refersTo = [], template = null } = {},
     ) => {
       if (!ledgers.has(uid) && !look(uid)) return null;
       const ledger = ledgerOf(uid);
@@ -111,27 +111,27 @@ export function openPlaces({ now, look = () => true, newPlace = randomUUID }: Pl
         isTemplateKnown() &&
         refersTo.every((ref) => ledger.offer?.known?.has(ref) ?? true);
       if (!isLookedAt()) {
-        if (!isTrial) for (const ref of refersTo) if (ledger.expected.size < MOST_EXPECTED) ledger.expected.add(ref);
+        if (!isTrial) for (const ref of refersTo) if (ledger.expected.size < MAX_EXPECTED) ledger.expected.add(ref);
         look(uid);
         if (!isHurried) await until(isLookedAt, ledger.offered, isTemplateKnown() ? FIRST_MS : KNOWN_MS);
       }
       const { offer, taken } = ledger;
       if (offer === null || offer.stable === null) return null;
-      const known = place === null ? undefined : taken.get(place);
+      const known = slot === null ? undefined : taken.get(slot);
       // The API server may ask twice about one pod. A third question with the same place comes from a copied annotation, and is treated as a new pod.
-      if (place !== null && known?.wasAskedAgain === false) {
+      if (slot !== null && known?.wasAskedAgain === false) {
         known.wasAskedAgain = true;
-        return { ...known.content, place, renewed: offer.renewed };
+        return { ...known.content, slot, renewed: offer.renewed };
       }
       const { stable, candidate, room, templates } = offer;
       const away = [...taken.values()].filter(({ content }) => content.revision === candidate?.revision);
       const given = templates.get(template ?? '') ?? 'waves';
       const isInWave = candidate !== null && given === 'waves' && !isTrial && !isGivenUp() && away.length < room;
       const content = candidate !== null && (isInWave || given === 'candidate') ? candidate : stable;
-      const own = newPlace();
-      // Only places in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
+      const own = newSlot();
+      // Only slots in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
       if (isInWave) taken.set(own, { content, at: now(), wasAskedAgain: false });
-      return { ...content, place: own, renewed: offer.renewed };
+      return { ...content, slot: own, renewed: offer.renewed };
     },
     hold: (uid, holding) => {
       const ledger = ledgerOf(uid);

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Handle, tellHandle } from '../../../crds/handles/handle.ts';
-import { kindOf, readHandle, type World } from '../index.ts';
+import { kindOf, readHandle, type Context } from '../index.ts';
 
 const { signal } = new AbortController();
 
@@ -14,10 +14,10 @@ function aHandle(port: number) {
 }
 
 /** Each of these sources has the key kong.json. */
-function aWorld(...sources: readonly string[]): World {
+function aContext(...sources: readonly string[]): Context {
   const placed = { files: sources.map((source) => ({ source, key: 'kong.json' })) };
   const read = (_placed: object, source: string, key: string) => `größer: ${source}/${key}`;
-  return { placed, read, wallClock: () => 7, quote: () => null } as unknown as World;
+  return { placed, read, wallClock: () => 7, quote: () => null } as unknown as Context;
 }
 
 test('an admin API that takes the config itself gets the file as the body', async (t) => {
@@ -29,7 +29,7 @@ test('an admin API that takes the config itself gets the file as the body', asyn
   t.after(() => server.close());
   const handle = aHandle((server.address() as AddressInfo).port);
 
-  assert.deepEqual(await kindOf(handle).fire(handle, null, 30_000, signal, aWorld('configmaps/kong')), { kind: 'fired', at: 7 });
+  assert.deepEqual(await kindOf(handle).fire(handle, null, 30_000, signal, aContext('configmaps/kong')), { kind: 'fired', at: 7 });
   assert.deepEqual(bodies, ['größer: configmaps/kong/kong.json']);
 });
 
@@ -39,6 +39,6 @@ for (const [sources, because] of [
 ] as const)
   test(`an edit is refused before any file is touched: ${because}`, async () => {
     const handle = aHandle(1);
-    const found = await kindOf(handle).look(handle, null, aWorld(...sources), 1000, signal);
+    const found = await kindOf(handle).look(handle, null, aContext(...sources), 1000, signal);
     assert.deepEqual(found, { kind: 'failed', because, told: false });
   });

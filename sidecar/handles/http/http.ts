@@ -2,7 +2,7 @@ import { METHODS } from '../../../crds/handles/enums.ts';
 import { integer, list, object, oneOf, path, string } from '../frame-fields.ts';
 import { reasonOf } from '../../../lib/text/sentence.ts';
 import { readAccess } from '../access.ts';
-import { handleRunner, type World } from '../kind.ts';
+import { handleRunner, type Context } from '../kind.ts';
 import { ask } from '../loopback.ts';
 import { textOfKey } from '../text-of-key.ts';
 
@@ -19,25 +19,25 @@ export const http = handleRunner({
     ...readAccess(told),
   }),
   name: ({ method, path: at }) => `${method} ${at}`,
-  look: ({ verify, bodyKey }, _containerId, world) => {
+  look: ({ verify, bodyKey }, _containerId, context) => {
     if (verify?.kind === 'workers')
       return { kind: 'failed', because: 'verify.workers needs handle.signal, which names the process', told: false };
-    const body = readBody(bodyKey, world);
+    const body = readBody(bodyKey, context);
     return typeof body === 'string' ? { kind: 'seen', before: null } : body;
   },
   /** A refusal is its status and the first line of its body. */
-  fire: async (handle, _before, timeoutMs, signal, world) => {
-    const at = world.wallClock();
-    const body = readBody(handle.bodyKey, world);
+  fire: async (handle, _before, timeoutMs, signal, context) => {
+    const at = context.wallClock();
+    const body = readBody(handle.bodyKey, context);
     if (typeof body !== 'string') return body;
-    const answer = await ask({ ...handle, body }, timeoutMs, signal, world);
+    const answer = await ask({ ...handle, body }, timeoutMs, signal, context);
     return answer.kind === 'answer' ? { kind: 'fired', at } : answer;
   },
 });
 
-function readBody(key: string | undefined, world: World) {
+function readBody(key: string | undefined, context: Context) {
   try {
-    return key === undefined ? '' : textOfKey(key, world, 'handle.http.body');
+    return key === undefined ? '' : textOfKey(key, context, 'handle.http.body');
   } catch (error) {
     return { kind: 'failed', because: reasonOf(error), told: false } as const;
   }

@@ -21,8 +21,8 @@ function roomIn(cgroup: string): Room | null {
     { folder: cgroup, limit: 'memory.max', use: 'memory.current', idle: 'inactive_file' },
     { folder: `${cgroup}/memory`, limit: 'memory.limit_in_bytes', use: 'memory.usage_in_bytes', idle: 'total_inactive_file' },
   ];
-  for (const { folder, limit: most, use, idle } of files) {
-    const [limit, used] = [numberIn(textAt(`${folder}/${most}`)), numberIn(textAt(`${folder}/${use}`))];
+  for (const { folder, limit: max, use, idle } of files) {
+    const [limit, used] = [numberIn(textAt(`${folder}/${max}`)), numberIn(textAt(`${folder}/${use}`))];
     const given = numberIn(new RegExp(`^${idle} (\\d+)$`, 'm').exec(textAt(`${folder}/memory.stat`))?.[1] ?? '');
     if (limit !== null && used !== null && limit < NO_LIMIT) return { limit, free: Math.max(0, limit - used + (given ?? 0)) };
   }

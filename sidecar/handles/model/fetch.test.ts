@@ -71,11 +71,11 @@ async function aHost(
     auth: { type: 'Bearer', secret: 'hub' },
     bucket: null,
   };
-  const world = { models, logins, signal: new AbortController().signal, check: () => {} };
+  const context = { models, logins, signal: new AbortController().signal, check: () => {} };
   const has = (paths: Readonly<Record<string, string>>, bytes: Readonly<Record<string, Buffer>> = files) =>
     Object.entries(paths).map(([path, file]) => ({ path, uri: at + file, sha256: sha256(bytes[file] ?? Buffer.alloc(0)) }));
   const fetchVersion = (version: string, paths: Readonly<Record<string, string>>, more: Partial<Fetching> = {}, bytes = files) =>
-    fetchModel({ name: 'fraud', version, uri: null, memory: null, files: has(paths, bytes) }, { ...fetching, ...more }, world);
+    fetchModel({ name: 'fraud', version, uri: null, memory: null, files: has(paths, bytes) }, { ...fetching, ...more }, context);
   return { port, at, models, logins, asked, has, fetchVersion, read: (path: string) => readFileSync(join(models, path)) };
 }
 

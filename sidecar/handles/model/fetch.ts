@@ -27,7 +27,7 @@ export type Fetching = {
   readonly bucket: { readonly region: string; readonly secret: string } | null;
 };
 
-export type FetchWorld = {
+export type FetchContext = {
   /** Where the volume is mounted. */
   readonly models: string;
   readonly logins: string;
@@ -38,11 +38,11 @@ export type FetchWorld = {
 
 /** Our own folder in the volume: each file by its sha256, and what was not whole yet. A version has links to them, so that versions share what is equal. */
 const STORE = '.fleet-reload';
-const MOST_REDIRECTS = 5;
+const MAX_REDIRECTS = 5;
 const PAUSE_MS = 500;
 const SILENCE_MS = 30_000;
 /** Tries in a row that brought nothing. */
-const MOST_FAILURES = 3;
+const MAX_FAILURES = 3;
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
 
@@ -50,15 +50,15 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
  * Has the files of a version on the volume, and answers with their bytes. What was fetched before, also in part, is not fetched again. Nothing is written but below the volume, whatever
  * symlinks the app has put there.
  */
-export async function fetchModel(model: Model, fetching: Fetching, world: FetchWorld): Promise<number> {
+export async function fetchModel(model: Model, fetching: Fetching, context: FetchContext): Promise<number> {
   const { volume, most } = fetching;
-  const root = onDisk(volume, () => openFolder(world.models));
+  const root = onDisk(volume, () => openFolder(context.models));
   const store = onDisk(volume, () => madeBelow(root, STORE));
   try {
     let rest = most;
     for (const file of model.files) {
       const stored = fs.lstatSync(pathIn(store, file.sha256), { throwIfNoEntry: false });
-      const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...fetching, most: rest }, world);
+      const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...fetching, most: rest }, context);
       rest -= bytes;
       if (rest < 0) throw new Error(`the files have more than ${most} bytes (handle.model.fetch.most)`);
       onDisk(volume, () => link(root, store, `${idOf(model)}/${file.path}`, file.sha256));
@@ -71,7 +71,7 @@ export async function fetchModel(model: Model, fetching: Fetching, world: FetchW
 }
 
 /** Takes away the versions that were fetched and are none of these. Folders that somebody else made stay. */
-export function forgetModels(name: string, keep: readonly string[], { models }: Pick<FetchWorld, 'models'>): void {
+export function forgetModels(name: string, keep: readonly string[], { models }: Pick<FetchContext, 'models'>): void {
   const root = openFolder(models);
   try {
     if (!isFolder(root, STORE)) return;
@@ -124,15 +124,15 @@ function madeBelow(folder: Folder, name: string): Folder {
 }
 
 /** The file is in the store under its sha256 only when it is whole. A connection that breaks off is made again, from where it ended. */
-async function download(file: ModelFile, store: Folder, fetching: Fetching, world: FetchWorld): Promise<number> {
+async function download(file: ModelFile, store: Folder, fetching: Fetching, context: FetchContext): Promise<number> {
   const part = `${file.sha256}.part`;
   const fd = onDisk(fetching.volume, () => fs.openSync(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644));
   try {
     const target = await digested(fd);
-    for (let failures = 0; !(await receive(file, target, fetching, world)); await sleep(PAUSE_MS)) {
-      world.check();
+    for (let failures = 0; !(await receive(file, target, fetching, context)); await sleep(PAUSE_MS)) {
+      context.check();
       failures = target.hasCome ? 0 : failures + 1;
-      if (failures >= MOST_FAILURES) throw new Error(`${file.path} could not be fetched: ${target.because}`);
+      if (failures >= MAX_FAILURES) throw new Error(`${file.path} could not be fetched: ${target.because}`);
     }
     const found = target.hash.digest('hex');
     if (found !== file.sha256) {
@@ -175,10 +175,10 @@ function startAgain(target: Target): void {
 }
 
 /** True when all of it has come. False where the connection could not be made, or broke off. */
-async function receive(file: ModelFile, target: Target, fetching: Fetching, world: FetchWorld): Promise<boolean> {
+async function receive(file: ModelFile, target: Target, fetching: Fetching, context: FetchContext): Promise<boolean> {
   target.hasCome = false;
   try {
-    const response = await open(new URL(file.uri), target.bytes, fetching, world);
+    const response = await open(new URL(file.uri), target.bytes, fetching, context);
     const { statusCode = 0, headers } = response;
     if (statusCode === 416 && target.bytes > 0) {
       response.destroy();
@@ -199,7 +199,7 @@ async function receive(file: ModelFile, target: Target, fetching: Fetching, worl
       throw tooLarge();
     }
     for await (const piece of response as AsyncIterable<Buffer>) {
-      world.check();
+      context.check();
       if (target.bytes + piece.length > fetching.most) throw tooLarge();
       onDisk(fetching.volume, () => {
         for (let written = 0; written < piece.length; ) written += fs.writeSync(target.fd, piece, written);
@@ -211,13 +211,13 @@ async function receive(file: ModelFile, target: Target, fetching: Fetching, worl
     return expected === null || target.bytes === expected;
   } catch (error) {
     if (error instanceof Refused) throw error;
-    world.check();
+    context.check();
     target.because = reasonOf(error);
     return false;
   }
 }
 
-/** It says nothing of the file: the host has too much to do, or is ill. */
+/** It says nothing of the file: the host has too much to do, or is unhealthy. */
 function isBusy(statusCode: number): boolean {
   return statusCode >= 500 || statusCode === 408 || statusCode === 429;
 }
@@ -238,7 +238,7 @@ async function open(
   first: URL,
   from: number,
   { hosts, ca, auth, bucket }: Fetching,
-  { logins, signal }: FetchWorld,
+  { logins, signal }: FetchContext,
 ): Promise<IncomingMessage> {
   const valuesOf = (keys: Parameters<typeof readKeys>[1]) => {
     const found = readKeys(logins, keys);
@@ -253,7 +253,7 @@ async function open(
       ? {}
       : signed(first, { service: 's3', region: bucket.region, login: valuesOf(signingKeys(bucket.secret)), at: new Date() });
   let url = first;
-  for (let redirects = 0; redirects <= MOST_REDIRECTS; redirects++) {
+  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     if (url.protocol !== 'https:')
       throw new Refused(`${hostOf(first.href)} leads to ${url.protocol}//${url.host}, and only HTTPS is followed`);
     if (!hosts.includes(url.hostname)) throw new Refused(`${url.hostname} is none of handle.model.fetch.hosts`);
@@ -271,7 +271,7 @@ async function open(
     response.destroy();
     url = new URL(answered.location, url);
   }
-  throw new Refused(`${hostOf(first.href)} redirects more than ${MOST_REDIRECTS} times`);
+  throw new Refused(`${hostOf(first.href)} redirects more than ${MAX_REDIRECTS} times`);
 }
 
 /** A query may have a signature in it, and is not repeated. */

@@ -1,7 +1,7 @@
 import { boolean, type Fields, integer, list, object, oneOf, path, string } from '../frame-fields.ts';
 import { reasonOf } from '../../../lib/text/sentence.ts';
 import { PLAIN, readAccess } from '../access.ts';
-import { handleRunner, type World } from '../kind.ts';
+import { handleRunner, type Context } from '../kind.ts';
 import type { Fetching } from './fetch.ts';
 import { Failed, runOf, type Told } from './run.ts';
 import { SERVER_NAMES } from '../../../crds/handles/enums.ts';
@@ -23,29 +23,29 @@ export const model = handleRunner({
   }),
   name: () => 'the swap of its model',
   /** The new version is proved before any file is touched: what is refused here changed nothing for clients. */
-  look: async (handle, _containerId, world, timeoutMs, signal) => {
+  look: async (handle, _containerId, context, timeoutMs, signal) => {
     try {
-      await prove(handle, timeoutMs, signal, world);
+      await prove(handle, timeoutMs, signal, context);
       return { kind: 'seen', before: null };
     } catch (error) {
       return { kind: 'failed', because: reasonOf(error), told: false, ...(error instanceof Failed && error.absent && { absent: true }) };
     }
   },
-  fire: async (handle, _before, timeoutMs, signal, world) => {
+  fire: async (handle, _before, timeoutMs, signal, context) => {
     try {
-      const run = runOf(handle, timeoutMs, signal, world);
+      const run = runOf(handle, timeoutMs, signal, context);
       await run.take(stepsToSwap(run.id, await run.state()));
-      return { kind: 'fired', at: world.wallClock(), proved: true };
+      return { kind: 'fired', at: context.wallClock(), proved: true };
     } catch (error) {
       return { kind: 'failed', because: reasonOf(error), told: true };
     }
   },
   /** A server that starts has no model yet, and one that swapped has two. */
-  keep: async (handle, sinceMs, world, signal) => {
-    const run = runOf(handle, KEEP_MS, signal, world);
+  keep: async (handle, sinceMs, context, signal) => {
+    const run = runOf(handle, KEEP_MS, signal, context);
     const state = await run.state();
     if (!serves(run.id, state)) {
-      await prove(handle, KEEP_MS, signal, world);
+      await prove(handle, KEEP_MS, signal, context);
       await run.take(stepsToSwap(run.id, state));
       return `serves ${run.id}`;
     }
@@ -65,8 +65,8 @@ const KEEP_MS = 600_000;
  */
 const UNLOAD_MS = 1_000;
 
-async function prove(handle: Told, timeoutMs: number, signal: AbortSignal, world: World): Promise<void> {
-  const run = runOf(handle, timeoutMs, signal, world);
+async function prove(handle: Told, timeoutMs: number, signal: AbortSignal, context: Context): Promise<void> {
+  const run = runOf(handle, timeoutMs, signal, context);
   const before = await run.state();
   try {
     await run.take(stepsToProve(run.id, before, { unloadFirst: handle.unloadFirst, hasFiles: run.hasFiles }));
@@ -75,7 +75,7 @@ async function prove(handle: Told, timeoutMs: number, signal: AbortSignal, world
     if (others.length === 0 || signal.aborted) throw error;
     // What stays is unloaded later, by `keep`.
     if (!before.loaded.includes(run.id))
-      await runOf(handle, UNLOAD_MS, signal, world)
+      await runOf(handle, UNLOAD_MS, signal, context)
         .take([{ do: 'unload', id: run.id }])
         .catch(() => {});
     // First, since a server's own words may be long, and are cut.

@@ -42,12 +42,12 @@ export function readPointer(text: string, key: string): Model {
   return { name, version: said, uri, files: filesIn(files, key), memory: memoryIn(memory, key) };
 }
 
-const MOST_FILES = 256;
+const MAX_FILES = 256;
 /** Such as `1/model.onnx`: no part begins with a dot. */
 const PATH = /^[\w][\w.+=@-]{0,127}(\/[\w][\w.+=@-]{0,127}){0,7}$/;
 
 function filesIn(said: unknown, key: string): readonly ModelFile[] {
-  if (!Array.isArray(said) || said.length > MOST_FILES) throw new Error(`${key}: files must be a list of at most ${MOST_FILES}`);
+  if (!Array.isArray(said) || said.length > MAX_FILES) throw new Error(`${key}: files must be a list of at most ${MAX_FILES}`);
   const files = said.map((each: unknown): ModelFile => {
     const { path, uri, sha256 } = { ...(each as Readonly<Record<string, unknown>> | null) };
     if (typeof path !== 'string' || !PATH.test(path))

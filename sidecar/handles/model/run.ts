@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf, seconds } from '../../../lib/text/sentence.ts';
 import { PLAIN } from '../access.ts';
-import type { World } from '../kind.ts';
+import type { Context } from '../kind.ts';
 import { callGrpc } from './call-grpc.ts';
 import { ask } from '../loopback.ts';
 import { textOfKey } from '../text-of-key.ts';
@@ -55,30 +55,30 @@ export type Run = {
 };
 
 /** Its requests share `timeoutMs`. */
-export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, world: World): Run {
+export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, context: Context): Run {
   const server = SERVERS[told.server];
-  const model = pointerIn(told.key, world);
+  const model = pointerIn(told.key, context);
   const id = idOf(model);
-  const until = world.now() + timeoutMs;
+  const until = context.now() + timeoutMs;
   const check = (): void => {
     if (signal.aborted) throw new Failed('cancelled: the operator sent another assignment');
-    if (world.now() >= until) throw new Failed(`it was not done within ${seconds(timeoutMs)}`);
+    if (context.now() >= until) throw new Failed(`it was not done within ${seconds(timeoutMs)}`);
   };
   const send: Send = async (call) => {
     check();
-    const answer = await ask(requestOf(call, told.port), until - world.now(), signal, world);
+    const answer = await ask(requestOf(call, told.port), until - context.now(), signal, context);
     if (answer.kind === 'answer') return jsonOf(answer.body);
     if (call.isQuestion && answer.told && !answer.late) return undefined;
     throw new Failed(answer.because, answer.absent);
   };
   const line: Line = {
     send,
-    grpc: (path, message) => callGrpc(told.grpcPort, path, message, until - world.now(), signal),
+    grpc: (path, message) => callGrpc(told.grpcPort, path, message, until - context.now(), signal),
     pause: async () => {
       await sleep(PAUSE_MS);
       check();
     },
-    known: knownIn(told.key, world),
+    known: knownIn(told.key, context),
     steps: told.steps,
   };
   const take = async (step: Step): Promise<unknown> => {
@@ -103,31 +103,31 @@ export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, world:
   /** The same questions to both versions. One that served before has been looked at before: it must not be held on the way back. */
   const compare = async (now: string, before: string): Promise<void> => {
     const { samples, tolerance } = told;
-    if (tolerance === null || world.isBack) return;
+    if (tolerance === null || context.isBack) return;
     for (const [i, sample] of samples.entries()) {
       const old = server.answer(await send(server.infer(before, sample, line)));
       const fresh = server.answer(await send(server.infer(now, sample, line)));
       const where = differ(old, fresh, tolerance);
-      if (where !== null) throw new Failed(`sample ${i + 1}: ${world.quote(where) ?? 'the answers differ'}, which ${before} answers`);
+      if (where !== null) throw new Failed(`sample ${i + 1}: ${context.quote(where) ?? 'the answers differ'}, which ${before} answers`);
     }
   };
   /** Without a limit, or where nobody says what it takes, the server itself finds out. */
   const findRoom = (): void => {
     const takes = model.memory ?? fetched;
-    const room = takes === null ? null : roomAt(told.port, world.proc);
+    const room = takes === null ? null : roomAt(told.port, context.proc);
     if (takes === null || room === null || room.free >= takes) return;
     const [needs, free, limit] = [takes, room.free, room.limit].map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`);
     throw new Failed(
       `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
     );
   };
-  const forget = () => forgetModels(model.name, [id, ...line.known.map(idOf)], world);
+  const forget = () => forgetModels(model.name, [id, ...line.known.map(idOf)], context);
   /** The bytes of its files. */
   let fetched: number | null = null;
   const fetchFiles = async (): Promise<void> => {
     if (told.fetch === null) throw new Failed(`${told.key} has files, and the policy has no handle.model.fetch`);
     forget();
-    fetched = await fetchModel(model, told.fetch, { ...world, signal, check });
+    fetched = await fetchModel(model, told.fetch, { ...context, signal, check });
   };
   return {
     id,
@@ -146,15 +146,15 @@ export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, world:
   };
 }
 
-function pointerIn(key: string, world: Pick<World, 'placed' | 'read'>): Model {
-  return readPointer(textOfKey(key, world, 'handle.model.key'), key);
+function pointerIn(key: string, context: Pick<Context, 'placed' | 'read'>): Model {
+  return readPointer(textOfKey(key, context, 'handle.model.key'), key);
 }
 
 /** The newest first. One that nobody can read any more is none. */
-function knownIn(key: string, world: World): readonly Model[] {
-  return [world.placed, ...world.known()].flatMap((placed) => {
+function knownIn(key: string, context: Context): readonly Model[] {
+  return [context.placed, ...context.known()].flatMap((placed) => {
     try {
-      return [pointerIn(key, { placed, read: world.read })];
+      return [pointerIn(key, { placed, read: context.read })];
     } catch {
       return [];
     }

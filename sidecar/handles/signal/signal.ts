@@ -11,8 +11,8 @@ export const signal = handleRunner({
   }),
   name: (handle) => handle.signal,
   look: (handle, containerId, { proc, self }) => findTarget(handle, containerId, proc, self),
-  fire: (handle, before, _timeoutMs, _signal, world) => {
+  fire: (handle, before, _timeoutMs, _signal, context) => {
     if (before === null) return { kind: 'failed', because: `no process was found for ${handle.signal}`, told: false };
-    return sendSignal(handle, before, world.proc, world.kill, world.wallClock);
+    return sendSignal(handle, before, context.proc, context.kill, context.wallClock);
   },
 });

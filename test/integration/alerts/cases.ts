@@ -15,7 +15,7 @@ const web = (labels: string) => `{job="fleet-reload-metrics",namespace="shop",po
 const phase = (phase: string, outcome = '') => `policy_phase${web(`phase="${phase}",outcome="${outcome}"`)}`;
 const skew = `config_skew_seconds${web('')}`;
 const step = `rollout_step_timestamp_seconds${web('')}`;
-const members = (state: string) => `fleet_members${web(`state="${state}"`)}`;
+const pods = (state: string) => `fleet_members${web(`state="${state}"`)}`;
 const of = (name: string, labels: string) => `${name}{job="fleet-reload-metrics",${labels}}`;
 const serving = 'certificate="serving",pod="operator-0"';
 
@@ -66,7 +66,7 @@ export const CASES: readonly Case[] = [
   { alert: 'FleetReloadDegraded', when: 'a person aborted it', series: { [phase('Degraded', 'Aborted')]: '1x10' }, at: '5m', fires: null },
   {
     alert: 'FleetReloadRollbackFailed',
-    when: 'members refused stable, too',
+    when: 'pods refused stable, too',
     series: { [phase('Degraded', 'RollbackFailed')]: '1x10' },
     at: '5m',
     fires: { labels: WEB, says: 'web in shop: after a failed edit, some pods did not go back to the last good config' },
@@ -80,7 +80,7 @@ export const CASES: readonly Case[] = [
   },
   {
     alert: 'FleetReloadSkew',
-    when: 'a member has been left behind for more than an hour, and no rollout is under way',
+    when: 'a pod has been left behind for more than an hour, and no rollout is under way',
     series: { [skew]: '0+60x100', [phase('Healthy', 'Succeeded')]: '1x100' },
     at: '70m',
     fires: { labels: WEB, says: 'pods of web in shop have run different revisions for 1h 10m 0s' },
@@ -116,14 +116,14 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadUnmanagedMembers',
     when: 'two pods came without the sidecar',
-    series: { [members('total')]: '5x40', [members('managed')]: '3x40' },
+    series: { [pods('total')]: '5x40', [pods('managed')]: '3x40' },
     at: '30m',
     fires: { labels: WEB, says: '2 pods of web in shop get edits without waves' },
   },
   {
     alert: 'FleetReloadUnmanagedMembers',
     when: 'a pod without it was replaced soon',
-    series: { [members('total')]: '5x12 4x30', [members('managed')]: '4x40' },
+    series: { [pods('total')]: '5x12 4x30', [pods('managed')]: '4x40' },
     at: '12m',
     fires: null,
   },

@@ -184,7 +184,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
-  # In which zone a member is, for waves that are spread. Of a Node it asks the metadata only.
+  # In which zone a pod is, for waves that are spread. Of a Node it asks the metadata only.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
@@ -221,7 +221,7 @@ rules:
     verbs: [get, list, watch]
 ---
 # Source: fleet-reload/templates/roles.yaml
-# Who approves, pauses, promotes, aborts, retries: small writes to a rollout's Reload, and wishes for another revision.
+# Who approves, pauses, promotes, aborts, retries: small writes to a rollout's Reload, and requests for another revision.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -756,7 +756,7 @@ spec:
       expression: "object == null ? '' : object.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
     - name: markBefore
       expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
-    # The CA that members trust is a ConfigMap in each namespace. The CA's key, the key of digests, and what the webhook gets are Secrets in the operator's own.
+    # The CA that pods trust is a ConfigMap in each namespace. The CA's key, the key of digests, and what the webhook gets are Secrets in the operator's own.
     - name: isCa
       expression: request.resource.resource == 'configmaps' && request.name == 'fleetreload-ca'
     - name: isKey
@@ -900,7 +900,7 @@ spec:
       message: the operator replaces no pods in kube-system and in its own namespace
 ---
 # Source: fleet-reload/templates/account.yaml
-# Reloads: the operator makes the records of rollouts. Wishes are people's.
+# Reloads: the operator makes the records of rollouts. Requests are people's.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -925,7 +925,7 @@ spec:
         resources: [reloads]
   validations:
     - expression: request.operation != 'CREATE' || has(object.spec.rollout)
-      message: the operator makes only Reloads that are the record of a rollout, and no wish in a person's name
+      message: the operator makes only Reloads that are the record of a rollout, and no request in a person's name
     - expression: request.operation != 'DELETE' || oldObject.?status.?outcome.hasValue()
       message: the operator deletes only Reloads that have ended
 ---
@@ -995,7 +995,7 @@ spec:
       message: of the webhook's configuration, the operator changes no metadata
 ---
 # Source: fleet-reload/templates/kept.yaml
-# What the operator keeps is written by nobody else: the revisions, what pods start on, and the CA by which members know the operator. Whoever could
+# What the operator keeps is written by nobody else: the revisions, what pods start on, and the CA by which pods know the operator. Whoever could
 # write these would pass by waves, gates and approvals. The bindings say which objects: all others cost a look at their labels and name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -1059,7 +1059,7 @@ spec:
         the operator of Fleet Reload keeps such names free: pods refer to them in place of a source that is not there. Take another name
 ---
 # Source: fleet-reload/templates/verbs.yaml
-# Who says a verb, or wishes for a revision, says so in their own name: spec.by and the by of each verb are the user name of whoever writes them.
+# People write actions and requests in their own name: spec.by and the by of each action must be the user name of the writer.
 # A verb that is changed is said anew, so that nobody changes what another one said and leaves that one's name beside it. Leaving by out is
 # allowed: then the field manager of the write is recorded as who said it.
 # And nobody but the operator makes the record of a rollout: by one that is made up, a revision in quarantine could come back under another name. So a
@@ -1092,7 +1092,7 @@ spec:
   validations:
     - expression: request.operation != 'CREATE' || !has(object.spec.rollout)
       message: >-
-        spec.rollout is the operator's: a Reload that you make is a wish and has none. Restore a backup without the records of rollouts
+        spec.rollout is the operator's: a Reload that you make is a request and has none. Restore a backup without the records of rollouts
     - expression: >-
         !has(object.spec.by) || object.spec.by == variables.user
         || (oldObject != null && has(oldObject.spec.by) && object.spec.by == oldObject.spec.by)
@@ -1388,13 +1388,13 @@ data:
     await ask('PATCH', `/apis/apps/v1/namespaces/${NAMESPACE}/deployments/app/scale`, { spec: { replicas: 2 } });
     await until('two pods have the sidecar, and are connected to the operator', async () => {
       const { status } = await policy();
-      return status?.phase === 'Healthy' && status.members?.connected === 2 && (await versions()).every((version) => version === 'v1');
+      return status?.phase === 'Healthy' && status.pods?.connected === 2 && (await versions()).every((version) => version === 'v1');
     });
     
     await ask('PATCH', `${CORE}/configmaps/app`, { data: { version: 'v2' } });
     await until('the edit is rolled out', async () => (await reload())?.status?.outcome);
     const { metadata, status } = await reload();
-    if (status.outcome !== 'Succeeded') fail(`${metadata.name} ended ${status.outcome}: ${status.because}`);
+    if (status.outcome !== 'Succeeded') fail(`${metadata.name} ended ${status.outcome}: ${status.message}`);
     const running = await versions();
     if (running.length !== 2 || running.some((version) => version !== 'v2')) fail(`the apps run ${running.join(', ')}, not v2`);
     console.log(`${metadata.name} ${status.outcome}: both apps run v2, after ${status.waves.length} waves`);
@@ -1438,8 +1438,8 @@ data:
       fail(`waited in vain until ${what}. The policy says: ${conditions.find(({ type }) => type === 'Ready')?.message ?? 'nothing'}`);
     }
     
-    function fail(because) {
-      console.error(because);
+    function fail(message) {
+      console.error(message);
       process.exit(1);
     }
 ---

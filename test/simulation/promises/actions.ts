@@ -4,18 +4,18 @@ import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-type Heard = NonNullable<ReloadPolicyStatus['heard']>[number];
+type Acknowledged = NonNullable<ReloadPolicyStatus['heard']>[number];
 
-/** A verb that is heard was said; one that is refused has no effect, and one that is taken up has its own. */
-export function verbsAreHeardOnce({ check }: Judge): Partial<Hooks> {
+/** An action that is heard was said; one that is refused has no effect, and one that is taken up has its own. */
+export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   /** All that persons ever said: `web-3 pause lunch`. */
   const said = new Set<string>();
-  const words = (reload: string, verb: string, wave: number | undefined, reason: string | undefined) =>
-    `${reload} ${verb} ${wave} ${reason}`;
+  const words = (reload: string, action: string, wave: number | undefined, reason: string | undefined) =>
+    `${reload} ${action} ${wave} ${reason}`;
   return {
     said: ({ metadata, spec: { abort, pause, promote, approve } }: Reload) => {
-      for (const [verb, it] of Object.entries({ abort, pause, promote, approve }))
-        if (it !== undefined) said.add(words(metadata.name, verb, 'wave' in it ? it.wave : undefined, it.reason));
+      for (const [action, it] of Object.entries({ abort, pause, promote, approve }))
+        if (it !== undefined) said.add(words(metadata.name, action, 'wave' in it ? it.wave : undefined, it.reason));
     },
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.rollout !== before.rollout) return;
@@ -25,11 +25,11 @@ export function verbsAreHeardOnce({ check }: Judge): Partial<Hooks> {
     },
   };
 
-  function hears({ verb, wave, reason, refused }: Heard, before: ReloadPolicyStatus, after: ReloadPolicyStatus): void {
+  function hears({ verb, wave, reason, refused }: Acknowledged, before: ReloadPolicyStatus, after: ReloadPolicyStatus): void {
     check('what is heard was said', said.has(words(`web-${after.rollout}`, verb, wave, reason)), () => `${verb} ${wave} ${reason}`);
     const changed = changesOf(before, after);
     if (refused !== undefined)
-      return check('a verb that is refused has no effect', changed.length === 0, () => `${verb}: ${changed.join(', ')}`);
+      return check('an action that is refused has no effect', changed.length === 0, () => `${verb}: ${changed.join(', ')}`);
     switch (verb) {
       case 'abort':
         return check(

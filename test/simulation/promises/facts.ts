@@ -11,29 +11,29 @@ import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 import type { Judge } from './judge.ts';
 
-/** What a frame to a member means, by what its operator knows to be recorded and by what its pass looked at. */
+/** What a frame to a pod means, by what its operator knows to be recorded and by what its reconcile looked at. */
 export type Frame = {
   readonly policy: ReloadPolicy;
   readonly status: ReloadPolicyStatus;
-  /** What the operator knew of the member as it sent, and as the pass looked. */
+  /** What the operator knew of the pod as it sent, and as the reconcile looked. */
   readonly report: Report;
   readonly before: Report | undefined;
   /** It asks for something that was not asked before. */
   readonly isAsk: boolean;
-  /** And that the member neither has nor refused. */
+  /** And that the pod neither has nor refused. */
   readonly isNew: boolean;
   /** Another try of what it refused. */
   readonly isAgain: boolean;
   /** To the candidate, or between rollouts on to stable; not back. */
   readonly isForward: boolean;
   /**
-   * Not by a pass that knows all that there is to know: a hello does not wait for the pass under way, and what it hears is of the one before. One that has lost
+   * Not by a reconcile that knows all that there is to know: a hello does not wait for the reconcile under way, and what it hears is of the one before. One that has lost
    * the Lease without noticing cannot know what the new leader asked for: the sidecars' epochs stop it.
    */
   readonly isLate: boolean;
 };
 
-/** Null where nothing is known of the member, or nothing was recorded: then nothing may be sent. */
+/** Null where nothing is known of the pod, or nothing was recorded: then nothing may be sent. */
 export function frameOf({ revisionOf }: Judge, operator: Operator, pod: Pod, assign: Assign): Frame | null {
   const { observed, roster } = operator;
   const report = roster.report(pod.uid);
@@ -67,11 +67,11 @@ function isForward(status: ReloadPolicyStatus, before: Report | undefined, { rev
 
 /** It is told of what it was asked for, and not on the way back: by the handle, or by the swap where it watches its files. */
 export function isToldForward({ sidecar }: Pod): boolean {
-  const step = sidecar?.driver.member().journal.try?.step;
+  const step = sidecar?.driver.pod().journal.try?.step;
   return step === 'fire' || step === 'swap';
 }
 
-/** Going back is bound by nothing: what the member runs failed, or was given up, or it is being asked. Who runs what was stable before catches up. */
+/** Going back is bound by nothing: what the pod runs failed, or was given up, or it is being asked. Who runs what was stable before catches up. */
 export function isCalledBack({ asked, running }: Report, status: ReloadPolicyStatus, revisionOf: Judge['revisionOf']): boolean {
   const { candidateRevision, stableSince = 0, quarantined } = status;
   if (asked !== null || running === null) return true;
@@ -109,11 +109,11 @@ export function isAllReady({ containers }: KubePod): boolean {
   return containers.every(({ ready }) => ready);
 }
 
-export function patienceOf({ spec }: ReloadPolicy): number {
+export function timeoutOf({ spec }: ReloadPolicy): number {
   return millis(spec.handle.timeout) + ANSWER_MS;
 }
 
 /** Heard, and taken up. */
-export function accepted({ heard = [] }: ReloadPolicyStatus, verb: 'abort' | 'pause' | 'promote' | 'approve') {
-  return heard.find((it) => it.verb === verb && it.refused === undefined);
+export function accepted({ heard = [] }: ReloadPolicyStatus, action: 'abort' | 'pause' | 'promote' | 'approve') {
+  return heard.find((it) => it.verb === action && it.refused === undefined);
 }

@@ -10,11 +10,11 @@ import type { Pod } from '../pod.ts';
 export type Hooks = {
   // Operators.
   readonly passes: (operator: Operator) => void;
-  /** What the source says, as the pass read it. */
+  /** What the source says, as the reconcile read it. */
   readonly reads: (operator: Operator, text: string | null) => void;
-  /** One pass names a revision for one member. */
+  /** One reconcile names a revision for one pod. */
   readonly assigns: (operator: Operator, assignment: Assignment) => void;
-  /** A frame is about to leave for a member. */
+  /** A frame is about to leave for a pod. */
   readonly sends: (operator: Operator, pod: Pod, assign: Assign) => void;
   /** It says something that people read: in an object, or in the log. */
   readonly speaks: (operator: Operator, words: object, where: string) => void;
@@ -25,7 +25,7 @@ export type Hooks = {
   /** It took a status of a Reload. */
   readonly answered: (operator: Operator, before: Reload, after: Reload) => void;
   readonly removes: (operator: Operator, plural: string, name: string) => void;
-  /** It took what a person wrote on a Reload, or a wish. */
+  /** It took what a person wrote on a Reload, or a request. */
   readonly said: (reload: Reload) => void;
   /** The policy's status was taken away. */
   readonly wiped: () => void;
@@ -47,7 +47,7 @@ export type Hooks = {
   readonly restless: (due: readonly string[]) => void;
   /** From now on (true), or until now, nothing happened that should signal anybody. */
   readonly isCalm: (begins: boolean) => void;
-  /** Nobody is there but the members. */
+  /** Nobody is there but the pods. */
   readonly alone: () => void;
 };
 

@@ -41,10 +41,10 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
         () => `${opened} were open, and now ${after.waves?.length}`,
       );
       // It opens with its rollout: nothing could have passed or been said.
-      const heard = isBegun ? {} : before;
-      const promote = accepted(heard, 'promote');
+      const acknowledged = isBegun ? {} : before;
+      const promote = accepted(acknowledged, 'promote');
       const isPromoted = promote !== undefined && (promote.wave === undefined || promote.wave > opened);
-      if (isOpening) approved(operator, after, opened, isPromoted || accepted(heard, 'approve')?.wave === opened + 1);
+      if (isOpening) approved(operator, after, opened, isPromoted || accepted(acknowledged, 'approve')?.wave === opened + 1);
       if ((isSuccess || (isOpening && opened > 0)) && !isPromoted) passed(operator, before, isSuccess);
       if (isSuccess)
         check(

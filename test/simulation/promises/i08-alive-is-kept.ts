@@ -4,12 +4,12 @@ import { revisionFor, textOfBytes } from '../content.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I8: stable and candidate always exist as objects; nothing that a rollout, a member or the history refers to is collected. */
-export function aliveIsKept({ world, check }: Judge): Partial<Hooks> {
-  const objectOf = (revision: string | undefined) => world().objectOf(revision);
+/** I8: stable and candidate always exist as objects; nothing that a rollout, a pod or the history refers to is collected. */
+export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
+  const objectOf = (revision: string | undefined) => context().objectOf(revision);
   const isKept = (revision: string | undefined) => {
     const object = objectOf(revision);
-    return object === null || world().api.tables.configmaps.has(object);
+    return object === null || context().api.tables.configmaps.has(object);
   };
   return {
     assigns: (operator, { revision }) => {
@@ -23,7 +23,7 @@ export function aliveIsKept({ world, check }: Judge): Partial<Hooks> {
       void before;
     },
     removes: (_, plural, name) => {
-      const { api } = world();
+      const { api } = context();
       if (plural !== 'configmaps') return removesReload(name);
       const status = policyIn(api)?.status;
       const boots = textOfBytes(api.tables.configmaps.get(STABLE)?.data?.['app.conf']);
@@ -38,7 +38,7 @@ export function aliveIsKept({ world, check }: Judge): Partial<Hooks> {
   };
 
   function removesReload(name: string): void {
-    const reload = world().api.tables.reloads.get(name);
+    const reload = context().api.tables.reloads.get(name);
     check(
       'only what has ended is collected (I8)',
       reload?.status?.outcome !== undefined,

@@ -2,7 +2,7 @@ import { isToldForward } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I11: one (member, revision, attempt) has at most one effect on the app; a refusal has one more, on the way back. */
+/** I11: one (pod, revision, attempt) has at most one effect on the app; a refusal has one more, on the way back. */
 export function oneEffect({ check, note, textOf }: Judge): Partial<Hooks> {
   const effects = new Set<string>();
   return {

@@ -6,7 +6,7 @@ import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
 /** I13: status never claims more than acks prove: Delivered is not Confirmed, and unknown is not passed (see I2). */
-export function claimsAreProved({ world: worldOf, check, note, textOf, contentOf, revisionOf, said }: Judge): Partial<Hooks> {
+export function claimsAreProved({ context: contextOf, check, note, textOf, contentOf, revisionOf, said }: Judge): Partial<Hooks> {
   return {
     greets: ({ uid }, { running }) => {
       if (running !== null) said.add(`${uid} ${running.content}`).add(`${uid} ${running.content} ${running.proof}`);
@@ -25,10 +25,10 @@ export function claimsAreProved({ world: worldOf, check, note, textOf, contentOf
       if (isReturned && before.outcome === undefined && before.candidateRevision === undefined) returned(operator, after);
     },
     atRest: () => {
-      const { pods, leader, api } = worldOf();
+      const { pods, leader, api } = contextOf();
       if (policyIn(api) === undefined) return;
       for (const { name, uid, app, sidecar, stopped, disk } of pods.values()) {
-        const journal = sidecar?.driver.member().journal;
+        const journal = sidecar?.driver.pod().journal;
         if (app.startedAt === null || journal === undefined || stopped) continue;
         const knows = leader?.roster.report(uid)?.running?.content ?? null;
         check(
@@ -40,13 +40,13 @@ export function claimsAreProved({ world: worldOf, check, note, textOf, contentOf
     },
   };
 
-  function counts({ observed }: Operator, { members, candidateRevision, stableRevision }: ReloadPolicyStatus): void {
+  function counts({ observed }: Operator, { pods, candidateRevision, stableRevision }: ReloadPolicyStatus): void {
     const content = contentOf(candidateRevision ?? stableRevision);
-    if (members === undefined || content === null) return;
+    if (pods === undefined || content === null) return;
     const sayers = (proof: string) => observed.pods.filter(({ uid }) => said.has(`${uid} ${content}${proof}`)).length;
     const claim = 'status claims no more than acks prove (I13)';
-    check(claim, members.applied <= sayers(''), () => `${members.applied} applied, ${sayers('')} said so`);
-    check(claim, members.confirmed <= sayers(' Confirmed'), () => `${members.confirmed} confirmed, ${sayers(' Confirmed')} said so`);
+    check(claim, pods.applied <= sayers(''), () => `${pods.applied} applied, ${sayers('')} said so`);
+    check(claim, pods.confirmed <= sayers(' Confirmed'), () => `${pods.confirmed} confirmed, ${sayers(' Confirmed')} said so`);
   }
 
   /** Nobody who was asked is left elsewhere, as far as this leader can know. */

@@ -8,12 +8,12 @@ import type { Judge } from './judge.ts';
 const SLACK_MS = 60_000;
 
 /** I14: unless it waits for a person, a window or a freeze, and says so, or there is nobody to ask, every rollout ends within `deadline` of its last step. */
-export function rolloutsEnd({ world: worldOf, check }: Judge): Partial<Hooks> {
+export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks> {
   /** By the world's own clock. */
   let progressedAt = 0;
   let isResting = false;
   const progress = () => {
-    progressedAt = worldOf().time.now();
+    progressedAt = contextOf().time.now();
   };
   return {
     rests: () => {
@@ -25,7 +25,7 @@ export function rolloutsEnd({ world: worldOf, check }: Judge): Partial<Hooks> {
       if (JSON.stringify(stepIn(before)) !== JSON.stringify(stepIn(after))) progress();
     },
     waits: () => {
-      const { api, time, pods } = worldOf();
+      const { api, time, pods } = contextOf();
       const policy = policyIn(api);
       if (!isResting || policy?.status?.candidateRevision === undefined || policy.status.phase === 'Paused') return;
       if (![...pods.values()].some(({ managed, app }) => managed && app.startedAt !== null)) return;
@@ -35,12 +35,12 @@ export function rolloutsEnd({ world: worldOf, check }: Judge): Partial<Hooks> {
       check(
         'a rollout without progress ends by its deadline (I14)',
         sinceMs <= millis(spec.deadline) + bakes + SLACK_MS,
-        () => `nothing for ${sinceMs / 1000} s: ${status.because}`,
+        () => `nothing for ${sinceMs / 1000} s: ${status.message}`,
       );
     },
     atRest: () => {
       isResting = false;
-      const { api, pods } = worldOf();
+      const { api, pods } = contextOf();
       const policy = policyIn(api);
       if (policy?.status === undefined) return;
       const { status, spec } = policy;
@@ -51,7 +51,7 @@ export function rolloutsEnd({ world: worldOf, check }: Judge): Partial<Hooks> {
       // Not by its word alone: nobody is there who could be told.
       const isAlone = says('Unmanaged') && ![...pods.values()].some(({ managed }) => managed);
       const isWaiting = status.phase === 'Paused' || isCutShort || says('NoMembers') || isAlone;
-      check('every rollout ends, unless it waits and says so (I14)', isOver || isWaiting, () => `${status.phase}: ${status.because}`);
+      check('every rollout ends, unless it waits and says so (I14)', isOver || isWaiting, () => `${status.phase}: ${status.message}`);
     },
   };
 }

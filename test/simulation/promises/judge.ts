@@ -1,6 +1,6 @@
 import type { Assign } from '../../../lib/protocol/protocol.ts';
 import type { Pod } from '../pod.ts';
-import type { World } from '../world.ts';
+import type { Context } from '../world.ts';
 
 export class Broken extends Error {
   override readonly name = 'Broken';
@@ -13,7 +13,7 @@ export class Broken extends Error {
 
 /** What all promises are judged with. */
 export type Judge = {
-  readonly world: () => World;
+  readonly context: () => Context;
   readonly broken: (promise: string, fact: string) => void;
   readonly check: (promise: string, holds: boolean, fact: () => string) => void;
   /** A consequence, for who reads the story. */
@@ -30,24 +30,24 @@ export type Judge = {
   readonly heardBy: (pod: Pod) => Assign[];
 };
 
-export function openJudge(world: () => World): Judge {
-  const broken = (promise: string, fact: string) => world().failed(new Broken(promise, fact));
+export function createJudge(context: () => Context): Judge {
+  const broken = (promise: string, fact: string) => context().failed(new Broken(promise, fact));
   const frames = new Map<string, Assign[]>();
   return {
-    world,
+    context,
     broken,
     check: (promise, holds, fact) => {
       if (!holds) broken(promise, fact());
     },
-    note: (line) => void world().told.push(`  ${line}`),
-    textOf: (content) => (content === null ? 'none' : world().textOf(content)),
-    contentOf: (revision) => world().contentOf(revision),
-    revisionOf: (content) => world().revisionOf(content),
+    note: (line) => void context().told.push(`  ${line}`),
+    textOf: (content) => (content === null ? 'none' : context().textOf(content)),
+    contentOf: (revision) => context().contentOf(revision),
+    revisionOf: (content) => context().revisionOf(content),
     said: new Set(),
     heardBy: ({ uid }) => {
-      const heard = frames.get(uid) ?? [];
-      frames.set(uid, heard);
-      return heard;
+      const acknowledged = frames.get(uid) ?? [];
+      frames.set(uid, acknowledged);
+      return acknowledged;
     },
   };
 }

@@ -2,7 +2,7 @@ import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { Measurement } from '../../../operator/plan/situation.ts';
 import type { Observed } from '../observed.ts';
 
-/** Gates of the policy of which the pass did not know that they hold in the bake that is recorded. */
+/** Gates of the policy of which the reconcile did not know that they hold in the bake that is recorded. */
 export function wrongGates({ policy, measured, pods, reports }: Observed, status: ReloadPolicyStatus): readonly string[] {
   const { metrics = [], http = [], job } = policy?.spec.gates ?? {};
   const isOfIt =

@@ -1,9 +1,9 @@
-import { wishOn } from '../../../operator/observe/actions-and-requests.ts';
+import { requestOn } from '../../../operator/observe/actions-and-requests.ts';
 import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** What failed is newly assigned to nobody, and never a candidate again, unless a person lifts it: only that, and the length of the list, end a quarantine. An edit that failed while all were ill is tried once more. */
+/** What failed is newly assigned to nobody, and never a candidate again, unless a person lifts it: only that, and the length of the list, end a quarantine. An edit that failed while all were unhealthy is tried once more. */
 export function quarantineLasts(judge: Judge): Partial<Hooks> {
   const { check } = judge;
   return {
@@ -17,7 +17,7 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
     recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
       const isIn = (list: typeof before.quarantined, revision: string | undefined) => list?.some((it) => it.revision === revision) ?? false;
       const lost = (before.quarantined ?? []).filter(({ revision }) => !isIn(after.quarantined, revision));
-      const retried = [...observed.reloads.values()].find((reload) => wishOn(reload) === after.request);
+      const retried = [...observed.reloads.values()].find((reload) => requestOn(reload) === after.request);
       const lifted = lost.filter(
         ({ rollout, reason }) => reason === 'Undecided' || (retried?.spec.retry !== undefined && retried.spec.rollout === rollout),
       );

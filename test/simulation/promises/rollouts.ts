@@ -5,13 +5,13 @@ import type { Judge } from './judge.ts';
 const MAX_STATUS_BYTES = 16 * 1024;
 
 /** Of rollouts in order, what becomes stable, when one may begin, and the size of a status. */
-export function rolloutsAreCounted({ check, note, textOf, contentOf, world }: Judge): Partial<Hooks> {
+export function rolloutsAreCounted({ check, note, textOf, contentOf, context }: Judge): Partial<Hooks> {
   return {
     recorded: ({ observed }, { status: before = {}, spec }, { status: after }) => {
       if (after === undefined) return;
       const alive = `stable ${textOf(contentOf(after.stableRevision))}, candidate ${textOf(contentOf(after.candidateRevision))}`;
       note(
-        `recorded: ${alive}, rollout ${after.rollout}, wave ${after.wave}, ${after.outcome ?? 'no outcome'}; ${after.phase}: ${after.because}`,
+        `recorded: ${alive}, rollout ${after.rollout}, wave ${after.wave}, ${after.outcome ?? 'no outcome'}; ${after.phase}: ${after.message}`,
       );
       const bytes = Buffer.byteLength(JSON.stringify(after));
       check('status stays under 16 KiB', bytes < MAX_STATUS_BYTES, () => `${bytes} bytes`);
@@ -24,7 +24,7 @@ export function rolloutsAreCounted({ check, note, textOf, contentOf, world }: Ju
         'rollouts are not skipped',
         !isBegun ||
           after.rollout === rollout + 1 ||
-          world().api.tables.reloads.has(`web-${(after.rollout ?? 0) - 1}`) ||
+          context().api.tables.reloads.has(`web-${(after.rollout ?? 0) - 1}`) ||
           observed.reloads.has(`web-${(after.rollout ?? 0) - 1}`),
         () => `${rollout} to ${after.rollout}`,
       );

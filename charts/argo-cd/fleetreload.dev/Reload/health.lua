@@ -1,8 +1,8 @@
--- The record of one rollout, or a person's wish for one. What was aborted, or went back, stays Degraded: it did not arrive.
+-- The record of one rollout, or a person's request for one. What was aborted, or went back, stays Degraded: it did not arrive.
 local health = {Succeeded = "Healthy", Superseded = "Healthy", RolledBack = "Degraded", RollbackFailed = "Degraded", Aborted = "Degraded"}
 local status = obj.status or {}
 if status.outcome ~= nil then
-    return {status = health[status.outcome] or "Unknown", message = status.because}
+    return {status = health[status.outcome] or "Unknown", message = status.message}
 end
 
 for _, heard in ipairs(status.heard or {}) do

@@ -5,7 +5,7 @@ if status == nil or status.phase == nil or status.observedGeneration ~= obj.meta
     return {status = "Progressing", message = "the operator has not looked at it yet"}
 end
 
-local message = status.because
+local message = status.message
 for _, condition in ipairs(status.conditions or {}) do
     if condition.type == "Ready" then message = condition.message end
 end

@@ -3,8 +3,8 @@ import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import { KubeError } from '../../../../lib/kube/errors.ts';
 import type { Observed } from '../../../observe/observe.ts';
 import type { Plan, Progress } from '../../../plan/situation.ts';
-import { openRecall, type Recall } from '../../../runtime/leader-cache.ts';
-import type { World } from '../../../runtime/context.ts';
+import { createLeaderCache, type LeaderCache } from '../../../runtime/leader-cache.ts';
+import type { Context } from '../../../runtime/context.ts';
 import { keepHistory } from '../history.ts';
 import { revisionName } from '../../../../lib/sources/content.ts';
 
@@ -15,7 +15,7 @@ export type Shop = {
   readonly reloads: Map<string, Reload>;
   /** `create web-3`, `patch web-3`, `remove web-3`. */
   readonly writes: string[];
-  /** A pass of the present leader. `beforeWrite` is told of each write, from 0 on; where it throws, the write is not made. */
+  /** A reconcile of the present leader. `beforeWrite` is told of each write, from 0 on; where it throws, the write is not made. */
   readonly pass: (policy: ReloadPolicy, before: Progress | null, plan: Turn, beforeWrite?: (write: number) => void) => Promise<void>;
   /** Another process leads: it recalls nothing. */
   readonly anotherLeads: () => void;
@@ -31,7 +31,7 @@ export function aShop(
 ): Shop {
   const reloads = new Map(made.map((reload) => [reload.metadata.name, reload]));
   const writes: string[] = [];
-  let recall: Recall = openRecall();
+  let cache: LeaderCache = createLeaderCache();
   let beforeWrite: (write: number) => void = () => {};
   let count = 0;
 
@@ -71,12 +71,12 @@ export function aShop(
   return {
     reloads,
     writes,
-    anotherLeads: () => (recall = openRecall()),
+    anotherLeads: () => (cache = createLeaderCache()),
     pass: async (policy, before, { progress, answer = null, observed = {} }, given = () => {}) => {
       [beforeWrite, count] = [given, 0];
-      const world = {
+      const context = {
         kube,
-        recall,
+        cache,
         receivers,
         now: () => NOW,
         link: { report: () => undefined },
@@ -86,16 +86,16 @@ export function aShop(
         policy,
         pods: new Map(),
         addresses: new Map(),
-        reading: { kind: 'unknown', because: '' },
+        reading: { kind: 'unknown', message: '' },
         ...observed,
         situation: { fleet: [], progress: before, ...observed.situation },
       };
-      await keepHistory(looked as unknown as Observed, policy, { progress, answer }, world as unknown as World);
+      await keepHistory(looked as unknown as Observed, policy, { progress, answer }, context as unknown as Context);
     },
   };
 }
 
-/** Of the policy `web` in `shop`: `web-3` is ours, any other name a person's wish. */
+/** Of the policy `web` in `shop`: `web-3` is ours, any other name a person's request. */
 export function aReload(
   name: string,
   spec: Partial<ReloadSpec> = {},

@@ -1,4 +1,4 @@
--- Verbs are said to the record of a rollout, while it runs; retry to one that did not succeed. A person's wish takes none.
+-- Verbs are said to the record of a rollout, while it runs; retry to one that did not succeed. A person's request takes none.
 local outcome = obj.status ~= nil and obj.status.outcome or nil
 local isRollout = obj.spec.rollout ~= nil
 local runs = isRollout and outcome == nil
