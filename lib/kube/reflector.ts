@@ -87,10 +87,11 @@ async function turn<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
   try {
     await watchOnce(run);
   } catch (error) {
-    const mustWait = error instanceof KubeError && error.retryAfterMs !== null;
+    // Without the right to watch, a list would give a copy that looks synced and never changes.
+    const mustWait = error instanceof KubeError && (error.retryAfterMs !== null || error.reason === 'Forbidden');
     if (state.version !== null || signal.aborted || mustWait) throw error;
     // Streaming lists fail in many ways: a server refuses their options, ignores them, or has an etcd that is too old.
-    // So an ordinary list follows any failure, as in client-go.
+    // So an ordinary list follows any other failure, as in client-go.
     log.debug({ path, err: error }, 'the streaming list failed; an ordinary list follows');
     await listPages(run);
     await watchOnce(run);
