@@ -4,7 +4,7 @@ import type { Change } from '../lib/kube/cache.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { backoffMs } from '../lib/kube/errors.ts';
 import { createQueue } from '../lib/kube/queue.ts';
-import { slotsByKey } from '../lib/limits/concurrency.ts';
+import { slotsByKey } from '../lib/limits/limiters.ts';
 import type { Log } from '../lib/process/process.ts';
 import { type Copied, type Edge, look, type Seen } from './poll.ts';
 import { createWebhookReceiver } from './webhook-receiver.ts';

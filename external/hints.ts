@@ -4,7 +4,7 @@ import { unescape } from 'node:querystring';
 import type { ExternalConfig } from '../crds/external-config.ts';
 import { readSecret } from '../lib/kube/secret-keys.ts';
 import type { Kube } from '../lib/kube/client.ts';
-import { createExpiring } from '../lib/limits/rate-limits.ts';
+import { createExpiring } from '../lib/limits/limiters.ts';
 import type { Clock } from '../lib/process/process.ts';
 import { type Reply, serve, type Served } from './serve.ts';
 

@@ -1,5 +1,4 @@
-import { connect } from '../lib/kube/client.ts';
-import { LIST_WEIGHT } from '../lib/kube/list-in-pages.ts';
+import { connect, LIST_WEIGHT } from '../lib/kube/client.ts';
 import { isUsage } from '../lib/process/flags.ts';
 import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
 import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';

@@ -2,7 +2,7 @@ import type { ExternalConfig } from '../crds/external-config.ts';
 import { dataKey } from '../crds/names.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { KubeError } from '../lib/kube/errors.ts';
-import { slots } from '../lib/limits/concurrency.ts';
+import { slots } from '../lib/limits/limiters.ts';
 import { firstLine } from '../lib/text/one-line.ts';
 import { type Asking, NOT_ASKED, readServer } from './read-server.ts';
 import { type Content, type Refused, refused, refuseIfTooLarge } from './presets/preset.ts';

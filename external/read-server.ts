@@ -1,9 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Answer, type Ask, failureOf, type Question, TOO_SLOW, type Unanswered } from '../lib/http/ask.ts';
+import { type Answer, type Ask, caFault, failureOf, type Question, TOO_SLOW, type Unanswered } from '../lib/http/ask.ts';
 import { readKeys, readSecretFor } from '../lib/kube/secret-keys.ts';
-import { caFault } from '../lib/http/trust.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { keysOf } from '../crds/access.ts';
 import type { AssumeRole } from './aws-roles.ts';

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
 import { isElsewhere, type MayAsk, createAsk } from '../lib/http/ask.ts';
-import { readReceiverKeys, signed } from '../lib/http/receiver-secret.ts';
+import { readReceiverKeys, signWebhook } from '../lib/http/auth-headers.ts';
 import type { Clock } from '../lib/process/process.ts';
 import { reasonOf } from '../lib/text/one-line.ts';
 import { createBrokerWorker } from './events/broker-worker.ts';
@@ -83,7 +83,7 @@ async function readSigned(request: IncomingMessage, key: string): Promise<Outgoi
   const isSmall = Number(request.headers['content-length']) <= MAX_BYTES;
   if (!isFresh || !isSmall) return null;
   const [id, body] = [header('webhook-id'), await text(request)];
-  const signature = signed(key, id, body, signedAt);
+  const signature = signWebhook(key, id, body, signedAt);
   const [expected, found] = [Buffer.from(signature['webhook-signature']), Buffer.from(header('webhook-signature'))];
   if (expected.length !== found.length || !timingSafeEqual(expected, found)) return null;
   // The content type is not signed, and AMQP has one byte for its length.

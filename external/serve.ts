@@ -1,7 +1,6 @@
 import { createServer, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Limits, createListener } from '../lib/http/listener.ts';
-import { stopReadingAfter } from '../lib/limits/stop-reading.ts';
+import { createListener, type Limits, stopReadingAfter } from '../lib/http/listener.ts';
 import type { Clock } from '../lib/process/process.ts';
 
 export type Served = { readonly port: number; readonly close: () => void };

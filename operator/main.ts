@@ -1,8 +1,7 @@
 import { createCa } from './runtime/leader/ca.ts';
 import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
 import { type CaBundle, keepCaBundle, keepWebhookKeys, type WebhookKeys } from './runtime/leader/webhook-keys.ts';
-import { connect } from '../lib/kube/client.ts';
-import { LIST_WEIGHT } from '../lib/kube/list-in-pages.ts';
+import { connect, LIST_WEIGHT } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
 import { signProcess, watchEndedProcesses } from './runtime/leader/ended-processes.ts';
 import { createLead } from './runtime/leader/lead.ts';

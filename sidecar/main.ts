@@ -21,7 +21,7 @@ import { makeMountPoints } from './files/mount-points.ts';
 import { optionsFrom } from './options.ts';
 import type { Ack, Answer, Assign, FromOperator, Question, Want } from '../lib/protocol/protocol.ts';
 import { resume } from './decide/resume.ts';
-import { reasonOf } from '../lib/text/sentence.ts';
+import { errorSummary } from '../lib/text/one-line.ts';
 import { type Session, session } from './link/operator-stream.ts';
 import { answerStartup } from './runtime/startup-probe.ts';
 import { keepCa, keptCa, trusted } from './link/trusted-ca.ts';
@@ -114,7 +114,7 @@ function main(): void {
           return keepCa(options.state, frame.pem);
         } catch (error) {
           // It may still come by the mounted ConfigMap.
-          return log('error', `the operator's next CA could not be kept: ${reasonOf(error)}`);
+          return log('error', `the operator's next CA could not be kept: ${errorSummary(error)}`);
         }
     }
   };
@@ -160,7 +160,7 @@ function main(): void {
   const { healthPort } = options;
   answerStartup(path.join(options.state, 'startup.sock'), startup, () => healthPort === null && started());
   if (healthPort !== null)
-    health(healthPort, startup, started, (error) => log('error', `the health port cannot be listened on yet: ${reasonOf(error)}`));
+    health(healthPort, startup, started, (error) => log('error', `the health port cannot be listened on yet: ${errorSummary(error)}`));
 
   const stop = (): void => {
     link?.close();
@@ -179,6 +179,6 @@ function monotonic(): number {
 try {
   main();
 } catch (error) {
-  jsonLog((line) => process.stderr.write(line))('error', reasonOf(error));
+  jsonLog((line) => process.stderr.write(line))('error', errorSummary(error));
   process.exitCode = 1;
 }

@@ -3,7 +3,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { planned } from '../../lib/policy/planned-policy.ts';
-import { startOf } from '../../lib/policy/status.ts';
+import { startOf } from '../../lib/policy/stored-progress.ts';
 import { sayStart } from '../../operator/plan/words.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { TargetPod } from '../cluster/pods.ts';

@@ -1,7 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { isOlder } from '../../lib/inject/claim.ts';
-import { conflictWith } from '../../lib/inject/policy-conflict.ts';
+import { conflictWith, isOlder } from '../../lib/inject/claim.ts';
 
 /** Which policy has a pod of these already: the older one has it, and this one would send nothing. Null where none has. */
 export function olderOver(policy: ReloadPolicy, pods: readonly Pod[], policies: readonly ReloadPolicy[]): string | null {

@@ -3,7 +3,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Gate as Measurable } from '../../lib/gates/gate.ts';
 import { httpGate } from '../../lib/gates/http/http.ts';
 import { metricsGate } from '../../lib/gates/metrics/metrics.ts';
-import { slots } from '../../lib/limits/concurrency.ts';
+import { slots } from '../../lib/limits/limiters.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { faultIn } from '../../operator/plan/steps/measured-gates.ts';

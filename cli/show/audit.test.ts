@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
-import { sealOf } from '../../lib/policy/seal.ts';
-import { editorOf } from '../../lib/sources/writers.ts';
+import { sealOf } from '../../lib/policy/policy-reloads.ts';
+import { editorOf } from '../../lib/sources/source-kinds.ts';
 import { aReload } from '../testing/objects.ts';
 import { auditOf, auditTable } from './audit.ts';
 

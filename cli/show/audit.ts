@@ -1,5 +1,5 @@
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
-import { sealOf } from '../../lib/policy/seal.ts';
+import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { table } from './table.ts';
 
 /** What the digest of a record proves. Sealed: it is as the operator wrote it. Changed: it is not, or its digest was removed. Open: the rollout has not ended. */

@@ -1,7 +1,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sayStart } from '../../operator/plan/words.ts';
-import { startOf } from '../../lib/policy/status.ts';
+import { startOf } from '../../lib/policy/stored-progress.ts';
 import type { TargetPod } from '../cluster/pods.ts';
 import { sayUnproved } from '../cluster/proof.ts';
 import { span } from './age.ts';

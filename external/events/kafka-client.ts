@@ -4,7 +4,7 @@
  */
 
 import { Connection, listOffsetsV1, metadataV4, produceV3, ResponseError, type SASLOptions, saslScramSha } from '@platformatic/kafka';
-import { slots } from '../../lib/limits/concurrency.ts';
+import { slots } from '../../lib/limits/limiters.ts';
 import { MessageRefused, MAX_BYTES, pause } from './event.ts';
 import { type JobContext, type Outgoing, type Topic, weigh } from './job.ts';
 import { boundedFetch, TooLargeToUnpack } from './kafka-fetch.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { signed } from '../../lib/http/aws-signature.ts';
+import { signAwsRequest } from '../../lib/http/auth-headers.ts';
 import { sign } from './aws.ts';
 
 // The sidecar's signer is tested with the examples that AWS publishes.
@@ -13,5 +13,5 @@ for (const [service, address, body] of [
     const [url, at] = [new URL(address), new Date()];
     const signing = { service, region: 'eu-central-1', login: ['AKID', 's3cret'] };
     const request = body === undefined ? ({ method: 'GET' } as const) : ({ method: 'POST', body } as const);
-    assert.deepEqual(await sign(url, { ...signing, ...request }, at), signed(url, { ...signing, at }, {}, body));
+    assert.deepEqual(await sign(url, { ...signing, ...request }, at), signAwsRequest(url, { ...signing, at }, {}, body));
   });

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { AwsCredentials, ca, Model } from '../../crds/external/fields.ts';
-import { escaped } from '../../lib/http/aws-signature.ts';
+import { escapeForAws } from '../../lib/http/auth-headers.ts';
 import { awsLogin, sign } from './aws.ts';
 import { type Answered, type Refused, refused, type Server } from './preset.ts';
 
@@ -17,7 +17,7 @@ type Spec = {
 
 export function objectServer(spec: Spec): Server {
   const { region, model } = spec;
-  const path = `/${spec.bucket}/${spec.key.split('/').map(escaped).join('/')}`;
+  const path = `/${spec.bucket}/${spec.key.split('/').map(escapeForAws).join('/')}`;
   const url = new URL(`${spec.address.replace(/\/+$/, '')}${path}`);
   return {
     address: spec.address,
@@ -63,6 +63,6 @@ function manifestOf(answer: Answered, { name, path }: z.output<typeof Model>, { 
   const version = `${changed.toISOString().slice(0, 10).replaceAll('-', '')}.${sha256.slice(0, 8)}`;
   const kept = versionIn(answer);
   // Pods that go back get the bytes of then, and not those that replaced them.
-  const uri = kept === null ? href : `${href}?${kept.field}=${escaped(kept.id)}`;
+  const uri = kept === null ? href : `${href}?${kept.field}=${escapeForAws(kept.id)}`;
   return `${JSON.stringify({ name, version, files: [{ path, uri, sha256, size: Number(headers['content-length']) }] })}\n`;
 }

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import type { Place, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
-import { authorization } from '../../lib/http/login.ts';
-import { atPath } from '../../lib/http/json-path.ts';
+import { authorization } from '../../lib/http/auth-headers.ts';
+import { atPath } from '../../lib/http/expect.ts';
 import type { auth } from '../../crds/external/fields.ts';
 import { type Answered, preset, refused } from './preset.ts';
 import { jsonOf } from './tree.ts';

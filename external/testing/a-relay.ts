@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { signed } from '../../lib/http/receiver-secret.ts';
+import { signWebhook } from '../../lib/http/auth-headers.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { parseBrokers, serveRelay } from '../relay.ts';
 
@@ -15,7 +15,7 @@ export async function aRelay(t: TestContext, broker: object, secret: Readonly<Re
   const { port, close } = await serveRelay({ port: 0, brokers, clock: machineClock, readKeys, mayAsk: () => true });
   t.after(close);
   return async (body: string, { id = 'uid-Started', key = KEY, receiver = 'bus', signedBody = body, ageMs = 0 } = {}) => {
-    const headers = { 'content-type': 'application/json', 'webhook-id': id, ...signed(key, id, signedBody, Date.now() - ageMs) };
+    const headers = { 'content-type': 'application/json', 'webhook-id': id, ...signWebhook(key, id, signedBody, Date.now() - ageMs) };
     const answer = await fetch(`http://127.0.0.1:${port}/${receiver}`, { method: 'POST', headers, body });
     return `${answer.status} ${(await answer.text()).trim()}`;
   };

@@ -1,10 +1,10 @@
 import dns from 'node:dns';
 import type { IncomingHttpHeaders } from 'node:http';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
-import type { SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { buildConnector, Client } from 'undici';
 import type { Clock } from '../process/process.ts';
-import { slots } from '../limits/concurrency.ts';
+import { slots } from '../limits/limiters.ts';
 import { reasonOf } from '../text/one-line.ts';
 
 export type Question = {
@@ -236,4 +236,19 @@ function lookupInSlot(lookup: LookupFunction, inSlot: InTurn, isOver: () => bool
 
 function neverAsked(host: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`${host} is a loopback, link-local, unspecified or cloud metadata address`), { code: NEVER_ASKED });
+}
+
+/** All public CAs together fit. They take 100 ms to read, and nothing else runs meanwhile. */
+const MAX_KIB = 256;
+
+/** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a message if they are too large. */
+export async function trustIn(certificates: string, inTurn: InTurn): Promise<SecureContext | string> {
+  return caFault(certificates) ?? (await inTurn(async () => createSecureContext({ ca: certificates })));
+}
+
+/** Why CA certificates are too large to read; null if they are not. */
+export function caFault(certificates: string): string | null {
+  return certificates.length > MAX_KIB * 1024
+    ? `ca has more than ${MAX_KIB} KiB: give only the CAs that sign the server's certificate`
+    : null;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { signed } from './aws-signature.ts';
+import { signAwsRequest } from './auth-headers.ts';
 
 const login = ['AKIAIOSFODNN7EXAMPLE', 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY'];
 const bucket = 'https://examplebucket.s3.amazonaws.com';
@@ -12,9 +12,9 @@ const examples: readonly [string, Record<string, string>, string][] = [
   ['/?max-keys=2&prefix=J', {}, '34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7'],
 ];
 for (const [path, headers, signature] of examples) {
-  test(`a request is signed as AWS signs it: ${path}`, () => {
+  test(`a request is signAwsRequest as AWS signs it: ${path}`, () => {
     const at = new Date('2013-05-24T00:00:00Z');
-    const { authorization = '' } = signed(new URL(`${bucket}${path}`), { service: 's3', region: 'us-east-1', login, at }, headers);
+    const { authorization = '' } = signAwsRequest(new URL(`${bucket}${path}`), { service: 's3', region: 'us-east-1', login, at }, headers);
     assert.equal(authorization.split('Signature=')[1], signature);
   });
 }

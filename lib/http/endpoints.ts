@@ -2,8 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../process/process.ts';
-import { type Limits, createListener } from './listener.ts';
-import { stopReadingAfter } from '../limits/stop-reading.ts';
+import { createListener, type Limits, stopReadingAfter } from './listener.ts';
 
 export type Endpoint = { readonly status: number; readonly type: string; readonly body: string };
 /** `authorization`: the header of the request. */

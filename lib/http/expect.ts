@@ -1,8 +1,7 @@
 /** How an answer of the app is judged. The sidecar does it for `handle.http` and `verify.http`, and the operator for `gates.http`. */
 
 import type { Expect } from '../../crds/access.ts';
-import { oneLine } from '../text/sentence.ts';
-import { atPath } from './json-path.ts';
+import { summaryLine } from '../text/one-line.ts';
 
 export const ANY_2XX: Expect = { status: null, jsonPath: null, matches: null };
 
@@ -27,7 +26,7 @@ export async function wrongWith({ status, body }: Answered, expect: Expect, { qu
       return `answered 403 to the login in Secret ${login}: correct the Secret, or give its user the right to do this`;
     if (status === 401) return 'answered 401, which asks for a login: name its Secret in auth';
     if (status >= 300 && status < 400) return `answered ${status}: redirects are not followed`;
-    const said = oneLine(quote(body) ?? '');
+    const said = summaryLine(quote(body) ?? '');
     return said === '' ? `answered ${status}` : `answered ${status}: ${said}`;
   }
   if (expect.jsonPath === null && expect.matches === null) return null;
@@ -39,7 +38,7 @@ export async function wrongWith({ status, body }: Answered, expect: Expect, { qu
       return null;
     case 'differs': {
       const said = quote(value);
-      return said === null ? 'answered what does not match' : `answered "${oneLine(said, 60)}", which does not match`;
+      return said === null ? 'answered what does not match' : `answered "${summaryLine(said, 60)}", which does not match`;
     }
     case 'too long':
       return `answered ${value.length} characters, too many for this expression: use jsonPath, or a shorter one`;
@@ -73,3 +72,24 @@ function valueAt(body: string, path: string): string | null {
     return null;
   }
 }
+
+/** The value at a small JSONPath, such as `$.a.b[0]['c']`; undefined where there is none. A path that is none of these throws. */
+export function atPath(value: unknown, path: string): unknown {
+  return stepsOf(path).reduce<unknown>(
+    (at, key) => (typeof at === 'object' && at !== null && Object.hasOwn(at, key) ? Reflect.get(at, key) : undefined),
+    value,
+  );
+}
+
+function stepsOf(path: string): string[] {
+  const steps: string[] = [];
+  const rest = path.slice(1).replace(STEP, (_, name?: string, index?: string, quoted?: string) => {
+    steps.push(name ?? index ?? quoted ?? '');
+    return '';
+  });
+  if (!path.startsWith('$') || rest !== '')
+    throw new Error(`jsonPath ${JSON.stringify(path.slice(0, 80))} is none: write such as $.a.b[0]['c']`);
+  return steps;
+}
+
+const STEP = /\.([A-Za-z_$][\w$-]*)|\[(\d+)\]|\['([^']*)'\]/g;

@@ -7,7 +7,7 @@ import { pathOf, shownBy } from './filled-volumes.ts';
 import { foundIn } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';
 import { allContainers, type Pod, type Volume } from './pod-spec.ts';
-import { wordFor } from './source-readers.ts';
+import { wordFor } from './eligibility.ts';
 
 /** Volumes that show sources of this policy and belong to another one: the volume's name, and the other policy's. */
 export type Contested = ReadonlyMap<string, string>;

@@ -11,8 +11,7 @@ import { filledBy, type Found, foundIn, reading, withAlone, withMountPoints } fr
 import { identityOf, unsharedIn, userSeen } from './identity.ts';
 import { inMemory, type Own, ownVolumes, type StartsOn } from './own-volumes.ts';
 import { allContainers, type Container, type Pod, type User } from './pod-spec.ts';
-import { refusalOf } from './eligibility.ts';
-import { exemptedBy } from './exempted.ts';
+import { exemptedBy, refusalOf } from './eligibility.ts';
 import { fillingToo, type InjectOptions, sidecarFor } from './sidecar-container.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Source } from '../../crds/source.ts';
 import { MAX_REVISION_BYTES, type MountedKey } from '../protocol/protocol.ts';
-import type { ContainerBounds } from '../kube/limit-ranges.ts';
+import type { ContainerBounds } from '../kube/namespace-limits.ts';
 import { SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
 import { type FilledVolume, pathOf } from './filled-volumes.ts';
 import type { Mount, Pod, Volume } from './pod-spec.ts';

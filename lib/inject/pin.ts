@@ -6,7 +6,7 @@ import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Renewed } from '../sources/read.ts';
 import { sourceIn } from './filled-volumes.ts';
-import { lacking, wordFor } from './source-readers.ts';
+import { lacking, wordFor } from './eligibility.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
 export const REVISION_ANNOTATION = 'fleetreload.dev/revision';

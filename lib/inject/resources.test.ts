@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod, Resources } from './pod-spec.ts';
-import { resourcesFor } from './resources.ts';
+import { resourcesFor } from './sidecar-container.ts';
 
 const aPod = (resources: Resources = {}): Pod => ({ spec: { containers: [{ name: 'app', resources }] } });
 const fixed = { cpu: '1', memory: '64Mi' };

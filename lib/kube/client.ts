@@ -1,10 +1,9 @@
 import type { Readable } from 'node:stream';
 import { type Credentials, findCredentials } from './credentials.ts';
 import { isKube } from './errors.ts';
-import { answerOf, type CallOptions, streamOf } from './exchange.ts';
-import { createTransport, type Sent } from './transport.ts';
+import { answerOf, type CallOptions, createTransport, type Sent, streamOf } from './transport.ts';
 
-export type { CallOptions, Query } from './exchange.ts';
+export type { CallOptions, Query } from './transport.ts';
 
 export type ConnectOptions = {
   /** Ours, for the user agent `fleet-reload/<version>`, which is the default fieldManager too. */
@@ -95,5 +94,33 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
 
 function nullWhereMissing(error: unknown): null {
   if (isKube(error, 'NotFound')) return null;
+  throw error;
+}
+
+/** The memory limit of one list, in bytes by `weighJson`. 500 usual pods fit. 50 objects of a hostile tenant can take a gigabyte. */
+export const LIST_WEIGHT = 32 << 20;
+
+/** A collection in pages of at most `most` objects. A page that is too heavy is asked for again with fewer objects. One object alone is always read. */
+export async function* listInPages<T>(
+  kube: Pick<Kube, 'list'>,
+  path: string,
+  max: number,
+  options: CallOptions = {},
+): AsyncGenerator<List<T>> {
+  let limit = max;
+  let next: string | undefined;
+  for (;;) {
+    const query = { ...options.query, limit, continue: next };
+    const page = await kube.list<T>(path, { ...options, query, maxWeight: limit === 1 ? Infinity : LIST_WEIGHT }).catch(unlessTooHeavy);
+    limit = page === null ? Math.ceil(limit / 8) : Math.min(max, limit * 2);
+    if (page === null) continue;
+    yield page;
+    next = page.metadata.continue;
+    if (!next) return;
+  }
+}
+
+function unlessTooHeavy(error: unknown): null {
+  if (isKube(error, 'TooHeavy')) return null;
   throw error;
 }

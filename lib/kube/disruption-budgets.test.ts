@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { covers, type RawBudget, stripBudget } from './disruption-budgets.ts';
+import { covers, type RawBudget, stripBudget } from './namespace-limits.ts';
 
 const budget = (changes: Partial<RawBudget>): RawBudget => ({
   metadata: { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 2 },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { joinBounds, type RawLimitRange, stripLimitRange } from './limit-ranges.ts';
+import { joinBounds, type RawLimitRange, stripLimitRange } from './namespace-limits.ts';
 
 type Item = NonNullable<NonNullable<RawLimitRange['spec']>['limits']>[number];
 const aRange = (...limits: readonly Item[]) =>

@@ -1,7 +1,6 @@
 import { type Cache, type Change, keyOf } from './cache.ts';
-import type { Kube, Query } from './client.ts';
+import { type Kube, listInPages, type Query } from './client.ts';
 import { KubeError } from './errors.ts';
-import { listInPages } from './list-in-pages.ts';
 import type { Log } from '../process/process.ts';
 import { eventsOf, type KubeObject, MAX_LINE_BYTES, type WatchEvent } from './watch-events.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from './pods.ts';
-import { isShort, createRefusals } from './refusals.ts';
+import { isShort, createRefusals } from './kube-events.ts';
 import type { Workload } from './workloads.ts';
 
 const AT = Date.parse('2026-02-01T00:10:00Z');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createAllowance, ALLOWED, createBucket, createBuckets, createExpiring } from './rate-limits.ts';
+import { createAllowance, ALLOWED, createBucket, createBuckets, createExpiring } from './limiters.ts';
 import type { Pod } from '../../operator/link/authenticate.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 

@@ -7,7 +7,7 @@ import { fullStatus, overfullStatus } from '../../crds/fixtures/full-status.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { aFleet } from '../../test/fleet/index.ts';
 import { bytesOf, fit } from './fit-status.ts';
-import { progressOf } from './status.ts';
+import { progressOf } from './stored-progress.ts';
 
 /** One, three and four bytes; escaped by JSON; escaped by the API server alone. */
 const CHARACTERS = ['x', '語', '😀', '"', '\u0001', '<', '\u2028'];

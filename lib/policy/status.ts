@@ -1,96 +1,18 @@
-import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { cut } from '../text/cut.ts';
 import { EXEMPTIONS_MAX, OFFENDERS_MAX, OTHER_WORKLOADS_MAX, type ReloadPolicyStatus, USERS_MAX } from '../../crds/reload-policy-status.ts';
-import { APPROVED_BY_MAX } from '../../crds/rollout.ts';
-import { SOURCES_MAX } from '../../crds/source.ts';
 import { timeOf } from '../../crds/time.ts';
-import { WAVES_MAX } from '../../crds/action.ts';
 import { conditionsOf, type LeftOut } from './conditions.ts';
 import { fit } from './fit-status.ts';
-import { readRelease, storeRelease } from './stored-releases.ts';
-import type { ContainerBounds } from '../kube/limit-ranges.ts';
+import { memoryOf } from './stored-progress.ts';
+import type { ContainerBounds } from '../kube/namespace-limits.ts';
 import type { Exemption } from '../../operator/plan/exemptions.ts';
-import { readFailure, readReason, sayReasons } from '../../operator/plan/reasons.ts';
-import type { ObservedEdit } from '../../operator/plan/progress.ts';
-import type { Assignment, GateVerdict, TargetPod, Millis, Progress, Reason, Share, Start } from '../../operator/plan/situation.ts';
+import type { Assignment, GateVerdict, Millis, Progress, TargetPod } from '../../operator/plan/situation.ts';
 import { FEW_FILES } from '../sources/content.ts';
 import type { Observed } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 
-/** Revisions in quarantine whose reasons are kept in full; of the others, the beginning. */
-const RECENT_MAX = 4;
-const OLD_MESSAGE_MAX = 60;
-
-/** More than a reconcile has to say. */
-const REASONS_MAX = 8;
-
 const VERDICTS = { pass: 'Pass', wait: 'Wait', fail: 'Fail', unknown: 'Unknown', pause: 'Pause' } as const;
-
-/** The planner's memory, as it was recorded; null where nothing was ever planned. */
-export function progressOf(status: ReloadPolicyStatus | undefined): Progress | null {
-  if (status?.rollout === undefined) return null;
-  return {
-    rollout: status.rollout,
-    stable: status.stableRevision ?? null,
-    stableSince: millisOf(status.stableSince),
-    candidate: status.candidateRevision ?? null,
-    wave: (status.wave ?? 1) - 1,
-    startedAt: millisOf(status.startedAt),
-    bakeStartedAt: millisOf(status.bakeStartedAt),
-    waves: (status.waves ?? []).map(({ upTo, pods, openedAt, passedAt, approvedBy }) => ({
-      upTo: shareOf(upTo),
-      pods,
-      openedAt: Date.parse(openedAt),
-      passedAt: millisOf(passedAt),
-      approvedBy: approvedBy ?? null,
-    })),
-    quarantined: (status.quarantined ?? []).map(({ revision, at, reason, message, rollout, isFinal }) => ({
-      revision,
-      at: Date.parse(at),
-      reason: readFailure(reason),
-      message,
-      rollout: rollout ?? 0,
-      ...(isFinal && { isFinal }),
-    })),
-    startedBy: startOf(status),
-    progressedAt: millisOf(status.progressedAt),
-    trialStartedAt: millisOf(status.trialStartedAt),
-    failed: status.failed === undefined ? null : { reason: readFailure(status.failedReason), message: status.failed },
-    forgiven: status.forgiven ?? 0,
-    heard: (status.heard ?? []).map(({ verb, wave, by, reason, at, refused }) => ({
-      verb,
-      wave: wave ?? null,
-      by,
-      reason: reason ?? null,
-      at: Date.parse(at),
-      refused: refused ?? null,
-    })),
-    undone: status.undone ?? null,
-    templates: status.templates ?? [],
-    releases: (status.releases ?? []).map(readRelease),
-    renewed: (status.renewed ?? []).map(({ source, digest, at }) => ({ source, digest, at: millisOf(at) })),
-    edits: (status.edits ?? []).map(({ revision, at, first = false, pods, ready, wave = null, message = null }) => ({
-      revision,
-      at: Date.parse(at),
-      isFirst: first,
-      pods,
-      ready,
-      wave,
-      message,
-    })),
-    request: status.request ?? null,
-    outcome: status.outcome ?? null,
-    phase: status.phase ?? 'Progressing',
-    reasons: (status.reasons ?? []).map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
-  };
-}
-
-/** What began the rollout; null before the first one. */
-export function startOf({ startedBy }: ReloadPolicyStatus): Start | null {
-  if (startedBy === undefined) return null;
-  const { kind, by = '', reason = null } = startedBy;
-  return kind === 'Edit' || kind === 'Renewal' || kind === 'SecondTry' ? { kind } : { kind, by, reason };
-}
 
 /**
  * Another operator's digest key named the revisions of this status: nothing that is kept can be checked against them. So the policy is as new as one that was
@@ -158,123 +80,6 @@ export function statusOf(facts: Facts, before: ReloadPolicyStatus | undefined): 
     epoch: facts.epoch,
     conditions: conditionsOf(facts, before?.conditions ?? []),
   });
-}
-
-/** What `progressOf` reads back. */
-function memoryOf(progress: Progress): ReloadPolicyStatus {
-  const { stable, stableSince, candidate, rollout, wave, startedAt, bakeStartedAt, waves, quarantined } = progress;
-  const {
-    startedBy,
-    progressedAt,
-    trialStartedAt,
-    failed,
-    forgiven,
-    heard,
-    undone,
-    templates,
-    releases,
-    edits,
-    renewed,
-    request,
-    outcome,
-    phase,
-    reasons,
-  } = progress;
-  return {
-    phase,
-    message: cut(sayReasons(reasons), MESSAGE_MAX),
-    reasons: reasons.slice(0, REASONS_MAX).map(storeReason),
-    ...(stable !== null && { stableRevision: stable }),
-    ...(stableSince !== null && { stableSince: timeOf(stableSince) }),
-    ...(candidate !== null && { candidateRevision: candidate }),
-    rollout,
-    ...(outcome !== null && { outcome }),
-    // For people: the first wave is wave 1.
-    ...((waves.length > 0 || wave > 0) && { wave: wave + 1 }),
-    ...(startedBy !== null && { startedBy: storeStart(startedBy) }),
-    ...(startedAt !== null && { startedAt: timeOf(startedAt) }),
-    ...(progressedAt !== null && { progressedAt: timeOf(progressedAt) }),
-    ...(trialStartedAt !== null && { trialStartedAt: timeOf(trialStartedAt) }),
-    ...(bakeStartedAt !== null && { bakeStartedAt: timeOf(bakeStartedAt) }),
-    waves: wavesOf(progress),
-    ...(failed !== null && { failed: cut(failed.message, MESSAGE_MAX), failedReason: failed.reason }),
-    ...(forgiven > 0 && { forgiven }),
-    ...(heard.length > 0 && { heard: acknowledgedOf(progress) }),
-    ...(undone !== null && { undone }),
-    ...(templates.length > 0 && { templates: [...templates] }),
-    ...(releases.length > 0 && { releases: releases.map(storeRelease) }),
-    ...(renewed.length > 0 && {
-      // What is gone comes first, and goes first.
-      renewed: renewed.slice(-SOURCES_MAX).map(({ source, digest, at }) => ({ source, digest, ...(at !== null && { at: timeOf(at) }) })),
-    }),
-    ...(edits.length > 0 && { edits: edits.map(storeEdit) }),
-    ...(request !== null && { request }),
-    quarantined: quarantined.map((it, i) => ({
-      revision: it.revision,
-      at: timeOf(it.at),
-      reason: it.reason,
-      message: cut(it.message, i < quarantined.length - RECENT_MAX ? OLD_MESSAGE_MAX : LISTED_MESSAGE_MAX),
-      ...(it.rollout > 0 && { rollout: it.rollout }),
-      ...(it.isFinal && { isFinal: true }),
-    })),
-  };
-}
-
-function storeEdit({ revision, at, isFirst, pods, ready, wave, message }: ObservedEdit): NonNullable<ReloadPolicyStatus['edits']>[number] {
-  return {
-    revision,
-    at: timeOf(at),
-    ...(isFirst && { first: true }),
-    pods,
-    ready,
-    ...(wave !== null && { wave }),
-    ...(message !== null && { message: cut(message, LISTED_MESSAGE_MAX) }),
-  };
-}
-
-function storeReason(it: Reason): NonNullable<ReloadPolicyStatus['reasons']>[number] {
-  return {
-    ...it,
-    ...('names' in it && { names: [...it.names] }),
-    ...('text' in it && { text: cut(it.text, MESSAGE_MAX) }),
-  } as NonNullable<ReloadPolicyStatus['reasons']>[number];
-}
-
-function storeStart(start: Start): NonNullable<ReloadPolicyStatus['startedBy']> {
-  if (!('by' in start)) return start;
-  const { kind, by, reason } = start;
-  return { kind, by, ...(reason !== null && { reason: cut(reason, LISTED_MESSAGE_MAX) }) };
-}
-
-export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['waves']> {
-  // A policy that is edited again and again could open more of them than the API server lets in.
-  return waves.slice(-WAVES_MAX).map(({ upTo, pods, openedAt, passedAt, approvedBy }) => ({
-    upTo: String(upTo),
-    pods,
-    openedAt: timeOf(openedAt),
-    ...(passedAt !== null && { passedAt: timeOf(passedAt) }),
-    ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
-  }));
-}
-
-export function acknowledgedOf({ heard }: Progress): NonNullable<ReloadPolicyStatus['heard']> {
-  return heard.map(({ verb, wave, by, reason, at, refused }) => ({
-    verb,
-    ...(wave !== null && { wave }),
-    by,
-    ...(reason !== null && { reason }),
-    at: timeOf(at),
-    ...(refused !== null && { refused: cut(refused, LISTED_MESSAGE_MAX) }),
-  }));
-}
-
-/** Status has `3` and `25%` as text. */
-export function shareOf(upTo: string): Share {
-  return upTo.endsWith('%') ? (upTo as Share) : Number(upTo);
-}
-
-function millisOf(time: string | undefined): Millis | null {
-  return time === undefined ? null : Date.parse(time);
 }
 
 type Counted = Pick<Facts, 'fleet' | 'assignments' | 'progress'>;

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
 import type { Pod } from '../inject/pod-spec.ts';
-import { withoutSidecars } from '../inject/without-sidecars.ts';
+import { checkerPod, LABELS, withoutSidecars } from './checker-pod.ts';
 import { digest, endOf, type Job, JOBS, MADE_FOR, MANAGED_BY, ONE_TRY } from '../kube/jobs.ts';
 import { lastWordsOf } from '../kube/jobs.ts';
 import type { Kube } from '../kube/client.ts';
@@ -14,7 +14,6 @@ import { WORKLOADS } from '../kube/workloads.ts';
 import { withOtherSources } from '../inject/pin.ts';
 import type { SourceContent } from '../sources/content.ts';
 import { kinds, type SourceData } from '../sources/source-kinds.ts';
-import { checkerPod, LABELS } from './checker-pod.ts';
 
 /** What is to be judged, and as whose config. */
 export type Checked = {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { indexReferences } from './index-references.ts';
-import { isPinOf, isStableOf, pinnedName, stableName, stableNameFor } from './revisions.ts';
+import { indexReferences, isPinOf, isStableOf, pinnedName, stableName, stableNameFor } from './revisions.ts';
 
 const NAMES = ['web', 'web-for', 'web-for-proxy', 'web-stable', 'web-0123456789abcdef', 'a'.repeat(253), `${'a'.repeat(199)}-b`];
 const OBJECTS = NAMES.flatMap((name) => [

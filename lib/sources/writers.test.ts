@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { editorOf, isRenewed } from './writers.ts';
+import { editorOf, isRenewed } from './source-kinds.ts';
 
 /** As default installations leave the Secrets that they write. */
 for (const [writer, metadata, renewed] of [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { jsonLog } from '../../sidecar/log/json-log.ts';
 import { optionsFrom } from '../../sidecar/options.ts';
-import { oneLine, seconds } from './sentence.ts';
+import { summaryLine, seconds } from './one-line.ts';
 
 for (const [text, line] of [
   ['  first\nsecond', 'first'],
@@ -13,7 +13,7 @@ for (const [text, line] of [
   ['x'.repeat(300), `${'x'.repeat(199)}…`],
   ['', ''],
 ] as const) {
-  test(`${JSON.stringify(text.slice(0, 20))} is safe as ${JSON.stringify(line.slice(0, 20))}`, () => assert.equal(oneLine(text), line));
+  test(`${JSON.stringify(text.slice(0, 20))} is safe as ${JSON.stringify(line.slice(0, 20))}`, () => assert.equal(summaryLine(text), line));
 }
 
 test('times are said in tenths of a second', () => assert.deepEqual([3000, 240, 2999, -5].map(seconds), ['3s', '0.2s', '3s', '0s']));

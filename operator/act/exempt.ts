@@ -4,7 +4,7 @@ import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { isShort, LOOK_AGAIN_MS } from '../../lib/kube/refusals.ts';
+import { isShort, LOOK_AGAIN_MS } from '../../lib/kube/kube-events.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { newestTemplates } from '../observe/newest-templates.ts';
 import type { Observed } from '../observe/observe.ts';

@@ -3,7 +3,7 @@ import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing } from '../../lib/inject/claim.ts';
 import { usersOf } from '../../lib/inject/identity.ts';
-import { joinBounds } from '../../lib/kube/limit-ranges.ts';
+import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import type { Observed } from '../observe/observe.ts';
 import { maxFilesIn } from '../../lib/sources/content.ts';

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../lib/process/process.ts';
-import { slots, slotsByKey } from '../../lib/limits/concurrency.ts';
+import { slots, slotsByKey } from '../../lib/limits/limiters.ts';
 import type { Ask } from '../../lib/http/ask.ts';
 import type { Edge } from '../../lib/gates/gate.ts';
 

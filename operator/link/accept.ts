@@ -7,10 +7,9 @@ import { type Authenticate, linkAddress, type Pod } from './authenticate.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
-import { LISTENER_LIMITS, type Limits, createListener } from '../../lib/http/listener.ts';
-import { stopReadingAfter } from '../../lib/limits/stop-reading.ts';
+import { createListener, type Limits, LISTENER_LIMITS, stopReadingAfter } from '../../lib/http/listener.ts';
 import { MAX_FRAME_BYTES } from './sidecar-frames.ts';
-import { createBucket, createBuckets } from '../../lib/limits/rate-limits.ts';
+import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
 
 export type AcceptOptions = {
   readonly host?: string | undefined;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { WebSocket } from 'ws';
 import type { Ack, Epoch } from '../../lib/protocol/protocol.ts';
 import { accept } from './accept.ts';
-import { createAllowance } from '../../lib/limits/rate-limits.ts';
+import { createAllowance } from '../../lib/limits/limiters.ts';
 import { authenticator, type Pod, type Review } from './authenticate.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import { type Clock, type Log, machineClock } from '../../lib/process/process.ts';

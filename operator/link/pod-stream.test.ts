@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { type Ack, type Assign, CHUNK_BYTES, contentOf, type FileEntry, inOrder } from '../../lib/protocol/protocol.ts';
 import type { Link } from './link.ts';
-import { ALLOWED } from '../../lib/limits/rate-limits.ts';
+import { ALLOWED } from '../../lib/limits/limiters.ts';
 import { aHello, aLink, anAssignment, type aSidecar, until } from './testing/a-link.ts';
 
 const noBytes = () => {

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { WebSocket } from 'ws';
 import { type Assign, CHUNK_BYTES, type FileEntry, inOrder } from '../../lib/protocol/protocol.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { slots, slotsByKey } from '../../lib/limits/concurrency.ts';
+import { slots, slotsByKey } from '../../lib/limits/limiters.ts';
 
 export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 

@@ -1,8 +1,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
-import { conflictWith } from '../../lib/inject/policy-conflict.ts';
+import { conflictWith, isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import type { Context } from '../runtime/context.ts';
 

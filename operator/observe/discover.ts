@@ -4,12 +4,10 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { controllerUid, LONGEST_NAME } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { createExpiring } from '../../lib/limits/rate-limits.ts';
+import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
-import { kinds } from '../../lib/sources/source-kinds.ts';
-import { pinPrefixOf } from '../../lib/sources/index-references.ts';
-import { absentIn, isPin, isPinOf, KEPT_LABEL, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
-import { isRenewed, type Marked } from '../../lib/sources/writers.ts';
+import { isRenewed, kinds, type Marked } from '../../lib/sources/source-kinds.ts';
+import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
 export type Discovery = {

@@ -3,7 +3,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { ownedBy, replacesPods } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
-import { isShort } from '../../lib/kube/refusals.ts';
+import { isShort } from '../../lib/kube/kube-events.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import type { Context } from '../runtime/context.ts';
 import type { TargetPod, Millis, Newest, Policy, Progress, Situation } from '../plan/situation.ts';

@@ -7,8 +7,7 @@ import { isSince } from '../plan/pods/state.ts';
 import type { TargetPod, Millis, Owner, Pin, Revision } from '../plan/situation.ts';
 import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
 import type { Renewed } from '../../lib/sources/read.ts';
-import { indexReferences } from '../../lib/sources/index-references.ts';
-import { digestIn, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
+import { digestIn, indexReferences, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
 import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 
 export type Looking = {

@@ -1,7 +1,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Context } from '../runtime/context.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
-import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../lib/sources/read.ts';
+import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../lib/sources/source-cache.ts';
 
 /**
  * The memory limits for all revisions of a namespace. A policy usually has up to three revisions: stable, the candidate, and the newest edit.

@@ -8,7 +8,7 @@ import { matches } from '../../lib/kube/selector.ts';
 import type { Report } from '../link/link.ts';
 import type { Budget, TargetPod, Policy, Revision } from '../plan/situation.ts';
 import type { Container } from '../../lib/kube/containers.ts';
-import { covers, type DisruptionBudget } from '../../lib/kube/disruption-budgets.ts';
+import { covers, type DisruptionBudget } from '../../lib/kube/namespace-limits.ts';
 import { sidecarOf } from '../../lib/inject/claim.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { linkAddress } from '../link/authenticate.ts';

@@ -1,5 +1,5 @@
 import { beginning } from '../plan/progress.ts';
-import { emit, type Event } from '../../lib/kube/emit-event.ts';
+import { emit, type Event } from '../../lib/kube/kube-events.ts';
 import type { Acknowledged, Millis, Plan, Progress } from '../plan/situation.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
 import { saidBy, sayStart } from '../plan/words.ts';

@@ -5,7 +5,7 @@ import type { Kube, Query } from '../../lib/kube/client.ts';
 import { hasSecret } from '../../lib/kube/references.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { createBuckets } from '../../lib/limits/rate-limits.ts';
+import { createBuckets } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { TargetPod, Millis } from '../plan/situation.ts';

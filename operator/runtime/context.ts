@@ -1,10 +1,9 @@
 import type { Reload } from '../../crds/reload.ts';
-import type { DisruptionBudget } from '../../lib/kube/disruption-budgets.ts';
+import type { DisruptionBudget, LimitRange } from '../../lib/kube/namespace-limits.ts';
 import type { Gates } from '../gates/measuring.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import type { LimitRange } from '../../lib/kube/limit-ranges.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { Refusals } from '../../lib/kube/refusals.ts';
+import type { Refusals } from '../../lib/kube/kube-events.ts';
 import type { Scales } from '../../lib/kube/scales.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import type { Store } from '../../lib/kube/reflector.ts';

@@ -6,7 +6,7 @@ import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { standingOf } from '../report/metrics/policy-standing.ts';
 import { forgetKept } from '../report/history/forget-kept.ts';
 import { keepHistory } from '../report/history/history.ts';
-import { emit } from '../../lib/kube/emit-event.ts';
+import { emit } from '../../lib/kube/kube-events.ts';
 import { ownerOf } from '../observe/contents.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { withAppLogs } from './app-log.ts';

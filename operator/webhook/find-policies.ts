@@ -1,7 +1,7 @@
 import { copyOf } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pods.ts';
-import { createBucket, createExpiring } from '../../lib/limits/rate-limits.ts';
+import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { claimsOf, isReplacing } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';

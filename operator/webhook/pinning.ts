@@ -3,7 +3,7 @@ import { type Source, sourcesOf } from '../../crds/source.ts';
 import { SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { referencesIn, type Referring } from '../../lib/kube/references.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
-import { exemptedBy } from '../../lib/inject/exempted.ts';
+import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import { pinned, type Pinned, unkeptIn } from '../../lib/inject/pin.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
 import type { AskSlot } from './slots/ask-slot.ts';

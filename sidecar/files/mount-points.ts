@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { inVolume } from './disk-errors.ts';
 import { alongPath, type Folder, isCode, pathIn } from './folder.ts';
 import { asSeen, type Folders } from './volume-folders.ts';
-import { reasonOf } from '../../lib/text/sentence.ts';
+import { errorSummary } from '../../lib/text/one-line.ts';
 
 /**
  * Makes the folders for what the pod mounts inside its volumes, as the kubelet does in its own: read-only as they are there, nobody else can.
@@ -14,7 +14,7 @@ export function makeMountPoints(folders: Folders, say: (because: string) => void
       try {
         inVolume(folder.name, () => makeFolders(folder, path));
       } catch (error) {
-        say(`nothing can be mounted at ${JSON.stringify(path)}: ${reasonOf(error)}`);
+        say(`nothing can be mounted at ${JSON.stringify(path)}: ${errorSummary(error)}`);
       }
     }
   }

@@ -3,9 +3,9 @@ import https from 'node:https';
 import { isCode } from '../files/folder.ts';
 import type { Access } from '../../lib/protocol/protocol.ts';
 import type { Quote } from '../log/quote.ts';
-import { oneLine, reasonOf, seconds } from '../../lib/text/sentence.ts';
+import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { loginKeys } from '../../crds/access.ts';
-import { authorization, tlsFor } from '../../lib/http/login.ts';
+import { authorization, tlsFor } from '../../lib/http/auth-headers.ts';
 import { PLAIN, readKeys } from './access.ts';
 import { type Judge, lookFor, wrongWith } from '../../lib/http/expect.ts';
 
@@ -80,7 +80,7 @@ function lookingFor(matches: string | null): Judge['look'] {
 
 /** Such as `GET 127.0.0.1:8080/version`. */
 function askedAt(host: string, { port, path, method }: Request): string {
-  return `${method} ${authorityOf(host, port)}${oneLine(path, 80)}`;
+  return `${method} ${authorityOf(host, port)}${summaryLine(path, 80)}`;
 }
 
 function authorityOf(host: string, port: number): string {
@@ -126,7 +126,7 @@ function askAt(
     try {
       sent = tls === null ? http.request(options) : https.request({ ...options, ...tls });
     } catch (error) {
-      return fail(`cannot be asked: ${reasonOf(error)}`, false);
+      return fail(`cannot be asked: ${errorSummary(error)}`, false);
     }
     signal.addEventListener('abort', abort);
     // Before TLS is agreed on, the app has read nothing of the request.
@@ -155,7 +155,7 @@ function askAt(
             if (wrong !== null) return fail(wrong, true);
             end({ kind: 'answer', asked, body, encoding: response.headers['content-encoding'] });
           },
-          (error: unknown) => fail(`answered what cannot be judged: ${reasonOf(error)}`, true),
+          (error: unknown) => fail(`answered what cannot be judged: ${errorSummary(error)}`, true),
         );
       });
     });
@@ -172,11 +172,11 @@ function lengthOf(method: string, authority: string, body: string): string[] {
 function causeOf(error: Error): string {
   if (isCode(error, 'EPROTO')) return 'the port speaks no TLS, see scheme';
   const isCertificate = 'code' in error && /^(UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO|CERT_|ERR_TLS|INVALID_CA)/.test(String(error.code));
-  return isCertificate ? `ca did not sign the certificate (${reasonOf(error)})` : reasonOf(error);
+  return isCertificate ? `ca did not sign the certificate (${errorSummary(error)})` : errorSummary(error);
 }
 
 /** Node's parser says what it did not expect; TLS and other protocols on the port end here, too. */
 function endOf(error: Error): string {
   const isParsing = 'code' in error && String(error.code).startsWith('HPE_');
-  return isParsing ? `answered no HTTP: ${reasonOf(error)}` : `broke off: ${reasonOf(error)}`;
+  return isParsing ? `answered no HTTP: ${errorSummary(error)}` : `broke off: ${errorSummary(error)}`;
 }

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { Verify } from '../../lib/protocol/protocol.ts';
 import type { Quote } from '../log/quote.ts';
-import { oneLine, seconds } from '../../lib/text/sentence.ts';
-import { atPath } from '../../lib/http/json-path.ts';
+import { summaryLine, seconds } from '../../lib/text/one-line.ts';
+import { atPath } from '../../lib/http/expect.ts';
 import { type Answer, ask, type Asking, quotingFor } from './loopback.ts';
 import type { Look } from './verify-workers.ts';
 
@@ -72,5 +72,5 @@ function shownOf(text: string, quote: Quote, otherwise: string): string {
 }
 
 function quoted(text: string): string {
-  return JSON.stringify(oneLine(text, 80));
+  return JSON.stringify(summaryLine(text, 80));
 }

@@ -1,5 +1,5 @@
 import type { Process, Seen } from '../state/journal.ts';
-import { seconds } from '../../lib/text/sentence.ts';
+import { seconds } from '../../lib/text/one-line.ts';
 import { isQuitting, isSame, processes, processOf, titleOf } from './processes.ts';
 
 export type Look =

@@ -1,6 +1,6 @@
 import type { Placed } from '../state/journal.ts';
 import type { Verify } from '../../lib/protocol/protocol.ts';
-import { oneLine } from '../../lib/text/sentence.ts';
+import { summaryLine } from '../../lib/text/one-line.ts';
 import type { Result, Work } from '../state/work.ts';
 import { kindOf, type Context } from './index.ts';
 import { lookOverHttp } from './verify-http.ts';
@@ -65,7 +65,7 @@ function isHurried({ timeoutMs }: Verifying, tookMs: number): boolean {
 }
 
 function failed(because: string, absent = false): Result {
-  return { kind: 'failed', because: oneLine(because, 400), told: true, ...(absent && { absent }) };
+  return { kind: 'failed', because: summaryLine(because, 400), told: true, ...(absent && { absent }) };
 }
 
 function sleep(ms: number, signal: AbortSignal): Promise<void> {

@@ -15,7 +15,7 @@ import {
   PING_MS,
   SUBPROTOCOL,
 } from '../../lib/protocol/protocol.ts';
-import { oneLine, reasonOf, seconds } from '../../lib/text/sentence.ts';
+import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 
 export type Session = {
   /** False where nobody is connected. */
@@ -66,7 +66,7 @@ export function session(link: Link): Session {
     try {
       socket = connect(link);
     } catch (error) {
-      return later(reasonOf(error), pauseBefore(triesInVain++, link.random()));
+      return later(errorSummary(error), pauseBefore(triesInVain++, link.random()));
     }
     follow(socket);
   };
@@ -91,11 +91,11 @@ export function session(link: Link): Session {
       mine.send(JSON.stringify(link.hello()));
     });
     mine.on('ping', alive);
-    mine.on('error', (error) => (trouble ||= oneLine(error.message)));
+    mine.on('error', (error) => (trouble ||= summaryLine(error.message)));
     mine.on('unexpected-response', (_, response) => {
       response.once(
         'data',
-        (body: Buffer) => (trouble = `the operator answered ${response.statusCode}: ${oneLine(body.toString('utf8'))}`),
+        (body: Buffer) => (trouble = `the operator answered ${response.statusCode}: ${summaryLine(body.toString('utf8'))}`),
       );
       response.once('close', () => mine.terminate());
       response.once('end', () => mine.terminate());
@@ -111,7 +111,7 @@ export function session(link: Link): Session {
       socket = null;
       link.onLost();
       if (performance.now() - since > LASTED_MS) triesInVain = 0;
-      const because = oneLine(reason.toString()) || trouble || `closed with code ${code}`;
+      const because = summaryLine(reason.toString()) || trouble || `closed with code ${code}`;
       if (isAstray) return later(because, pauseForLeader(link.random()));
       later(because, pauseBefore(triesInVain++, link.random()));
     });
@@ -173,7 +173,7 @@ function receive({ onFrame, onBytes, log }: Link, socket: WebSocket, data: Buffe
     if (isBinary) return onBytes(data);
     frame = fromOperator(data.toString('utf8'));
   } catch (error) {
-    const because = reasonOf(error);
+    const because = errorSummary(error);
     log('error', `a frame of the operator was not understood: ${because}`);
     return socket.close(1008, because.slice(0, 120));
   }

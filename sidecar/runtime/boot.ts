@@ -5,7 +5,7 @@ import type { Folders } from '../files/volume-folders.ts';
 import { EMPTY_JOURNAL, type Journal } from '../state/journal.ts';
 import type { Log } from '../log/json-log.ts';
 import type { Event } from '../decide/decide.ts';
-import { reasonOf } from '../../lib/text/sentence.ts';
+import { errorSummary } from '../../lib/text/one-line.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import type { TargetPod } from '../state/work.ts';
 
@@ -52,7 +52,7 @@ export function awaitFiles({ folders, bootstrapRoot, pod, post, log }: Waiting):
         log('info', 'took the bootstrap volume: no assignment came', { files: placed.files.length });
         return post({ kind: 'bootstrapped', placed });
       } catch (error) {
-        because = `${reasonOf(error)}, and ${refused === null ? 'the operator has assigned none' : `${refused.revision} was refused: ${refused.because}`}`;
+        because = `${errorSummary(error)}, and ${refused === null ? 'the operator has assigned none' : `${refused.revision} was refused: ${refused.because}`}`;
       }
     }
     if (performance.now() - saidAt >= SAY_MS) {

@@ -1,7 +1,7 @@
 import { durable, type Journal } from '../state/journal.ts';
 import { withoutLists } from '../state/journal-file.ts';
 import { type Event, step } from '../decide/decide.ts';
-import { reasonOf } from '../../lib/text/sentence.ts';
+import { errorSummary } from '../../lib/text/one-line.ts';
 import type { Effect, TargetPod, Next } from '../state/work.ts';
 
 export type Driver = { post(event: Event): void; pod(): TargetPod };
@@ -38,7 +38,7 @@ export function drive(start: Next, machine: Machine): Driver {
       record(next.pod);
     } catch (error) {
       // What should have been recorded did not happen: the answer to that only takes back, so it goes on without a record.
-      const instead = step(pod, { kind: 'unwritable', because: reasonOf(error), lost: event }, machine.now());
+      const instead = step(pod, { kind: 'unwritable', because: errorSummary(error), lost: event }, machine.now());
       try {
         record(instead.pod);
       } catch {

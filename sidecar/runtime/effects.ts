@@ -8,7 +8,7 @@ import type { Placed } from '../state/journal.ts';
 import { type Ack, type Assign, type FileEntry, inOrder, type Want } from '../../lib/protocol/protocol.ts';
 import { quoting } from '../log/quote.ts';
 import { receive, type Receiver } from '../files/receive.ts';
-import { oneLine, reasonOf, seconds } from '../../lib/text/sentence.ts';
+import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { discard, stage } from '../files/staging.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import type { Effect, Result, Work } from '../state/work.ts';
@@ -176,11 +176,11 @@ function tidy(folders: Folders, keep: readonly Placed[]): void {
 }
 
 function failed(because: string, told = false): Result {
-  return { kind: 'failed', because: oneLine(because, 400), told };
+  return { kind: 'failed', because: summaryLine(because, 400), told };
 }
 
 /** `ENOSPC: no space left on device, write` without what follows: a path below /proc/self/fd says nothing to anybody. */
 function fileReason(error: unknown): string {
-  const reason = reasonOf(error);
+  const reason = errorSummary(error);
   return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;
 }

@@ -1,7 +1,7 @@
 import { kindOf, type Context } from '../handles/index.ts';
 import type { Log } from '../log/json-log.ts';
 import { quoting } from '../log/quote.ts';
-import { reasonOf } from '../../lib/text/sentence.ts';
+import { errorSummary } from '../../lib/text/one-line.ts';
 import type { TargetPod } from '../state/work.ts';
 
 const EVERY_MS = 2000;
@@ -32,7 +32,7 @@ export function keep({ pod, context, log }: Keeping): { start(): void; stop(): v
       said = '';
     } catch (error) {
       // A server that starts is asked again and again: the same sentence is said once.
-      const because = reasonOf(error);
+      const because = errorSummary(error);
       if (because !== said && !signal.aborted) log('warn', because, { revision: good.revision });
       said = because;
     }

@@ -7,7 +7,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { newestOf, templatesIn } from '../../operator/observe/newest-templates.ts';
 import { releasesUnderWay } from '../../operator/observe/releases-under-way.ts';
 import { budgetsOver, isTargetPod, targetPodOf } from '../../operator/observe/selected-pods.ts';
-import { storeRelease } from '../../lib/policy/stored-releases.ts';
+import { storeRelease } from '../../lib/policy/stored-progress.ts';
 import { templateRule } from '../../operator/plan/pods/order.ts';
 import { bootAssignments } from '../../operator/plan/replace/replace.ts';
 import type { Assignment, Holding, TargetPod, Plan, Policy, Situation } from '../../operator/plan/situation.ts';

@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { WebSocket } from 'ws';
-import { createAllowance } from '../../lib/limits/rate-limits.ts';
+import { createAllowance } from '../../lib/limits/limiters.ts';
 import { ENDINGS, NO_COUNTERS } from '../../operator/link/counters.ts';
 import { MAX_FRAME_BYTES } from '../../operator/link/sidecar-frames.ts';
 import { converse } from '../../operator/link/pod-stream.ts';

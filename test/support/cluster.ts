@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect, type Kube } from '../../lib/kube/client.ts';
-import type { CallOptions } from '../../lib/kube/exchange.ts';
+import type { CallOptions } from '../../lib/kube/transport.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 

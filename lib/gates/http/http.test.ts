@@ -3,7 +3,7 @@ import type http from 'node:http';
 import { test, type TestContext } from 'node:test';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
-import { slots } from '../../limits/concurrency.ts';
+import { slots } from '../../limits/limiters.ts';
 import { createAsk } from '../../http/ask.ts';
 import { createShares } from '../../../operator/gates/shares.ts';
 import type { Edge } from '../gate.ts';

@@ -6,14 +6,13 @@ import { cut } from '../../text/cut.ts';
 import { millis } from '../../../crds/duration.ts';
 import { isLaborious } from '../../../crds/re2.ts';
 import { type Expect, keysOf, loginKeys, tellAccess, tellExpect } from '../../../crds/access.ts';
-import { authorization, tlsFor } from '../../http/login.ts';
+import { authorization, tlsFor } from '../../http/auth-headers.ts';
 import { type Judge, type Looked, lookFor, wrongWith } from '../../http/expect.ts';
 import { hasSecret } from '../../kube/references.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
-import type { InTurn, Question } from '../../http/ask.ts';
+import { type InTurn, type Question, trustIn } from '../../http/ask.ts';
 import { type Edge, type Gate, type GateRunner, type GatedPolicy, mistake, reachable, unknown } from '../gate.ts';
 import { readKeys } from '../../kube/secret-keys.ts';
-import { trustIn } from '../../http/trust.ts';
 
 const TIMEOUT_MS = 5_000;
 const BODY_BYTES = 64 * 1024;

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { KubeError } from '../../kube/errors.ts';
 import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
-import { slots } from '../../limits/concurrency.ts';
+import { slots } from '../../limits/limiters.ts';
 import { type InTurn, createAsk } from '../../http/ask.ts';
 import type { Edge } from '../gate.ts';
 import { filledIn, metricsGate, readAnswer } from './metrics.ts';

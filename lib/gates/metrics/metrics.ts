@@ -3,9 +3,8 @@ import { millis } from '../../../crds/duration.ts';
 import type { Measure } from '../../../operator/plan/situation.ts';
 import { type Edge, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
 import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
-import { trustIn } from '../../http/trust.ts';
+import { type Answer, trustIn } from '../../http/ask.ts';
 import { cut } from '../../text/cut.ts';
-import type { Answer } from '../../http/ask.ts';
 import { firstLine } from '../../text/one-line.ts';
 
 const TIMEOUT_MS = 10_000;

@@ -1,6 +1,6 @@
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
-import { listInPages } from '../../../lib/kube/list-in-pages.ts';
+import { listInPages } from '../../../lib/kube/client.ts';
 import { pathIn, pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
 import { placesOf } from '../../observe/rights.ts';
 import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';

@@ -1,7 +1,7 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { isLeaving } from '../../../lib/inject/claim.ts';
-import { listInPages } from '../../../lib/kube/list-in-pages.ts';
+import { listInPages } from '../../../lib/kube/client.ts';
 import { pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';

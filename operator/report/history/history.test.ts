@@ -5,7 +5,7 @@ import { beginning } from '../../plan/progress.ts';
 import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
-import { sealOf } from '../../../lib/policy/seal.ts';
+import { sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { ownersOf } from './history.ts';
 
 const r = (n: number) => ({ name: `r${n}`, sources: madeOf(String(n)) });

@@ -6,10 +6,9 @@ import { isOn } from '../../plan/pods/state.ts';
 import { sayReasons } from '../../plan/reasons.ts';
 import type { TargetPod, Millis, Plan, Progress } from '../../plan/situation.ts';
 import { timeOf } from '../../../crds/time.ts';
-import { acknowledgedOf, wavesOf } from '../../../lib/policy/status.ts';
+import { acknowledgedOf, wavesOf } from '../../../lib/policy/stored-progress.ts';
 import { DUE } from '../messages/message.ts';
-import { rolloutOf } from '../../../lib/policy/policy-reloads.ts';
-import { sealOf } from '../../../lib/policy/seal.ts';
+import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { requestOn } from '../../observe/actions-and-requests.ts';
 import { saidOf } from '../../observe/actions-and-requests.ts';
 

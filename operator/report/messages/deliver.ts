@@ -8,7 +8,7 @@ import { byAge } from '../../../lib/policy/policy-reloads.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
 import { FORMATS } from './formats.ts';
 import { dueMessages, type Message } from './message.ts';
-import { signed } from '../../../lib/http/receiver-secret.ts';
+import { signWebhook } from '../../../lib/http/auth-headers.ts';
 import type { Address, Messages, Receiver } from './receivers.ts';
 
 export type Delivering = Pick<Context, 'reloads' | 'policies' | 'turns' | 'now' | 'log'> & {
@@ -121,7 +121,7 @@ async function send(
       origin: url.origin,
       path: `${url.pathname}${url.search}`,
       method: 'POST',
-      headers: { 'content-type': type, 'webhook-id': message.id, ...(key !== null && signed(key, message.id, body, now())) },
+      headers: { 'content-type': type, 'webhook-id': message.id, ...(key !== null && signWebhook(key, message.id, body, now())) },
       body,
       tls: ca === null ? {} : { ca },
       timeoutMs: TIMEOUT_MS,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { FORMATS, unknownFields } from './formats.ts';
 import { MESSAGE_KINDS } from './message.ts';
-import { readReceiverKeys } from '../../../lib/http/receiver-secret.ts';
+import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
 
 /** Who is told of rollouts, as the chart's value `messages` says it. */
 export type Messages = z.output<typeof Messages>;

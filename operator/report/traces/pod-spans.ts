@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
-import { shareOf } from '../../../lib/policy/status.ts';
+import { shareOf } from '../../../lib/policy/stored-progress.ts';
 import { reach } from '../../plan/pods/limits.ts';
 import type { TargetPod, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
 import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './span.ts';

@@ -1,5 +1,5 @@
 import type { Election } from '../../../lib/kube/lease.ts';
-import { createBucket } from '../../../lib/limits/rate-limits.ts';
+import { createBucket } from '../../../lib/limits/limiters.ts';
 import type { Cancel, Clock, Log } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 

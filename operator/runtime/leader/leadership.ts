@@ -22,7 +22,7 @@ import { createDiscovery } from '../../observe/discover.ts';
 import { createSlots, type Slots } from '../../webhook/slots/slots.ts';
 import { createHeld } from '../../act/hold-pods.ts';
 import { createDetached } from '../../act/restart.ts';
-import { createRefusals } from '../../../lib/kube/refusals.ts';
+import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
 import type { Revisions } from '../../../lib/sources/revisions.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { heldBytes } from '../../../test/support/held-bytes.ts';
-import { stripBudget } from '../../../lib/kube/disruption-budgets.ts';
+import { stripBudget } from '../../../lib/kube/namespace-limits.ts';
 import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
 import { stripTemplate, stripWorkload } from '../../../lib/kube/workloads.ts';
 import { stripReload } from '../../observe/actions-and-requests.ts';

@@ -5,8 +5,15 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Source } from '../../../crds/source.ts';
 import { replacesPods } from '../../../lib/inject/claim.ts';
 import type { Once } from '../../../lib/kube/cache.ts';
-import { covers, type DisruptionBudget, type RawBudget, stripBudget } from '../../../lib/kube/disruption-budgets.ts';
-import { type LimitRange, type RawLimitRange, stripLimitRange } from '../../../lib/kube/limit-ranges.ts';
+import {
+  covers,
+  type DisruptionBudget,
+  type LimitRange,
+  type RawBudget,
+  type RawLimitRange,
+  stripBudget,
+  stripLimitRange,
+} from '../../../lib/kube/namespace-limits.ts';
 import { pathIn, POLICIES, RELOADS, type Resource } from '../../../lib/kube/paths.ts';
 import { INJECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';

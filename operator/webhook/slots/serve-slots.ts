@@ -5,9 +5,8 @@ import type { z } from 'zod';
 import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './slot-question.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
-import { type Limits, createListener } from '../../../lib/http/listener.ts';
-import { createBuckets, createExpiring } from '../../../lib/limits/rate-limits.ts';
-import { stopReadingAfter } from '../../../lib/limits/stop-reading.ts';
+import { createListener, type Limits, stopReadingAfter } from '../../../lib/http/listener.ts';
+import { createBuckets, createExpiring } from '../../../lib/limits/limiters.ts';
 import type { Slots } from './slots.ts';
 
 type SlotPortOptions = {

@@ -1,6 +1,6 @@
 import { METHODS } from '../../../crds/handles/enums.ts';
 import { integer, list, object, oneOf, path, string } from '../frame-fields.ts';
-import { reasonOf } from '../../../lib/text/sentence.ts';
+import { errorSummary } from '../../../lib/text/one-line.ts';
 import { readAccess } from '../access.ts';
 import { handleRunner, type Context } from '../kind.ts';
 import { ask } from '../loopback.ts';
@@ -39,6 +39,6 @@ function readBody(key: string | undefined, context: Context) {
   try {
     return key === undefined ? '' : textOfKey(key, context, 'handle.http.body');
   } catch (error) {
-    return { kind: 'failed', because: reasonOf(error), told: false } as const;
+    return { kind: 'failed', because: errorSummary(error), told: false } as const;
   }
 }

@@ -1,4 +1,4 @@
-import { oneLine, reasonOf, seconds } from '../../../lib/text/sentence.ts';
+import { summaryLine, errorSummary, seconds } from '../../../lib/text/one-line.ts';
 
 /**
  * A gRPC call with one message to the pod's own loopback. Its answer is not read: what went wrong is in the status, and throws a sentence. HTTP/2 takes memory, so it is loaded only
@@ -28,9 +28,9 @@ export async function callGrpc(port: number, path: string, message: Buffer, time
       };
       call.on('response', read).on('trailers', read);
       call.on('error', (error: Error) =>
-        fail(isConnected ? `broke off: ${reasonOf(error)}` : `could not be called: ${reasonOf(error.cause ?? error)}`),
+        fail(isConnected ? `broke off: ${errorSummary(error)}` : `could not be called: ${errorSummary(error.cause ?? error)}`),
       );
-      call.on('end', () => (status === '0' ? resolve() : fail(`answered status ${String(status)}: ${oneLine(said, 200)}`)));
+      call.on('end', () => (status === '0' ? resolve() : fail(`answered status ${String(status)}: ${summaryLine(said, 200)}`)));
       call.resume();
       const length = Buffer.alloc(5);
       length.writeUInt32BE(message.length, 1);

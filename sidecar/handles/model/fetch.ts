@@ -6,11 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inVolume } from '../../files/disk-errors.ts';
 import { eachName, type Folder, isCode, isFolder, openBelow, openFolder, pathIn, remove, removeAll, within } from '../../files/folder.ts';
 import type { Access } from '../../../lib/protocol/protocol.ts';
-import { reasonOf, seconds } from '../../../lib/text/sentence.ts';
+import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { loginKeys, signingKeys } from '../../../crds/access.ts';
-import { authorization } from '../../../lib/http/login.ts';
+import { authorization, signAwsRequest } from '../../../lib/http/auth-headers.ts';
 import { readKeys } from '../access.ts';
-import { signed } from '../../../lib/http/aws-signature.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 
 /** `handle.model.fetch`, as the sidecar is told. */
@@ -212,7 +211,7 @@ async function receive(file: ModelFile, target: Target, fetching: Fetching, cont
   } catch (error) {
     if (error instanceof Refused) throw error;
     context.check();
-    target.because = reasonOf(error);
+    target.because = errorSummary(error);
     return false;
   }
 }
@@ -229,7 +228,7 @@ function onDisk<T>(volume: string, work: () => T): T {
   try {
     return inVolume(volume, work);
   } catch (error) {
-    throw new Refused(reasonOf(error), { cause: error });
+    throw new Refused(errorSummary(error), { cause: error });
   }
 }
 
@@ -251,7 +250,7 @@ async function open(
   const signature =
     bucket === null
       ? {}
-      : signed(first, { service: 's3', region: bucket.region, login: valuesOf(signingKeys(bucket.secret)), at: new Date() });
+      : signAwsRequest(first, { service: 's3', region: bucket.region, login: valuesOf(signingKeys(bucket.secret)), at: new Date() });
   let url = first;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     if (url.protocol !== 'https:')

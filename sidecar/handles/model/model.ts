@@ -1,5 +1,5 @@
 import { boolean, type Fields, integer, list, object, oneOf, path, string } from '../frame-fields.ts';
-import { reasonOf } from '../../../lib/text/sentence.ts';
+import { errorSummary } from '../../../lib/text/one-line.ts';
 import { PLAIN, readAccess } from '../access.ts';
 import { handleRunner, type Context } from '../kind.ts';
 import type { Fetching } from './fetch.ts';
@@ -28,7 +28,12 @@ export const model = handleRunner({
       await prove(handle, timeoutMs, signal, context);
       return { kind: 'seen', before: null };
     } catch (error) {
-      return { kind: 'failed', because: reasonOf(error), told: false, ...(error instanceof Failed && error.absent && { absent: true }) };
+      return {
+        kind: 'failed',
+        because: errorSummary(error),
+        told: false,
+        ...(error instanceof Failed && error.absent && { absent: true }),
+      };
     }
   },
   fire: async (handle, _before, timeoutMs, signal, context) => {
@@ -37,7 +42,7 @@ export const model = handleRunner({
       await run.take(stepsToSwap(run.id, await run.state()));
       return { kind: 'fired', at: context.wallClock(), proved: true };
     } catch (error) {
-      return { kind: 'failed', because: reasonOf(error), told: true };
+      return { kind: 'failed', because: errorSummary(error), told: true };
     }
   },
   /** A server that starts has no model yet, and one that swapped has two. */
@@ -79,7 +84,7 @@ async function prove(handle: Told, timeoutMs: number, signal: AbortSignal, conte
         .take([{ do: 'unload', id: run.id }])
         .catch(() => {});
     // First, since a server's own words may be long, and are cut.
-    throw new Failed(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${reasonOf(error)}`);
+    throw new Failed(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`);
   }
 }
 

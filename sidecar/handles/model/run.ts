@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { reasonOf, seconds } from '../../../lib/text/sentence.ts';
+import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { PLAIN } from '../access.ts';
 import type { Context } from '../kind.ts';
 import { callGrpc } from './call-grpc.ts';
@@ -139,7 +139,7 @@ export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, contex
         try {
           await take(step);
         } catch (error) {
-          throw new Failed(`${step.do} ${step.id}: ${reasonOf(error)}`, error instanceof Failed && error.absent);
+          throw new Failed(`${step.do} ${step.id}: ${errorSummary(error)}`, error instanceof Failed && error.absent);
         }
       }
     },

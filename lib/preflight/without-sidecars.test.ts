@@ -4,10 +4,10 @@ import { posix } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { referencesIn, type Referring } from '../kube/references.ts';
-import { shownBy } from './filled-volumes.ts';
-import { allContainers, type Pod } from './pod-spec.ts';
-import { shapes } from './testing/shapes.ts';
-import { withoutSidecars } from './without-sidecars.ts';
+import { shownBy } from '../inject/filled-volumes.ts';
+import { allContainers, type Pod } from '../inject/pod-spec.ts';
+import { shapes } from '../inject/testing/shapes.ts';
+import { withoutSidecars } from './checker-pod.ts';
 
 for (const { name, pod, answer } of shapes()) {
   if (answer.kind !== 'injected') continue;
