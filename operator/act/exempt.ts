@@ -6,7 +6,7 @@ import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isShort, LOOK_AGAIN_MS } from '../../lib/kube/kube-events.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
-import { newestTemplates } from '../observe/newest-templates.ts';
+import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
 import { decideExemptions, type Exempting, type Starter, type Starting } from '../plan/exemptions.ts';
 import type { Plan } from '../plan/situation.ts';

@@ -4,7 +4,7 @@ import { HELD_LABEL, WAVE_GATE } from '../../lib/kube/pod-marks.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
-import { templatesIn } from '../observe/newest-templates.ts';
+import { templatesIn } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from '../runtime/context.ts';
 import type { Holding, Millis } from '../plan/situation.ts';

@@ -4,7 +4,7 @@ import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import { createTurns } from '../runtime/leader/loop.ts';
-import { conflictOf, reloadedIn, sourcesOfYounger } from './conflict.ts';
+import { conflictOf, reloadedIn, sourcesOfYounger } from './other-policies.ts';
 
 type Look = { source?: string; handle?: object; born?: string; labels?: Record<string, string>; deleted?: boolean };
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
 import { beginning } from '../plan/progress.ts';
-import { newestOf, templatesIn } from './newest-templates.ts';
+import { newestOf, templatesIn } from './observe-workloads.ts';
 
 const MINUTE = 60_000;
 const NOW = 100 * MINUTE;

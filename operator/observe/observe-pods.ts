@@ -1,66 +1,18 @@
-import { targetOf } from '../../crds/handles/handle.ts';
+/** Converts the selected pods for the planner, and decides whether they reload or are replaced. */
+
+import { type RestartOn, targetOf } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { ownedBy, replacesPods } from '../../lib/inject/claim.ts';
+import { ownedBy } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { matches } from '../../lib/kube/selector.ts';
-import { isShort } from '../../lib/kube/kube-events.ts';
-import type { Template, Workload } from '../../lib/kube/workloads.ts';
-import type { Context } from '../runtime/context.ts';
-import type { TargetPod, Millis, Newest, Policy, Progress, Situation } from '../plan/situation.ts';
-import { leavingPod, type Looking, ownersOf, reloadedPod, restartingPod, systemPod } from './restarting-pods.ts';
-import { isReplacedNow } from './start-keys.ts';
-import type { RevisionContent } from '../../lib/sources/content.ts';
+import { pathOfSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { newestOf, newestTemplates, templatesIn } from './newest-templates.ts';
-import {
-  addressesIn,
-  budgetsOver,
-  isTargetPod,
-  targetPodOf,
-  type Naming,
-  selectedPods,
-  spreadsOf,
-  topologyOf,
-  withOtherWorkloads,
-} from './selected-pods.ts';
-
-/** The pods that a policy selects, and what makes them. */
-export type Workloads = {
-  /** All pods of the selector, also those on their way out. */
-  readonly selected: readonly Pod[];
-  /** Workloads of these pods whose kinds Kubernetes does not bring itself. */
-  readonly others: readonly string[];
-  readonly workloadOf: (owner: string) => Workload | undefined;
-  /** From which the workloads make, or made, their pods. */
-  readonly templates: readonly Template[];
-  /** The newest template of each workload whose pods got another spec. */
-  readonly newest: readonly Newest[];
-  /** The controller of one of them has not looked at its last change yet. */
-  readonly isChanging: boolean;
-};
-
-export async function observeWorkloads(policy: ReloadPolicy, progress: Progress | null, context: Context): Promise<Workloads> {
-  const { namespace } = policy.metadata;
-  const pods = selectedPods(policy, context.pods.list(namespace));
-  const found = replacesPods(policy) ? await withOtherWorkloads(pods, context.scales) : { pods, workloads: new Map<string, Workload>() };
-  const owners = new Set(found.pods.map(({ owner }) => owner));
-  // A workload that has no pod yet is known by the labels that its pods will have.
-  const templates = context
-    .templatesOf(namespace)
-    .filter(({ owner, labels }) => owners.has(owner) || matches(policy.spec.targets.selector, labels));
-  const podsOf = Map.groupBy(found.pods, ({ owner }) => owner);
-  const stuck = new Map<string, Workload>();
-  for (const owner of new Set(templates.map((template) => template.owner))) {
-    const workload = context.workloadOf(namespace, owner);
-    const pods = (podsOf.get(owner) ?? []).filter(({ phase }) => phase !== 'ended');
-    if (workload !== undefined && isShort(workload, pods)) stuck.set(owner, await context.refusals.completed(workload, pods));
-  }
-  const workloadOf = (owner: string) => found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
-  // Where a person brings out a release pod by pod, it is no release that the config came with.
-  const newest = newestOf(found.pods, templates, progress).filter(({ owner }) => workloadOf(owner)?.keepsPods === undefined);
-  const isChanging = [...owners].some((owner) => owner !== null && workloadOf(owner)?.isChanging === true);
-  return { selected: found.pods, others: [...found.workloads.keys()], workloadOf, templates, newest, isChanging };
-}
+import { isPin, pinnedName, withoutDigest } from '../../lib/sources/revisions.ts';
+import { newestTemplates, templatesIn, type Workloads } from './observe-workloads.ts';
+import { leavingPod, type Looking, ownersOf, reloadedPod, restartingPod, systemPod } from './restarting-pods.ts';
+import { addressesIn, budgetsOver, isTargetPod, type Naming, spreadsOf, targetPodOf, topologyOf } from './selected-pods.ts';
+import { replacesNow } from '../plan/replace/replace.ts';
+import type { Millis, Policy, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
+import type { Context } from '../runtime/context.ts';
 
 /** What a reconcile knows when it looks at the pods. */
 type Known = {
@@ -154,4 +106,71 @@ export function observeFleet(
 /** Pods that leave read the live objects: these have to say what is stable. */
 function mayLeave(reading: Reading, progress: Progress | null): boolean {
   return reading.kind === 'present' && progress?.candidate === null && progress.stable === reading.revision.name;
+}
+
+type About = {
+  readonly contents: readonly RevisionContent[];
+  readonly progress: Progress | null;
+  readonly selected: readonly Pod[];
+  /** The revisions that pods run. */
+  readonly running: readonly Revision[];
+};
+
+/** Whether the pods of a policy with `handle.restartOn` are replaced now. Else they reload. */
+export function isReplacedNow(restartOn: RestartOn, { contents, progress, selected, running }: About): boolean {
+  const startIn = startReader(restartOn, selected);
+  const present = selected.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
+  return replacesNow({
+    startOf: (revision) => {
+      const content = contents.find(({ name }) => name === revision);
+      return content && startIn(content);
+    },
+    progress,
+    running,
+    hasReleased: present.some(({ isDetached }) => isDetached),
+  });
+}
+
+/** The keys of a revision that apps read only as they start, as one value to compare. It has digests of Secrets, so it is never shown. */
+export function startReader({ keys = [], variables }: RestartOn, pods: readonly Pod[]): (content: RevisionContent) => string {
+  const patterns = keys.map(testOf);
+  const variablesOf = createVariables(variables ? pods : []);
+  return ({ sources, files }) => {
+    const filesOf = Map.groupBy(files, ({ source }) => source);
+    const starts = sources.flatMap((source) => {
+      const isVariable = variablesOf(source);
+      const its = filesOf.get(pathOfSource(source)) ?? [];
+      return its.filter(({ key }) => patterns.some((isLike) => isLike(key)) || isVariable(key));
+    });
+    return starts
+      .map(({ source, key, sha256 }) => `${source}/${key} ${sha256}`)
+      .toSorted()
+      .join('\n');
+  };
+}
+
+type KeyTest = (key: string) => boolean;
+
+/** Which keys of a source the pods take variables from. A pod may have thousands of variables, and a source thousands of keys: none is looked for in a list. */
+function createVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
+  const keysOf = new Map<string, Set<string>>();
+  const add = (object: string, key: string) => keysOf.set(object, (keysOf.get(object) ?? new Set()).add(key));
+  // Pods of one workload share one list.
+  for (const variable of new Set([...new Set(pods.map((pod) => pod.variables ?? []))].flat())) {
+    const [kind = '', object = '', key = ''] = variable.split('/');
+    add(`${kind}/${object}`, key);
+    // A pinned pod refers to the objects of a revision. No source has a name that ends as this does.
+    if (isPin(object)) add(`${kind}/${withoutDigest(object)}`, key);
+  }
+  return ({ kind, name }) => {
+    const its = [name, withoutDigest(pinnedName(name, null))].flatMap((object) => keysOf.get(`${kind}/${object}`) ?? []);
+    return (key) => its.some((taken) => taken.has('*') || taken.has(key));
+  };
+}
+
+/** `listen.*`: with one `*` at most. */
+function testOf(pattern: string): KeyTest {
+  const [before = '', after] = pattern.split('*');
+  if (after === undefined) return (key) => key === pattern;
+  return (key) => key.length >= before.length + after.length && key.startsWith(before) && key.endsWith(after);
 }

@@ -13,18 +13,15 @@ import { actionsOf } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
 import type { Observed as ObservedSource, Reading } from '../../lib/sources/read.ts';
 import { lackingOf } from './rights.ts';
-import { conflictOf } from './conflict.ts';
-import { contentsOf, keptFor, reloadRequestsOf } from './contents.ts';
+import { conflictOf, waitForTurn } from './other-policies.ts';
+import { contentsOf, keptFor, reloadRequestsOf, OVER_BUDGET } from './contents.ts';
 import { editedSince, restlessSources } from './edits.ts';
-import { observeFleet, observeWorkloads } from './observe-pods.ts';
+import { observeFleet } from './observe-pods.ts';
+import { observeWorkloads, releasesUnderWay } from './observe-workloads.ts';
 import { planned } from '../../lib/policy/planned-policy.ts';
-import { releasesUnderWay } from './releases-under-way.ts';
-import { renewalFirst } from './renewal-first.ts';
-import { OVER_BUDGET } from './revision-budget.ts';
+import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
-import { regroup } from './regroup.ts';
 import { heldBy, heldByPreflight, sourceOf, unread, withSources } from './source-state.ts';
-import { waitForTurn } from './source-turns.ts';
 import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
 
 /** Everything a reconcile looks at, taken together before anything is decided. */

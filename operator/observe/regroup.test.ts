@@ -6,7 +6,7 @@ import { restartingPod } from './restarting-pods.ts';
 import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { keptName } from '../../lib/sources/revisions.ts';
-import { regroup } from './regroup.ts';
+import { regroup } from './derived-revisions.ts';
 
 /** Such as `{ web: '1', extra: null }`: the text of each source, or that it is not there. */
 type Texts = Readonly<Record<string, string | null>>;

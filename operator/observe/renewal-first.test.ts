@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { renewalFirst } from './renewal-first.ts';
+import { renewalFirst } from './derived-revisions.ts';
 
 /** What a person wrote into ConfigMap web, and the certificate that a machine renews. */
 function made(config: string, certificate: string): RevisionContent {

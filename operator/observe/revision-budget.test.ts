@@ -5,8 +5,7 @@ import type { Context } from '../runtime/context.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { contentsOf } from './contents.ts';
-import { OVER_BUDGET } from './revision-budget.ts';
+import { contentsOf, OVER_BUDGET } from './contents.ts';
 
 const FOUR_MB = Buffer.alloc(4_000_000);
 const SMALL = Buffer.from('small');

@@ -7,7 +7,7 @@ import type { Source } from '../plan/situation.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { reloadedIn, sourcesOfYounger } from './conflict.ts';
+import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 
 type Held = Source & { readonly kind: 'held' };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { waitForTurn } from './source-turns.ts';
+import { waitForTurn } from './other-policies.ts';
 
 const sourcesAt = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'shared', digest }];
 const OLD = { name: 'r1', sources: sourcesAt('1') };

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { replacesNow } from '../plan/replace/replace.ts';
 import { revisionOf } from '../../lib/sources/content.ts';
-import { startReader } from './start-keys.ts';
+import { startReader } from './observe-pods.ts';
 
 type Data = Readonly<Record<string, string>>;
 const contentOf = (data: Data, secret: Data = {}) =>

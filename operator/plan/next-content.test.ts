@@ -1,5 +1,5 @@
 import { testRenewals } from '../../test/support/renewal-stories.ts';
-import { type Content, nextContent } from './next-content.ts';
+import { type Content, nextContent } from './pods/renewed.ts';
 
 testRenewals('what sidecars bring next', (fits) => {
   let stable: Content = { written: 'A0 B0', renewed: 'P0' };

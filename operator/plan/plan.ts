@@ -1,21 +1,18 @@
+import { observeEdits } from './observe-edits.ts';
 import { assign } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
 import { isNews, nextTryAt, timeoutMs } from './pods/state.ts';
-import { isReturning } from './progress.ts';
-import { observeEdits } from './observe-edits.ts';
-import { replaceAllLeaving, replaceAllUnpinned } from './replace/all-pods.ts';
-import { followRenewals, replaceForRenewal } from './replace/renewals.ts';
+import { isQuarantined, isReturning } from './progress.ts';
+import { followRenewals, replaceAllLeaving, replaceAllUnpinned, replaceForRenewal } from './replace/all-pods.ts';
 import { nextReplacementAt, replacePods } from './replace/replace.ts';
 import type { Assignment, Millis, Plan, Progress, Situation, Step } from './situation.ts';
+import { acknowledgeAction } from './steps/actions.ts';
+import { awaitReturn, reconsider, rest } from './steps/between-rollouts.ts';
 import { judgeGates, measureOf } from './steps/measured-gates.ts';
+import { proveReleases } from './steps/prove-release.ts';
 import { followTemplates } from './steps/release.ts';
 import { takeRequest } from './steps/requests.ts';
-import { rest } from './steps/rest.ts';
-import { awaitReturn, reconsider } from './steps/await-return.ts';
 import { followSources } from './steps/start.ts';
-import { proveReleases } from './steps/prove-release.ts';
-import { acknowledgeAction } from './steps/actions.ts';
-import { warnOfLiveRefusal } from './steps/live-refusal.ts';
 import { rollForward } from './steps/wave.ts';
 import { type View, viewOf } from './view.ts';
 import { earliest } from './words.ts';
@@ -124,4 +121,15 @@ function nextSilenceAt({ fleet, policy, now }: View, assignments: readonly Assig
     return pod.asked === null ? [] : [pod.asked.at + timeoutMs(policy)];
   });
   return earliest(times.filter((time) => time > now));
+}
+
+/** Says so where the live objects still have a refused edit and no webhook answers: new pods would start on it. */
+function warnOfLiveRefusal({ source, isWebhookAway = false }: Situation, progress: Progress): Progress {
+  const others = progress.reasons.filter(({ reason }) => reason !== 'RefusedEditLive');
+  const isRefused =
+    source.kind === 'held'
+      ? source.reason === 'PreflightFailed'
+      : source.kind === 'present' && source.revision !== progress.stable && isQuarantined(progress, source.revision);
+  if (isWebhookAway && isRefused) return { ...progress, reasons: [...others, { reason: 'RefusedEditLive' }] };
+  return others.length === progress.reasons.length ? progress : { ...progress, reasons: others };
 }

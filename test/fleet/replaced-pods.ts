@@ -4,15 +4,14 @@
  */
 
 import type { Pod } from '../../lib/kube/pods.ts';
-import { newestOf, templatesIn } from '../../operator/observe/newest-templates.ts';
-import { releasesUnderWay } from '../../operator/observe/releases-under-way.ts';
+import { newestOf, templatesIn, releasesUnderWay } from '../../operator/observe/observe-workloads.ts';
 import { budgetsOver, isTargetPod, targetPodOf } from '../../operator/observe/selected-pods.ts';
 import { storeRelease } from '../../lib/policy/stored-progress.ts';
 import { templateRule } from '../../operator/plan/pods/order.ts';
 import { bootAssignments } from '../../operator/plan/replace/replace.ts';
 import type { Assignment, Holding, TargetPod, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
 import { leavingPod, type Looking, ownersOf, reloadedPod, restartingPod } from '../../operator/observe/restarting-pods.ts';
-import { isReplacedNow } from '../../operator/observe/start-keys.ts';
+import { isReplacedNow } from '../../operator/observe/observe-pods.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { runControllers, runKubelet } from './kubernetes.ts';

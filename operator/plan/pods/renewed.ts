@@ -1,9 +1,9 @@
-/** What pods read live, since a machine renews it, and which of them started with older content. */
+/** Renewals: content that a machine writes, such as a certificate. This file finds the pods with older content, and the content that goes out next. */
 
-import { lastRenewal } from '../progress.ts';
-import type { TargetPod, Millis, Reason, Snapshot } from '../situation.ts';
-import { firstNames, sentence, timeOf } from '../words.ts';
 import { hasFailed, isSince } from './state.ts';
+import { lastRenewal } from '../progress.ts';
+import type { Millis, Reason, Snapshot, TargetPod } from '../situation.ts';
+import { firstNames, sentence, timeOf } from '../words.ts';
 
 /** A pod that was made so soon after a renewal, and was never Ready, may be unhealthy for it. */
 const SOON_MS: Millis = 600_000;
@@ -69,4 +69,23 @@ function contentsBehind({ renewed = [], progress }: Snapshot, { managed, pin, bo
     const isTakenUp = taken.at === null || isOlder || taken.digest === present.digest;
     return startedWith === present.digest ? [] : [{ source, isDue: isTakenUp && startedWith !== taken.digest }];
   });
+}
+
+/** What people write, and what machines renew, each under one name. */
+export type Content = { readonly written: string; readonly renewed: string };
+
+/** `isFinal`: a person took it back. It is not tried again. */
+export type Failed = Content & { readonly isFinal?: boolean };
+
+/**
+ * What goes out next where a revision has both. Null: nothing does. A renewal goes first, beside the last good edit. An edit that failed is tried once more beside another
+ * renewal, since it may have waited for it.
+ */
+export function nextContent(live: Content, stable: Content, failed: readonly Failed[]): Content | null {
+  const hasFailed = ({ written, renewed }: Content) => failed.some((it) => it.written === written && it.renewed === renewed);
+  const renewal = { written: stable.written, renewed: live.renewed };
+  if (live.renewed !== stable.renewed && !hasFailed(renewal)) return renewal;
+  const tries = failed.filter(({ written }) => written === live.written);
+  const isOver = tries.length >= 2 || tries.some(({ isFinal }) => isFinal);
+  return live.written === stable.written || hasFailed(live) || isOver ? null : live;
 }

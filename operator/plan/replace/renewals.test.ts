@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { testRenewals } from '../../../test/support/renewal-stories.ts';
 import { createRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
 import { beginning } from '../progress.ts';
-import { followRenewals } from './renewals.ts';
+import { followRenewals } from './all-pods.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },

@@ -2,8 +2,17 @@
 
 import { byOwner, limitReplacements, detachedToDelete } from '../pods/limits.ts';
 import { hasPlace, waveSize } from '../pods/order.ts';
-import { graceEndsAt, hasFailed, hasStopped, isServing, isSince, nextAttempt } from '../pods/state.ts';
-import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
+import {
+  graceEndsAt,
+  hasFailed,
+  hasStopped,
+  isServing,
+  isSince,
+  nextAttempt,
+  failedUnpinned,
+  podToTry,
+  unpinnedSince,
+} from '../pods/state.ts';
 import type { Assignment, TargetPod, Millis, Pod, Progress, Replacement, Restarts, Revision, Situation, Snapshot } from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import type { View } from '../view.ts';

@@ -1,8 +1,7 @@
 /** Why nothing new goes forward. Going back to stable is never held. */
 
 import { isDue, readersOf, sayRenewal } from '../pods/renewed.ts';
-import { hasFailed, isSince } from '../pods/state.ts';
-import { unpinnedSince } from '../pods/unpinned.ts';
+import { hasFailed, isSince, unpinnedSince } from '../pods/state.ts';
 import { nextTemplateUntil } from '../new-templates.ts';
 import { isQuarantined, isRelease } from '../progress.ts';
 import type { Millis, Progress, Reason, Situation, Snapshot } from '../situation.ts';

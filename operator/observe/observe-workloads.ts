@@ -1,0 +1,175 @@
+/** Observes the workloads of the selected pods: their templates, and the releases that are under way. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { provesReleases, replacesPods } from '../../lib/inject/claim.ts';
+import { isShort } from '../../lib/kube/kube-events.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
+import { type Looking, revisionsOf } from './restarting-pods.ts';
+import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
+import type { HeldPod, Millis, Newest, Progress, Release, Releases, StartedPod, TargetPod } from '../plan/situation.ts';
+import type { Context } from '../runtime/context.ts';
+
+/** The pods that a policy selects, and what makes them. */
+export type Workloads = {
+  /** All pods of the selector, also those on their way out. */
+  readonly selected: readonly Pod[];
+  /** Workloads of these pods whose kinds Kubernetes does not bring itself. */
+  readonly others: readonly string[];
+  readonly workloadOf: (owner: string) => Workload | undefined;
+  /** From which the workloads make, or made, their pods. */
+  readonly templates: readonly Template[];
+  /** The newest template of each workload whose pods got another spec. */
+  readonly newest: readonly Newest[];
+  /** The controller of one of them has not looked at its last change yet. */
+  readonly isChanging: boolean;
+};
+
+export async function observeWorkloads(policy: ReloadPolicy, progress: Progress | null, context: Context): Promise<Workloads> {
+  const { namespace } = policy.metadata;
+  const pods = selectedPods(policy, context.pods.list(namespace));
+  const found = replacesPods(policy) ? await withOtherWorkloads(pods, context.scales) : { pods, workloads: new Map<string, Workload>() };
+  const owners = new Set(found.pods.map(({ owner }) => owner));
+  // A workload that has no pod yet is known by the labels that its pods will have.
+  const templates = context
+    .templatesOf(namespace)
+    .filter(({ owner, labels }) => owners.has(owner) || matches(policy.spec.targets.selector, labels));
+  const podsOf = Map.groupBy(found.pods, ({ owner }) => owner);
+  const stuck = new Map<string, Workload>();
+  for (const owner of new Set(templates.map((template) => template.owner))) {
+    const workload = context.workloadOf(namespace, owner);
+    const pods = (podsOf.get(owner) ?? []).filter(({ phase }) => phase !== 'ended');
+    if (workload !== undefined && isShort(workload, pods)) stuck.set(owner, await context.refusals.completed(workload, pods));
+  }
+  const workloadOf = (owner: string) => found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
+  // Where a person brings out a release pod by pod, it is no release that the config came with.
+  const newest = newestOf(found.pods, templates, progress).filter(({ owner }) => workloadOf(owner)?.keepsPods === undefined);
+  const isChanging = [...owners].some((owner) => owner !== null && workloadOf(owner)?.isChanging === true);
+  return { selected: found.pods, others: [...found.workloads.keys()], workloadOf, templates, newest, isChanging };
+}
+
+/** A pod so young is a sign that its owner is at it: the next one may be replaced in a moment. */
+const YOUNG_MS: Millis = 30_000;
+/** An owner that makes no new pod for so long is stuck, or was stopped half way. */
+const STUCK_MS: Millis = 600_000;
+
+type TemplateOf = (pod: Pick<Pod, 'owner' | 'templateHash'>) => TargetPod['template'];
+
+/** From which template a pod was made; undefined where that is not known. `templates`: those of the pods' namespace. */
+export function templatesIn(templates: readonly Template[]): TemplateOf {
+  const specs = new Map(templates.map(({ name, spec }) => [name, spec]));
+  return ({ owner, templateHash }) => {
+    const spec = owner === null || templateHash === null ? undefined : specs.get(templateName(owner, templateHash));
+    return owner === null || spec === undefined ? undefined : { owner, spec };
+  };
+}
+
+/** By owner: its template with the highest number. */
+export function newestTemplates(templates: readonly Template[]): ReadonlyMap<string, Template> {
+  const newest = new Map<string, Template>();
+  for (const template of templates)
+    if (template.number > (newest.get(template.owner)?.number ?? Number.NEGATIVE_INFINITY)) newest.set(template.owner, template);
+  return newest;
+}
+
+/** The newest template of each owner whose pods got another spec. `pods`: all that the selector selects, also those on their way out. */
+export function newestOf(pods: readonly Pod[], templates: readonly Template[], progress: Progress | null): readonly Newest[] {
+  const templateOf = templatesIn(templates);
+  const podsOf = Map.groupBy(
+    pods.filter(({ phase }) => phase !== 'ended'),
+    ({ owner }) => owner ?? '',
+  );
+  return [...Map.groupBy(templates, ({ owner }) => owner)]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([owner, all]): readonly Newest[] => {
+      const its = podsOf.get(owner) ?? [];
+      const [newest, ...older] = all.toSorted((a, b) => b.number - a.number);
+      if (owner === '' || newest === undefined || its.length === 0) return [];
+      const { name: template, spec, isBack } = newest;
+      const changed = older.findIndex((it) => it.spec !== spec);
+      if (changed === -1) return [];
+      const changedAt = (older[changed - 1] ?? newest).since;
+      const present = new Set(its.map((pod) => templateOf(pod)?.spec));
+      present.delete(spec);
+      // A spec leaves the set when it is found, so only its newest template is named.
+      const before = older.filter((it) => present.delete(it.spec)).map((it) => ({ template: it.name, spec: it.spec }));
+      const ranOn = progress?.templates.find((it) => it.owner === owner && it.spec === spec)?.revision ?? null;
+      return [{ owner, template, spec, isBack, changedAt, before, ranOn, until: before.length === 0 ? 0 : replacesUntil(its, changedAt) }];
+    });
+}
+
+/** When the owner is done with replacing its pods, if none of them changes any more. */
+function replacesUntil(pods: readonly Pod[], changedAt: Millis): Millis {
+  const youngest = pods.reduce((last, { bornAt }) => Math.max(last, bornAt), changedAt);
+  return youngest + (pods.some(isMoving) ? STUCK_MS : YOUNG_MS);
+}
+
+function isMoving({ terminating, containers }: Pod): boolean {
+  return terminating || containers.length === 0 || containers.some(({ ready }) => !ready);
+}
+
+/** Deployments whose pods get another spec, for a policy with `releases: Canary`. Undefined for other policies. */
+export function releasesUnderWay(
+  policy: ReloadPolicy,
+  { selected, newest, templates, workloadOf }: Workloads,
+  looking: Pick<Looking, 'contents' | 'stable'>,
+): Releases | undefined {
+  if (!provesReleases(policy)) return undefined;
+  const templateOf = templatesIn(templates);
+  const present = selected.filter(({ phase, terminating, isJob }) => phase !== 'ended' && !terminating && isJob !== true);
+  const unproved = (policy.status?.releases ?? []).filter(({ state }) => state !== 'Passed');
+  const isUnproved = (pod: Pod) => unproved.some((it) => it.owner === pod.owner && it.spec === templateOf(pod)?.spec);
+  const unfitBy = new Map([...new Set(present.map(({ owner }) => owner))].flatMap((owner) => unfitness(owner, workloadOf)));
+  const podsOf = Map.groupBy(present, ({ owner }) => owner);
+  const underWay = newest.map(({ owner, template, spec, changedAt, isBack }): Release => {
+    const isNew = (pod: Pod) => templateOf(pod)?.spec === spec;
+    const pods = podsOf.get(owner) ?? [];
+    const own = pods.filter(isNew);
+    const others = pods.filter((pod) => !isNew(pod) && pod.isHeld !== true);
+    const proved = others.filter((pod) => !isUnproved(pod));
+    // If one release follows another, there may be no other pods that serve.
+    const older = proved.length > 0 ? proved : others.filter(({ readySince }) => readySince !== undefined);
+    return {
+      owner,
+      template,
+      spec,
+      changedAt,
+      isBack,
+      isFit: !unfitBy.has(owner),
+      held: own.filter(({ isHeld }) => isHeld).map((pod) => heldPod(pod, looking)),
+      started: own.filter(({ isHeld, isDetached }) => isHeld !== true && isDetached !== true).map(startedPod),
+      older: { pods: older.length, ready: older.filter(({ readySince }) => readySince !== undefined).length },
+      wanted: workloadOf(owner)?.wanted ?? 0,
+      startupMs: Math.max(0, ...own.map(({ startupMs = 0 }) => startupMs)),
+    };
+  });
+  return { unfit: [...unfitBy.values()].filter((message) => message !== ''), underWay };
+}
+
+/** Why the workload's new pods cannot wait for the first one. '' where there is nothing to set. */
+function unfitness(owner: string | null, workloadOf: Workloads['workloadOf']): readonly (readonly [string, string])[] {
+  if (owner === null) return [];
+  const workload = workloadOf(owner);
+  // A StatefulSet waits for each pod by itself. With one pod, there is none to serve while it waits.
+  if (workload === undefined || !owner.startsWith('Deployment ') || workload.wanted < 2) return [[owner, '']];
+  return workload.unavailable === 0 ? [] : [[owner, `${owner} needs strategy.rollingUpdate.maxUnavailable: 0`]];
+}
+
+function heldPod(pod: Pod, looking: Pick<Looking, 'contents' | 'stable'>): HeldPod {
+  const { uid, bornAt, slot } = pod;
+  return { uid, bornAt, on: slot === undefined ? null : revisionsOf(pod, looking) };
+}
+
+function startedPod({ uid, name, bornAt, readySince, firstReadyAt, unreadySince, containers }: Pod): StartedPod {
+  const restarts = containers.flatMap(({ starts }) => starts.slice(1)).filter((at) => firstReadyAt !== undefined && at > firstReadyAt);
+  return {
+    uid,
+    name,
+    bornAt,
+    ready: readySince !== undefined,
+    firstReadyAt: firstReadyAt ?? null,
+    unreadySince,
+    restarts: restarts.length,
+  };
+}
