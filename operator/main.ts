@@ -3,7 +3,7 @@ import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHt
 import { type CaBundle, keepCaBundle, keepWebhookKeys, type WebhookKeys } from './runtime/leader/webhook-keys.ts';
 import { connect, LIST_WEIGHT } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
-import { signProcess, watchEndedProcesses } from './runtime/leader/ended-processes.ts';
+import { signProcess, watchEndedProcesses } from './runtime/leader/own-pods.ts';
 import { createLead } from './runtime/leader/lead.ts';
 import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
 import { createLink } from './link/link.ts';
@@ -18,7 +18,7 @@ import { createRevisions } from '../lib/sources/revisions.ts';
 import { createStables } from '../lib/sources/stable.ts';
 import { serveSlots } from './webhook/slots/serve-slots.ts';
 import { webhookToken } from './webhook/keys.ts';
-import { endpointIn, createTraces } from './report/traces/exporter.ts';
+import { endpointIn, createTraces } from './report/traces/traces.ts';
 import { policyWithUid } from '../lib/policy/read-policy.ts';
 import { createWatches } from './runtime/watches/watches.ts';
 

@@ -1,7 +1,7 @@
 /** `docs/pictures/trace.svg`: the trace of a rollout, as stores of traces show it. The fleet is made up; the rollout and its spans are the operator's own. `make generate` draws it. */
 
 import { writeFileSync } from 'node:fs';
-import type { Span } from '../../operator/report/traces/span.ts';
+import type { Span } from '../../operator/report/traces/traces.ts';
 import { aFleet, aPolicy, change } from '../../test/fleet/index.ts';
 import { trace } from '../../test/fleet/trace.ts';
 

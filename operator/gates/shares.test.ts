@@ -3,7 +3,7 @@ import dns from 'node:dns';
 import { test } from 'node:test';
 import { turnedClock } from '../link/testing/turned-clock.ts';
 import { createAsk, type Question } from '../../lib/http/ask.ts';
-import { createReads, createShares, REQUESTS } from './shares.ts';
+import { createReads, createShares, REQUESTS } from './measuring.ts';
 
 const never = new Promise<never>(() => {});
 

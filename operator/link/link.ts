@@ -10,17 +10,16 @@ import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
 import type { Limits } from '../../lib/http/listener.ts';
 import { type BytesOf, createFileLists, createTurns } from './send-files.ts';
 import { createHeartbeat } from './heartbeat.ts';
-import { createQuestions, type Questions } from './questions.ts';
+import { createQuestions, createRoster, type Questions } from './roster.ts';
 import type { Report } from './report.ts';
-import { createRoster } from './roster.ts';
-import type { Assignment } from './assign-pod.ts';
+import type { Assignment } from './pod-state.ts';
 import { converse, GOODBYE_MS } from './pod-stream.ts';
 
 export type { Pod } from './authenticate.ts';
 export type { Counters } from './counters.ts';
 export type { Report } from './report.ts';
 export { tokenReview } from './authenticate.ts';
-export type { Assignment } from './assign-pod.ts';
+export type { Assignment } from './pod-state.ts';
 export type { BytesOf } from './send-files.ts';
 
 /** The operator's side of all sidecars' streams. `assign` says what a pod should run; `report` says what became of it. */

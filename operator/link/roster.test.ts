@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
 import { createRoster, type StreamEvents } from './roster.ts';
-import type { Assignment } from './assign-pod.ts';
+import type { Assignment } from './pod-state.ts';
 import type { Session } from './pod-stream.ts';
 import { aHello, anAssignment, aPod } from './testing/a-link.ts';
 import { turnedClock } from './testing/turned-clock.ts';

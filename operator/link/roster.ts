@@ -1,10 +1,19 @@
 import { hash } from 'node:crypto';
-import type { Ack, Epoch, Hello, Question } from '../../lib/protocol/protocol.ts';
+import type { Ack, Answer, Epoch, Hello, Question } from '../../lib/protocol/protocol.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
-import { assignPod, type Assignment, type TargetPod, newTargetPod, createFitCheck } from './assign-pod.ts';
+import {
+  type Assignment,
+  assignPod,
+  createFitCheck,
+  hearAck,
+  hearEnd,
+  hearHello,
+  type Hearing,
+  newTargetPod,
+  type TargetPod,
+} from './pod-state.ts';
 import type { Pod } from './authenticate.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
-import { hearAck, hearEnd, hearHello, type Hearing } from './handle-frames.ts';
 import type { Session } from './pod-stream.ts';
 import { isSameTry, type Report } from './report.ts';
 import { createSeenEpochs } from './seen-epochs.ts';
@@ -126,6 +135,40 @@ export function createRoster(options: RosterOptions): Roster {
         },
       });
       targetPod.session = session;
+    },
+  };
+}
+
+/** Questions of gates that a sidecar puts to its app. The answer is what is wrong, or null. */
+export type Questions = {
+  readonly ask: (uid: string, question: Omit<Question, 'type' | 'id'>) => Promise<string | null>;
+  readonly hear: (uid: string, answer: Answer) => void;
+};
+
+/** A sidecar answers within the question's timeout. So long after that, its stream must be gone. */
+const SPARE_MS = 1_000;
+
+export function createQuestions(send: (uid: string, question: Question) => boolean, clock: Pick<Clock, 'after'>): Questions {
+  const open = new Map<number, { readonly uid: string; readonly end: (wrong: string | null) => void }>();
+  let last = 0;
+  return {
+    ask: (uid, question) =>
+      new Promise((resolve) => {
+        const id = ++last;
+        if (!send(uid, { type: 'question', id, ...question })) return resolve('its sidecar is not connected');
+        const late = () => end(`its sidecar does not answer within ${question.timeoutMs / 1000}s`);
+        const cancel = clock.after(question.timeoutMs + SPARE_MS, late);
+        const end = (wrong: string | null) => {
+          cancel();
+          open.delete(id);
+          resolve(wrong);
+        };
+        open.set(id, { uid, end });
+      }),
+    hear: (uid, { id, wrong }) => {
+      const asked = open.get(id);
+      // A pod cannot answer for another pod.
+      if (asked?.uid === uid) asked.end(wrong);
     },
   };
 }

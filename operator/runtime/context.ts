@@ -15,11 +15,11 @@ import type { Checks } from '../../lib/preflight/preflight.ts';
 import type { SourceReader } from '../../lib/sources/read.ts';
 import type { Revisions } from '../../lib/sources/revisions.ts';
 import type { Stables } from '../../lib/sources/stable.ts';
-import type { WebhookPods } from './leader/webhook-pods.ts';
+import type { WebhookPods } from './leader/own-pods.ts';
 import type { LeaderCache } from './leader-cache.ts';
 import type { Discovery } from '../observe/discover.ts';
 import type { Slots } from '../webhook/slots/slots.ts';
-import type { Traces } from '../report/traces/exporter.ts';
+import type { Traces } from '../report/traces/traces.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Rights, Sees } from '../observe/rights.ts';
 

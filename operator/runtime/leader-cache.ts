@@ -1,8 +1,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
 import { type Made, createMade } from '../../lib/kube/cache.ts';
-import type { Burst } from '../observe/edits.ts';
-import type { Changes } from '../observe/edits.ts';
+import type { Burst, Changes } from '../observe/edits.ts';
 import type { KnownWindows } from '../../lib/policy/windows.ts';
 import type { Millis } from '../plan/situation.ts';
 import { type CpuCosts, createCpuCosts } from './cpu-costs.ts';

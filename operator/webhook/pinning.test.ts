@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import type { SlotQuestion } from './slots/slot-question.ts';
+import type { SlotQuestion } from './slots/ask-slot.ts';
 import { createPinning } from './pinning.ts';
 
 const policy = aPolicy({ sources: [{ configMap: { name: 'web', keys: ['a', 'b'] } }], handle: { restart: {} } });

@@ -6,8 +6,7 @@ import { templateOf } from '../../lib/kube/workloads.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import { pinned, type Pinned, unkeptIn } from '../../lib/inject/pin.ts';
 import type { Pod } from '../../lib/inject/pod-spec.ts';
-import type { AskSlot } from './slots/ask-slot.ts';
-import { MAX_REFERENCES, SlotQuestion } from './slots/slot-question.ts';
+import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
 
 export type PinningOptions = {
   readonly askSlot: AskSlot;

@@ -5,7 +5,7 @@ import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import { slots } from '../../limits/limiters.ts';
 import { createAsk } from '../../http/ask.ts';
-import { createShares } from '../../../operator/gates/shares.ts';
+import { createShares } from '../../../operator/gates/measuring.ts';
 import type { Edge } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
 import { aBake, aServer, podsAt } from '../testing/a-bake.ts';

@@ -9,8 +9,7 @@ import { timeOf } from '../../../crds/time.ts';
 import { acknowledgedOf, wavesOf } from '../../../lib/policy/stored-progress.ts';
 import { DUE } from '../messages/message.ts';
 import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
-import { requestOn } from '../../observe/actions-and-requests.ts';
-import { saidOf } from '../../observe/actions-and-requests.ts';
+import { requestOn, saidOf } from '../../observe/actions-and-requests.ts';
 
 export type TurnedPods = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
 

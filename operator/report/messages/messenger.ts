@@ -1,5 +1,15 @@
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
-import { deliver, type Delivering, type Refusal, retryMs } from './deliver.ts';
+import type { Reload } from '../../../crds/reload.ts';
+import type { Ask } from '../../../lib/http/ask.ts';
+import type { Kube } from '../../../lib/kube/client.ts';
+import { backoffMs, isKube } from '../../../lib/kube/errors.ts';
+import { reloadsAt } from '../../../lib/kube/paths.ts';
+import type { Context } from '../../runtime/context.ts';
+import { byAge } from '../../../lib/policy/policy-reloads.ts';
+import { firstLine } from '../../../lib/text/one-line.ts';
+import { type Address, FORMATS, type Messages, type Receiver } from './receivers.ts';
+import { dueMessages, type Message } from './message.ts';
+import { signWebhook } from '../../../lib/http/auth-headers.ts';
 
 export type Messenger = {
   /** A rollout may have something new to tell. */
@@ -57,4 +67,131 @@ export function createMessenger(context: Delivering, time?: Time): Messenger {
       return queue.stop();
     },
   };
+}
+
+export type Delivering = Pick<Context, 'reloads' | 'policies' | 'turns' | 'now' | 'log'> & {
+  readonly kube: Pick<Kube, 'list' | 'patch'>;
+  readonly lead: Pick<Context['lead'], 'holds'>;
+  readonly messages: Messages;
+  readonly ask: Ask;
+  readonly addressOf: (receiver: Receiver) => Promise<Address | string>;
+  readonly onAnswer: (receiver: string, result: Delivery['kind']) => void;
+};
+
+/** What came of a message. Refused: it would be the same again, and others may be taken. Away: nobody can be told anything now. */
+export type Delivery =
+  | { readonly kind: 'accepted' }
+  | { readonly kind: 'refused'; readonly because: string }
+  | { readonly kind: 'away'; readonly because: string; readonly retryAfterMs: number | null };
+type Away = Extract<Delivery, { readonly kind: 'away' }>;
+
+/** The receiver refused all due messages of a rollout, `times` in a row. They wait `until` then, or until a message is due that comes after `lastId`. */
+export type Refusal = { readonly lastId: string; readonly times: number; readonly until: number };
+
+const TIMEOUT_MS = 10_000;
+const ANSWER_BYTES = 64 * 1024;
+const BACKOFF = { baseMs: 2_000, maxMs: 300_000 };
+
+/** How long to wait after so many failures in a row. */
+function retryMs(times: number): number {
+  return backoffMs(times, { ...BACKOFF, random: Math.random });
+}
+
+/**
+ * Tells a receiver all that it has not accepted yet, the oldest rollout first. What is left to tell stands on the Reloads. The mark is written after the message
+ * was accepted: a crash between them repeats the message, with the same id. Keeps `refusals` up to date, by the uid of the Reload. Null unless the receiver is away.
+ */
+async function deliver(receiver: Receiver, refusals: Map<string, Refusal>, context: Delivering, signal: AbortSignal): Promise<Away | null> {
+  const { kube, lead, messages, onAnswer, now, log } = context;
+  const turn = context.turns();
+  const due: Reload[] = [];
+  const waiting = new Set<string>();
+  for (const reload of context.reloads.list()) {
+    await turn();
+    const last = messagesOf(reload).at(-1);
+    if (last === undefined) continue;
+    const refusal = refusals.get(reload.metadata.uid);
+    if (refusal?.lastId === last.message.id) waiting.add(reload.metadata.uid);
+    if (refusal?.lastId !== last.message.id || refusal.until <= now()) due.push(reload);
+  }
+  for (const uid of refusals.keys()) if (!waiting.has(uid)) refusals.delete(uid);
+  for (const { metadata } of due.toSorted(byAge)) {
+    const away = await deliverRollout(metadata);
+    if (away !== null || signal.aborted || !lead.holds()) return away;
+  }
+  return null;
+
+  /** The message after a refused one is sent, too. If that is accepted, its mark covers the refused one: nobody needs "began" after "succeeded". */
+  async function deliverRollout({ namespace, name, uid }: Reload['metadata']): Promise<Away | null> {
+    const times = (refusals.get(uid)?.times ?? 0) + 1;
+    const refused = new Set<string>();
+    for (;;) {
+      // The watch may be behind, and its copy has not all that a message says.
+      const found = await kube.list<Reload>(reloadsAt(namespace), { query: { fieldSelector: `metadata.name=${name}` } });
+      const told = found.items.flatMap(messagesOf).find(({ message }) => !refused.has(message.id));
+      if (told === undefined || signal.aborted || !lead.holds()) return null;
+      const { id } = told.message;
+      const delivery = await send(receiver, told.message, context, signal);
+      onAnswer(receiver.name, delivery.kind);
+      if (delivery.kind === 'away') return delivery;
+      if (delivery.kind === 'refused') {
+        refused.add(id);
+        refusals.set(uid, { lastId: id, times, until: now() + retryMs(times) });
+        log.warn({ receiver: receiver.name, id, message: delivery.because }, 'a message did not arrive: the receiver refused it');
+        continue;
+      }
+      refusals.delete(uid);
+      const mark = { status: { messages: { [receiver.name]: told.mark } } };
+      await kube.patch(reloadsAt(namespace, name, 'status'), mark, 'merge').catch(ignoreGone);
+    }
+  }
+
+  function messagesOf(reload: Reload) {
+    const entry = context.policies.get(`${reload.metadata.namespace}/${reload.spec.policy}`);
+    return dueMessages(reload, entry?.kind === 'policy' ? entry.policy : undefined, receiver, messages.cluster);
+  }
+}
+
+/** Somebody deleted the Reload, and nothing is left to tell. */
+function ignoreGone(error: unknown): void {
+  if (!isKube(error, 'NotFound')) throw error;
+}
+
+async function send(
+  receiver: Receiver,
+  message: Message,
+  { ask, addressOf, now }: Pick<Delivering, 'ask' | 'addressOf' | 'now'>,
+  signal: AbortSignal,
+): Promise<Delivery> {
+  const { kind, template, relay } = receiver;
+  const address = await addressOf(receiver);
+  if (typeof address === 'string') return { kind: 'away', because: address, retryAfterMs: null };
+  const { url, key, ca } = address;
+  const { type, body } = FORMATS[kind](message, template);
+  let retryAfterMs: number | null = null;
+  const answer = await ask(
+    {
+      origin: url.origin,
+      path: `${url.pathname}${url.search}`,
+      method: 'POST',
+      headers: { 'content-type': type, 'webhook-id': message.id, ...(key !== null && signWebhook(key, message.id, body, now())) },
+      body,
+      tls: ca === null ? {} : { ca },
+      timeoutMs: TIMEOUT_MS,
+      maxBytes: ANSWER_BYTES,
+      onHeaders: (headers) => {
+        const seconds = Number(headers['retry-after']);
+        if (seconds > 0) retryAfterMs = seconds * 1000;
+      },
+    },
+    signal,
+  );
+  if (answer.kind !== 'answer') return { kind: 'away', because: answer.message, retryAfterMs };
+  const { status } = answer;
+  if (status >= 200 && status < 300) return { kind: 'accepted' };
+  // Only our own relay is quoted: another server may repeat its secret address.
+  const because = `answered ${status}${relay === undefined ? '' : `: ${firstLine(answer.body, 200)}`}`;
+  // 408, 425 and 429 say: later.
+  const isRefused = status >= 300 && status < 500 && ![408, 425, 429].includes(status);
+  return isRefused ? { kind: 'refused', because } : { kind: 'away', because, retryAfterMs };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Standing } from './policy-standing.ts';
+import type { Standing } from './policy-metrics.ts';
 import { createMetrics, createWebhookMetrics } from './registry.ts';
 
 test('the article’s metrics are there, with namespace, policy and reason', async () => {

@@ -1,13 +1,10 @@
-import { collectDefaultMetrics, Registry } from 'prom-client';
-import { certificateMetrics } from './replica-metrics.ts';
-import { injectionMetrics } from './replica-metrics.ts';
-import { linkMetrics } from './replica-metrics.ts';
-import { messageMetrics } from './replica-metrics.ts';
-import { reconcileMetrics } from './replica-metrics.ts';
-import { policyMetrics } from './policy-metrics.ts';
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { policyMetrics, type Standing } from './policy-metrics.ts';
 import { reloadMetrics } from './reload-metrics.ts';
-import type { Standing } from './policy-standing.ts';
 import { watchMetrics } from '../../../lib/kube/watch-metrics.ts';
+import { X509Certificate } from 'node:crypto';
+import { type Counters, type Refusal, REFUSALS } from '../../link/counters.ts';
+import type { Result } from '../../webhook/webhook.ts';
 
 export type Metrics = ReturnType<typeof createMetrics>;
 
@@ -63,5 +60,177 @@ export function createWebhookMetrics() {
     ...watchMetrics(registry),
     webhookServes: certificateMetrics(registry).webhookServes,
     ...injectionMetrics(registry),
+  };
+}
+
+const SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
+
+/** The leader's loop: who leads, what waits for its reconcile, and how long passes take. */
+function reconcileMetrics(registry: Registry) {
+  const registers = [registry];
+  let depth = (): number => 0;
+
+  const leader = new Gauge({ name: 'leader', help: 'Whether this replica leads: 1 on one replica, 0 on the others.', registers });
+  const passes = new Counter({
+    name: 'passes_total',
+    help: 'Passes over a policy: observe, plan, record, publish. Leader only.',
+    labelNames: ['result'] as const,
+    registers,
+  });
+  const took = new Histogram({
+    name: 'pass_duration_seconds',
+    help: 'How long a pass over a policy took, whatever came of it. Leader only.',
+    buckets: SECONDS,
+    registers,
+  });
+  const queued = new Gauge({
+    name: 'queue_depth',
+    help: 'Policies that are due and wait for their pass. Leader only.',
+    registers,
+    collect() {
+      this.set(depth());
+    },
+  });
+  const waited = new Histogram({
+    name: 'queue_wait_seconds',
+    help: 'From when a policy was due to the start of its pass. Leader only.',
+    buckets: SECONDS,
+    registers,
+  });
+  // So that a rate has something to rise from, and a healthy replica a series.
+  for (const result of ['done', 'failed'] as const) passes.inc({ result }, 0);
+  queued.set(0);
+
+  return {
+    leads: (yes: boolean) => leader.set(yes ? 1 : 0),
+    passed: (result: 'done' | 'failed', tookMs: number) => {
+      passes.inc({ result });
+      took.observe(tookMs / 1000);
+    },
+    waited: (ms: number) => waited.observe(ms / 1000),
+    /** How many are due now; asked when metrics are. */
+    queue: (due: () => number) => {
+      depth = due;
+    },
+    forget: () => {
+      depth = () => 0;
+    },
+  };
+}
+
+/** Those who are told of rollouts. */
+function messageMetrics(registry: Registry) {
+  const messages = new Counter({
+    name: 'messages_total',
+    help: 'Tries to tell a receiver of a rollout: accepted, refused (a 3xx or 4xx), or away. What was not accepted is tried again. Leader only.',
+    labelNames: ['receiver', 'result'] as const,
+    registers: [registry],
+  });
+  return { told: (receiver: string, result: 'accepted' | 'refused' | 'away') => messages.inc({ receiver, result }) };
+}
+
+/** The sidecars' streams. Only the leader has any: the others refuse with `not_leader`. */
+function linkMetrics(registry: Registry): Counters {
+  const registers = [registry];
+  const streams = new Gauge({ name: 'link_streams', help: 'Sidecars connected.', registers });
+  const accepted = new Counter({ name: 'link_accepted_total', help: 'Streams accepted.', registers });
+  const refused = new Counter({
+    name: 'link_refused_total',
+    help: 'Streams refused. busy, unknown_pod, review_failed and not_leader are dialled again.',
+    labelNames: ['reason'] as const,
+    registers,
+  });
+  const ended = new Counter({ name: 'link_ended_total', help: 'Streams ended.', labelNames: ['reason'] as const, registers });
+  const ignored = new Counter({
+    name: 'link_ignored_frames_total',
+    help: 'Frames that matched nothing in flight.',
+    labelNames: ['frame'] as const,
+    registers,
+  });
+  const outranked = new Counter({
+    name: 'link_outranked_total',
+    help: 'Pods that had seen a higher epoch than ours: as they dialled (hello), or as they refused what we told them (ack).',
+    labelNames: ['by'] as const,
+    registers,
+  });
+  const acks = new Counter({
+    name: 'link_acks_total',
+    help: 'Answers of pods, by proof, or refused. Also where nothing had to be fired, which reload_total leaves out.',
+    labelNames: ['outcome'] as const,
+    registers,
+  });
+  const reviews = new Counter({ name: 'link_token_reviews_total', help: 'TokenReviews asked of the API server.', registers });
+  const sent = new Counter({ name: 'link_sent_bytes_total', help: 'Bytes of files sent to sidecars.', registers });
+  // A series that begins at 1 has not risen, to Prometheus.
+  for (const reason of Object.keys(REFUSALS) as Refusal[]) refused.inc({ reason }, 0);
+
+  return {
+    streams: (open) => streams.set(open),
+    accepted: () => accepted.inc(),
+    refused: (reason) => refused.inc({ reason }),
+    ended: (reason) => ended.inc({ reason }),
+    ignored: (frame) => ignored.inc({ frame }),
+    outranked: (by) => outranked.inc({ by }),
+    acked: (outcome) => acks.inc({ outcome }),
+    reviewed: () => reviews.inc(),
+    sentBytes: (bytes) => sent.inc(bytes),
+  };
+}
+
+/** How long each certificate is good for: `serving` is what this replica of the operator serves, `ca` what signed it, `webhook` what the webhook serves. */
+function certificateMetrics(registry: Registry) {
+  const registers = [registry];
+  const start = new Gauge({
+    name: 'certificate_start_timestamp_seconds',
+    help: 'From when a certificate is good: serving, ca (which signed it), webhook (of each replica of the webhook). Each replica.',
+    labelNames: ['certificate'] as const,
+    registers,
+  });
+  const expiry = new Gauge({
+    name: 'certificate_expiry_timestamp_seconds',
+    help: 'When a certificate expires: serving, ca (which signed it), webhook (of each replica of the webhook). Each replica.',
+    labelNames: ['certificate'] as const,
+    registers,
+  });
+  const tell = (certificate: 'serving' | 'ca' | 'webhook', { validFrom, validTo }: X509Certificate) => {
+    start.set({ certificate }, Date.parse(validFrom) / 1000);
+    expiry.set({ certificate }, Date.parse(validTo) / 1000);
+  };
+  return {
+    /** Of our own; `bundle`: the CAs that pods trust, of which one has signed it. */
+    serves: (cert: string, bundle: string) => {
+      const serving = new X509Certificate(cert);
+      tell('serving', serving);
+      const ca = certificatesIn(bundle).find(({ publicKey }) => serving.verify(publicKey));
+      if (ca !== undefined) tell('ca', ca);
+    },
+    webhookServes: (cert: string) => tell('webhook', new X509Certificate(cert)),
+  };
+}
+
+function certificatesIn(bundle: string): readonly X509Certificate[] {
+  return (bundle.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((pem) => new X509Certificate(pem));
+}
+
+/** Of the webhook. */
+function injectionMetrics(registry: Registry) {
+  const registers = [registry];
+  const reviews = new Counter({
+    name: 'injections_total',
+    help: 'Reviews of pods that ask for the sidecar. Each replica of the webhook.',
+    labelNames: ['result'] as const,
+    registers,
+  });
+  const took = new Histogram({
+    name: 'injection_duration_seconds',
+    help: 'From the whole review to the answer. Each replica of the webhook.',
+    buckets: [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.5],
+    registers,
+  });
+  return {
+    reviewed: (result: Result, tookMs: number) => {
+      reviews.inc({ result });
+      took.observe(tookMs / 1000);
+    },
   };
 }

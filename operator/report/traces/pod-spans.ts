@@ -5,7 +5,7 @@ import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protoc
 import { shareOf } from '../../../lib/policy/stored-progress.ts';
 import { reach } from '../../plan/pods/limits.ts';
 import type { TargetPod, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
-import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './span.ts';
+import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './traces.ts';
 
 /** OpenTelemetry's own name. A span's name has no pod in it: stores make a list, and metrics, of all names. */
 const POD = 'k8s.pod.name';

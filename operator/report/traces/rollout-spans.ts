@@ -3,7 +3,7 @@ import { codeOf, sayReasons } from '../../plan/reasons.ts';
 import type { Millis, Progress, Situation } from '../../plan/situation.ts';
 import { viewOf } from '../../plan/view.ts';
 import { replaceSpans, type Replacing } from './pod-spans.ts';
-import { idsOf, type Named, NAMESPACE, type Part, type Rollout, type Span } from './span.ts';
+import { idsOf, type Named, NAMESPACE, type Part, type Rollout, type Span } from './traces.ts';
 
 /** `stage`: as `stageOf` answered after the reconcile before. */
 type Step = Replacing & { readonly after: Progress; readonly stage: Stage | null };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../test/support/until.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { createChangedPods } from './changed-pods.ts';
+import { createChangedPods } from './loop.ts';
 
 const WEB = { app: 'web' };
 const aPod = (name: string, labels: Pod['labels'] = WEB) => ({ name, namespace: 'shop', labels }) as Pod;

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { endedIn, signProcess } from './ended-processes.ts';
+import { endedIn, signProcess } from './own-pods.ts';
 
 const metadata = { name: 'fleet-reload-1', namespace: 'system', uid: 'u', resourceVersion: '1' };
 const podWith = (...containerStatuses: NonNullable<NonNullable<Parameters<typeof endedIn>[0]['status']>['containerStatuses']>) =>

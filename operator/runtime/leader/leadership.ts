@@ -32,10 +32,9 @@ import { policyWithUid } from '../../../lib/policy/read-policy.ts';
 import type { Rights } from '../../observe/rights.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from './epoch.ts';
-import { createLoop, createTurns } from './loop.ts';
-import { createChangedPods } from './changed-pods.ts';
+import { createChangedPods, createLoop, createTurns } from './loop.ts';
 import { createLeaderCache } from '../leader-cache.ts';
-import { createWebhookPods } from './webhook-pods.ts';
+import { createWebhookPods } from './own-pods.ts';
 
 export type LeadershipOptions = {
   readonly kube: Kube;

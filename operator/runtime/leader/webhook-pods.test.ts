@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../../lib/kube/client.ts';
-import { createWebhookPods } from './webhook-pods.ts';
+import { createWebhookPods } from './own-pods.ts';
 
 test('the webhook is away when no pod of it is Ready at two looks in a row', async () => {
   const waiting: (() => void)[] = [];

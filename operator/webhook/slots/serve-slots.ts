@@ -2,7 +2,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { z } from 'zod';
-import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './slot-question.ts';
+import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './ask-slot.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
 import { createListener, type Limits, stopReadingAfter } from '../../../lib/http/listener.ts';

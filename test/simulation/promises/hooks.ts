@@ -1,6 +1,6 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Assignment } from '../../../operator/link/assign-pod.ts';
+import type { Assignment } from '../../../operator/link/pod-state.ts';
 import type { Journal } from '../../../sidecar/state/journal.ts';
 import type { Ack, Assign, Hello } from '../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';

@@ -1,0 +1,153 @@
+import { type Ack, type Assign, type Epoch, type Hello, MAX_REVISION_FILES, MAX_TEXT_BYTES } from '../../lib/protocol/protocol.ts';
+import type { Session } from './pod-stream.ts';
+import { answered, greeted, isNews, isSameTry, left, type Report, stated, type Try } from './report.ts';
+import type { SeenEpochs } from './seen-epochs.ts';
+import { type BytesOf, isLong } from './send-files.ts';
+import type { Pod } from './authenticate.ts';
+import type { Clock, Log } from '../../lib/process/process.ts';
+
+export type Assignment = Omit<Assign, 'type' | 'epoch'>;
+
+/** What the leader knows of a pod, connected or not. */
+export type TargetPod = {
+  report: Report | undefined;
+  session: Session | null;
+  /** The highest epoch that its sidecar has seen. */
+  seen: Epoch | null;
+  /** What the pod should run, and the epoch at which that was stated first. */
+  assigned: { readonly assignment: Assignment; readonly bytes: BytesOf; since: Epoch | null } | null;
+  /** A try that was sent and has no ack yet. A hello may have reported its outcome already. */
+  unanswered: Try | null;
+};
+
+export function newTargetPod(): TargetPod {
+  return { report: undefined, session: null, seen: null, assigned: null, unanswered: null };
+}
+
+/**
+ * Sends the pod its assignment, once for each stream and try. A repetition gives the sidecar nothing to do, but makes it refuse what an earlier
+ * leader says. Answers whether the report has changed.
+ */
+export function assignPod(pod: TargetPod, epochs: SeenEpochs, now: number): boolean {
+  const { session, report, assigned } = pod;
+  if (!epochs.isLeading() || !session?.isGreeted() || !report || !assigned) return false;
+  const { assignment } = assigned;
+  const last = session.stated();
+  if (last && epochs.isOfThisLeadership(last.epoch) && (isSameTry(last, assignment) || isAtRest(report, last, assignment))) return false;
+
+  // The sidecar would refuse it: nothing is sent until the Lease is raised.
+  if (epochs.isAboveOurs(pod.seen)) return false;
+  const epoch = epochs.next();
+  if (epoch === null) return false;
+  const isThere = report.running?.content === assignment.content;
+  const assign: Assign = { type: 'assign', epoch, ...assignment, ...(isThere && { enclosed: undefined }) };
+  if (!session.state(assign, assigned.since ?? epoch, assigned.bytes)) return false;
+  assigned.since ??= epoch;
+  pod.report = stated(report, assign, now);
+  if (pod.report.asked) pod.unanswered = pod.report.asked;
+  return pod.report !== report;
+}
+
+/** The pod runs what it was sent on this stream. The same content under another attempt is not sent again: only canaries hear of a rollout's start. */
+function isAtRest({ running, asked, refused }: Report, last: Assign, assignment: Assignment): boolean {
+  return asked === null && refused === null && running?.content === assignment.content && last.content === assignment.content;
+}
+
+/** Throws RangeError where an assignment does not fit the link. The same files to ten thousand pods are measured once. */
+export function createFitCheck(): (assignment: Assignment) => void {
+  let last: { readonly files: Assignment['files']; readonly handle: number } | null = null;
+  return (assignment) => {
+    // Only files and handle can be long. Pods of one policy may be told with different headers of one length.
+    const handle = Buffer.byteLength(JSON.stringify(assignment.handle));
+    if (assignment.files === last?.files && handle === last.handle) return;
+    assertFits({ type: 'assign', epoch: [0, 0], ...assignment });
+    last = { files: assignment.files, handle };
+  };
+}
+
+/** The sidecar would refuse a longer frame. Here the reason can reach the policy's status. */
+function assertFits(assign: Assign): void {
+  const { revision, files } = assign;
+  if (files.length > MAX_REVISION_FILES)
+    throw new RangeError(`the assignment of ${revision} has ${files.length} files; the link carries ${MAX_REVISION_FILES}: use fewer keys`);
+  const bytes = Buffer.byteLength(JSON.stringify(isLong(files) ? { ...assign, files: [], enclosed: undefined } : assign));
+  if (bytes > MAX_TEXT_BYTES) throw new RangeError(`the assignment of ${revision} is ${bytes} bytes; the link carries ${MAX_TEXT_BYTES}`);
+}
+
+export type Hearing = {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly log: Log;
+  readonly epochs: SeenEpochs;
+  /** The part of a pod's reason for a refusal that may be repeated. */
+  readonly wordsOf: (uid: string, because: string) => string;
+  readonly onChange: (uid: string) => void;
+  /** `askedAt`: when this leader sent the assignment that the ack answers. */
+  readonly onAck?: ((pod: Pod, ack: Ack, askedAt: number | undefined) => void) | undefined;
+};
+
+/** The pod has dialled. `trust`: sends the CA, where the pod trusts another one. */
+export function hearHello(pod: Pod, targetPod: TargetPod, said: Hello, trust: (digest: Hello['trusts']) => void, hearing: Hearing): void {
+  const { clock, log, epochs, onChange } = hearing;
+  const hello = { ...said, refused: said.refused && repeatable(pod, said.refused, hearing) };
+  const before = targetPod.report;
+  targetPod.report = greeted(before, hello, clock.now());
+  targetPod.seen = hello.epoch;
+  const isChanged = isNews(before, targetPod.report);
+  if (isChanged)
+    log.info(
+      { namespace: pod.namespace, pod: pod.name, revision: hello.running?.revision ?? null, sidecar: hello.sidecar },
+      'pod connected',
+    );
+  const isOutranked = epochs.hear(pod, hello.epoch, 'hello');
+  trust(hello.trusts);
+  if (assignPod(targetPod, epochs, clock.now()) || isChanged || isOutranked) onChange(pod.uid);
+}
+
+/** The pod answers its assignment. */
+export function hearAck(pod: Pod, targetPod: TargetPod, said: Ack, hearing: Hearing): void {
+  const { clock, log, epochs, onChange, onAck } = hearing;
+  const ack = said.outcome.kind === 'refused' ? { ...said, outcome: repeatable(pod, said.outcome, hearing) } : said;
+  const before = targetPod.report;
+  if (!before) return;
+  const seen = ack.outcome.kind === 'refused' ? ack.outcome.seen : undefined;
+  // The pod has tried nothing, so this does not refuse the revision. The pod is asked again when the Lease is raised.
+  if (seen) {
+    targetPod.seen = seen;
+    epochs.hear(pod, seen, 'ack');
+    return onChange(pod.uid);
+  }
+  targetPod.report = answered(before, ack, clock.now());
+  const wasAwaited = targetPod.unanswered !== null && isSameTry(targetPod.unanswered, ack);
+  const isChanged = targetPod.report !== before;
+  if (wasAwaited) targetPod.unanswered = null;
+  if (wasAwaited || isChanged) {
+    logAck(log, pod, ack);
+    onAck?.(pod, ack, before.asked !== null && isSameTry(before.asked, ack) ? before.asked.at : undefined);
+  }
+  if (isChanged) onChange(pod.uid);
+}
+
+/** The pod's stream has ended, and we did not end it. */
+export function hearEnd(pod: Pod, targetPod: TargetPod, { clock, log, onChange }: Hearing): void {
+  targetPod.session = null;
+  if (!targetPod.report) return;
+  targetPod.report = left(targetPod.report, clock.now());
+  log.info({ namespace: pod.namespace, pod: pod.name }, 'pod away');
+  onChange(pod.uid);
+}
+
+/** Before a refusal is kept, logged, or told to anybody. */
+function repeatable<T extends { readonly because: string }>({ uid }: Pod, refusal: T, { wordsOf }: Hearing): T {
+  return { ...refusal, because: wordsOf(uid, refusal.because) };
+}
+
+/** `firedAt` is the pod's clock, for reports only. */
+function logAck(log: Log, { namespace, name }: Pod, { revision, attempt, outcome, firedAt, tookMs }: Ack): void {
+  const fields = { namespace, pod: name, revision, attempt, firedAt, tookMs };
+  switch (outcome.kind) {
+    case 'applied':
+      return log.info({ ...fields, proof: outcome.proof }, 'pod applied');
+    case 'refused':
+      return log.warn({ ...fields, message: outcome.because }, 'pod refused');
+  }
+}

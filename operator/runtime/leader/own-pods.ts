@@ -1,0 +1,105 @@
+import { writeFileSync } from 'node:fs';
+import type { Kube } from '../../../lib/kube/client.ts';
+import { pathOf } from '../../../lib/kube/paths.ts';
+import { reflect } from '../../../lib/kube/reflector.ts';
+import type { KubeObject } from '../../../lib/kube/watch-events.ts';
+import type { Log } from '../../../lib/process/process.ts';
+import { createQueue, type Time } from '../../../lib/kube/queue.ts';
+
+/** When a container has ended, the kubelet copies this file into the pod's status: the termination message. */
+const TERMINATION_LOG = '/dev/termination-log';
+
+/** To be called before the process can lead. A later process in the same pod has another identity. */
+export function signProcess(identity: string, file: string = TERMINATION_LOG): void {
+  try {
+    // Outside a pod there is no such file, and none is made.
+    writeFileSync(file, identity, { flag: 'r+' });
+  } catch {
+    // The next leader waits until the Lease runs out.
+  }
+}
+
+export type EndedProcesses = {
+  /** The kubelet says that the container with this process has ended. A pod that is cut off, frozen or deleted by force proves nothing. */
+  readonly has: (identity: string) => boolean;
+};
+
+type Ended = { readonly terminated?: { readonly message?: string } };
+type RawPod = KubeObject & {
+  readonly status?: { readonly containerStatuses?: readonly { readonly state?: Ended; readonly lastState?: Ended }[] };
+};
+
+type EndedProcessesOptions = {
+  readonly kube: Pick<Kube, 'list' | 'watch'>;
+  /** The operator's own. */
+  readonly namespace: string;
+  readonly onChange: () => void;
+  readonly signal: AbortSignal;
+  readonly log: Log;
+};
+
+const OPERATOR_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
+
+/** Follows the operator's own pods. */
+export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOptions): EndedProcesses {
+  const pods = reflect<RawPod, readonly string[]>({
+    ...options,
+    path: pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }),
+    query: OPERATOR_PODS,
+    strip: endedIn,
+  });
+  return { has: (identity) => pods.list().some((ended) => ended.includes(identity)) };
+}
+
+export function endedIn({ status }: RawPod): readonly string[] {
+  const states = (status?.containerStatuses ?? []).flatMap(({ state, lastState }) => [state, lastState]);
+  return states.flatMap((state) => state?.terminated?.message ?? []);
+}
+
+type PodConditions = { readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] } };
+
+type WebhookPodsOptions = {
+  readonly kube: Pick<Kube, 'list'>;
+  /** The operator's own. */
+  readonly namespace: string;
+  readonly onTurn: () => void;
+  readonly log: Pick<Log, 'warn' | 'info'>;
+  readonly time?: Time;
+};
+
+export type WebhookPods = {
+  /** No pod of the webhook is Ready: new pods come without a sidecar or a pin, and read the live objects. */
+  readonly areAway: () => boolean;
+  readonly stop: () => Promise<void>;
+};
+
+const POLL_MS = 10_000;
+const WEBHOOK_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload-webhook' };
+
+/** Looks after the webhook's own pods. They count as away at the second look: an upgrade may leave none for a moment. */
+export function createWebhookPods({ kube, namespace, onTurn, log, time }: WebhookPodsOptions): WebhookPods {
+  let looksWithout = 0;
+  const areAway = () => looksWithout >= 2;
+  const queue = createQueue({
+    workers: 1,
+    ...(time !== undefined && { time }),
+    work: async (key) => {
+      const before = areAway();
+      const { items } = await kube.list<PodConditions>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {
+        query: WEBHOOK_PODS,
+      });
+      looksWithout = items.some(isReady) ? 0 : looksWithout + 1;
+      queue.addAfter(key, POLL_MS);
+      if (areAway() === before) return;
+      log.info({ namespace }, areAway() ? 'no pod of the webhook is Ready: new pods read the live objects' : 'the webhook is back');
+      onTurn();
+    },
+    onError: (_, error) => log.warn({ namespace, message: String(error) }, 'whether the webhook is there is not known: looking again'),
+  });
+  queue.add('webhook');
+  return { areAway, stop: queue.stop };
+}
+
+function isReady({ status }: PodConditions): boolean {
+  return status?.conditions?.some((it) => it.type === 'Ready' && it.status === 'True') ?? false;
+}
