@@ -6,11 +6,11 @@ import type { Copy } from '../lib/kube/reflector.ts';
 import type { KubeObject } from '../lib/kube/watch-events.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
 import { createReflectors } from '../lib/kube/reflectors.ts';
-import { createAssumeRole } from './aws-roles.ts';
-import { AT_ONCE, type Copying, createCopying } from './copying.ts';
-import { createListening } from './listening.ts';
-import { type Locate, createLocate } from './locate.ts';
-import { EXTERNAL_CONFIGS } from './target.ts';
+import { createAssumeRole } from './client/aws-roles.ts';
+import { AT_ONCE, type Copying, createCopying } from './copy/copying.ts';
+import { createListening } from './events/listening.ts';
+import { type Locate, createLocate } from './client/locate.ts';
+import { EXTERNAL_CONFIGS } from './copy/target.ts';
 
 type Options = {
   readonly kube: Kube;

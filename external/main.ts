@@ -5,8 +5,8 @@ import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/
 import { createExternalMetrics } from './metrics.ts';
 import { type ExternalOptions, parseExternalOptions } from './options.ts';
 import { createExternal } from './external.ts';
-import { serveHints } from './hints.ts';
-import { serveRelay } from './relay.ts';
+import { serveHints } from './endpoints/hints.ts';
+import { serveRelay } from './endpoints/relay.ts';
 
 keepHeapSmall();
 const parsed = parseExternalOptions(process.argv.slice(2), process.env);

@@ -10,7 +10,7 @@ import {
   readMetricsToken,
   type Usage,
 } from '../lib/process/flags.ts';
-import { type Brokers, parseBrokers } from './relay.ts';
+import { type Brokers, parseBrokers } from './endpoints/relay.ts';
 
 const FLAGS = {
   namespaces: flag('--namespaces', '', namespacesOrAll, 'the namespaces with ExternalConfigs, such as shop,web; default: all'),

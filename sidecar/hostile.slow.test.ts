@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { test, type TestContext } from 'node:test';
 import type { Ack, Assign } from '../lib/protocol/protocol.ts';
-import { anAssignment, type Bytes } from './test/operator-double.ts';
-import { aPod, type Pod } from './test/pod.ts';
+import { anAssignment, type Bytes } from './testing/operator-double.ts';
+import { aPod, type Pod } from './testing/pod.ts';
 
 const ASSIGNMENTS = 500;
 const ITEMS = [
@@ -93,7 +93,7 @@ function anOutside(root: string) {
 
 /** Races until it is stopped. */
 async function aHostileApp(volume: string, outside: string): Promise<() => Promise<void>> {
-  const script = path.join(import.meta.dirname, 'test/hostile-app.ts');
+  const script = path.join(import.meta.dirname, 'testing/hostile-app.ts');
   const app = spawn(process.execPath, [script, volume, outside], { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(app.stdout, 'data');
   return async () => {

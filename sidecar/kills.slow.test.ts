@@ -11,8 +11,8 @@ import { build } from 'esbuild';
 import { until } from '../test/support/until.ts';
 import { bundle } from '../hack/images/bundle.ts';
 import type { Ack, Assign, Handle } from '../lib/protocol/protocol.ts';
-import { anAssignment, type Bytes, HUP } from './test/operator-double.ts';
-import { aPod, type Pod } from './test/pod.ts';
+import { anAssignment, type Bytes, HUP } from './testing/operator-double.ts';
+import { aPod, type Pod } from './testing/pod.ts';
 
 type Kind = (typeof KINDS)[number];
 type Expected = { readonly outcome: RegExp; readonly told: readonly string[] };
@@ -109,7 +109,7 @@ async function anApp(t: TestContext, kind: Kind, pod: Pod): Promise<Told> {
     return { handle: handleOf(kind, pod, 1), told: () => app.told() };
   }
   const log = path.join(pod.root, 'app.log');
-  const script = path.resolve(import.meta.dirname, 'test/reporting-app.ts');
+  const script = path.resolve(import.meta.dirname, 'testing/reporting-app.ts');
   const how = kind === 'fileWatch' ? ['watch'] : [];
   const child = spawn(process.execPath, [script, pod.file('configmaps/web', ''), log, ...how], {
     stdio: ['ignore', 'pipe', 'inherit'],

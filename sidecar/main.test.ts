@@ -10,10 +10,10 @@ import { test, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import { until } from '../test/support/until.ts';
 import type { Ack, Assign } from '../lib/protocol/protocol.ts';
-import type { App } from './test/app.ts';
-import { anAssignment, type Bytes, HUP } from './test/operator-double.ts';
-import { aPod, type Pod, type Sidecar } from './test/pod.ts';
-import { IN_MEMORY } from './test/volume.ts';
+import type { App } from './testing/app.ts';
+import { anAssignment, type Bytes, HUP } from './testing/operator-double.ts';
+import { aPod, type Pod, type Sidecar } from './testing/pod.ts';
+import { IN_MEMORY } from './testing/volume.ts';
 
 const config = (text: string): Bytes => ({ 'configmaps/web': { 'app.conf': `${text}\n` } });
 

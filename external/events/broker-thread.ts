@@ -4,8 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { once, setMaxListeners } from 'node:events';
 import { parentPort } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { MessageRefused, MAX_BYTES } from './event.ts';
-import { type Endpoint, type Job, type JobContext, type Report, type Start, weigh } from './job.ts';
+import { type Endpoint, type Job, type JobContext, MAX_BYTES, MessageRefused, type Report, type Start, weigh } from './event.ts';
 
 const currentJob = new AsyncLocalStorage<JobContext>();
 

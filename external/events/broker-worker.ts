@@ -8,10 +8,9 @@ import { isIP } from 'node:net';
 import { extname } from 'node:path';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { OVER_BUDGET } from '../budget.ts';
-import type { Place } from '../talk.ts';
-import { MessageRefused, type RunJob } from './event.ts';
-import { type Endpoint, type Report, type Start, weigh } from './job.ts';
+import { OVER_BUDGET } from '../client/budget.ts';
+import type { Place } from '../client/locate.ts';
+import { type Endpoint, MessageRefused, type Report, type RunJob, type Start, weigh } from './event.ts';
 
 /** A .ts file in a checkout, and an .mjs file in the image. */
 const THREAD = new URL(`broker-thread${extname(import.meta.url)}`, import.meta.url);

@@ -5,8 +5,7 @@
 
 import { Connection, listOffsetsV1, metadataV4, produceV3, ResponseError, type SASLOptions, saslScramSha } from '@platformatic/kafka';
 import { slots } from '../../lib/limits/limiters.ts';
-import { MessageRefused, MAX_BYTES, pause } from './event.ts';
-import { type JobContext, type Outgoing, type Topic, weigh } from './job.ts';
+import { type JobContext, MAX_BYTES, MessageRefused, type Outgoing, pause, type Topic, weigh } from './event.ts';
 import { boundedFetch, TooLargeToUnpack } from './kafka-fetch.ts';
 
 /** Each takes a connection, and the server says how many there are. */

@@ -3,8 +3,7 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { type ChannelModel, connect } from 'amqplib';
-import { MessageRefused, MAX_BYTES } from './event.ts';
-import type { Exchange, JobContext, Outgoing } from './job.ts';
+import { type Exchange, type JobContext, MAX_BYTES, MessageRefused, type Outgoing } from './event.ts';
 
 const HEARTBEAT_S = 20;
 const OPEN_MS = 30_000;

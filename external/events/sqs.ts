@@ -4,7 +4,7 @@ import { SIGNING_KEYS } from '../../crds/access.ts';
 import { region } from '../../crds/external/fields.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
 import { type HttpServer, refused } from '../presets/preset.ts';
-import { jsonOf } from '../presets/tree.ts';
+import { jsonOf } from '../presets/parse-answer.ts';
 import { eventKind, MessageRefused, pause, type Publisher } from './event.ts';
 
 /** AWS' most. */

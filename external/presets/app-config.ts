@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { awsLogin, sign } from './aws.ts';
 import { preset, refused } from './preset.ts';
-import { jsonOf } from './tree.ts';
+import { jsonOf } from './parse-answer.ts';
 
 const Session = z.object({ InitialConfigurationToken: z.string().min(1) });
 /** AWS' least. It says how long it really wants. */

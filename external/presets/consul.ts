@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { preset, refused } from './preset.ts';
-import { jsonOf, valuesIn } from './tree.ts';
+import { jsonOf, valuesIn } from './parse-answer.ts';
 
 /** Consul adds up to a sixteenth, so that not all clients come back at once. */
 const WAIT_S = 55;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { preset, type Read, refused } from './preset.ts';
-import { jsonOf, valuesIn } from './tree.ts';
+import { jsonOf, valuesIn } from './parse-answer.ts';
 
 const WAIT_MS = 50_000;
 /** The gateway writes numbers of 64 bits as texts. */

@@ -5,7 +5,7 @@ import { authorization } from '../../lib/http/auth-headers.ts';
 import { atPath } from '../../lib/http/expect.ts';
 import type { auth } from '../../crds/external/fields.ts';
 import { type Answered, preset, refused } from './preset.ts';
-import { jsonOf } from './tree.ts';
+import { jsonOf } from './parse-answer.ts';
 
 /** One file from a web server. */
 export const http = preset<typeof SERVERS.http.schema>({

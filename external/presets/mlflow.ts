@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { headersOf, loginOf } from './http.ts';
 import { preset, refused } from './preset.ts';
-import { jsonOf } from './tree.ts';
+import { jsonOf } from './parse-answer.ts';
 
 const Answer = z.object({
   model_version: z.object({ name: z.string(), version: z.string(), source: z.string().optional(), user_id: z.string().optional() }),

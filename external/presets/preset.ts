@@ -3,7 +3,6 @@ import type { Socket } from 'node:net';
 import type { z } from 'zod';
 import type { password } from '../../crds/external/fields.ts';
 import type { caIn } from '../../crds/http.ts';
-import type { Reason } from '../reasons.ts';
 
 /** A kind of server that config is copied from: a file beside this one, and a line in table.ts. */
 export type Preset<Schema extends z.ZodType = z.ZodType> = {
@@ -122,3 +121,21 @@ export function refuseIfTooLarge(bytes: number): Refused | null {
     ? refused('TooLarge', `the content has ${Math.ceil(bytes / 1024)} KiB, and at most ${CONTENT_BYTES / 1024} fit`)
     : null;
 }
+
+/** Why an ExternalConfig is Ready, or not. The table in docs/external-config.md has the same codes. Each but Copied keeps the last content. */
+export const REASONS = {
+  Copied: 'The ConfigMap or Secret has what the server has.',
+  Unreachable: 'The server does not answer, is too slow, or answers 429 or 5xx.',
+  AddressRefused: 'The address is not allowed.',
+  LoginMissing: 'The Secret or ConfigMap with the login or the CA does not exist, or does not allow this server.',
+  LoginRefused: 'The server answers 401 or 403.',
+  NotFound: 'The server answers 404.',
+  Redirected: 'The server answers with a redirect, which is not followed.',
+  Empty: 'The answer has no content.',
+  Unreadable: 'The answer cannot be used: for example, it is from another kind of server, is not UTF-8 text, or is invalid JSON.',
+  TooLarge: 'The content does not fit into a ConfigMap or Secret.',
+  TargetTaken: 'A ConfigMap or Secret of that name is there already, and this ExternalConfig did not make it.',
+  NotWritten: 'The API server did not take the ConfigMap or Secret.',
+} as const;
+
+export type Reason = keyof typeof REASONS;

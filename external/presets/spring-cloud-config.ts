@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { headersOf, loginOf } from './http.ts';
 import { preset, refused, refuseIfTooLarge } from './preset.ts';
-import { jsonOf } from './tree.ts';
+import { jsonOf } from './parse-answer.ts';
 
 export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>({
   open: (spec) => ({

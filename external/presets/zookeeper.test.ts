@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { located, createLocate } from '../locate.ts';
-import { readServer } from '../read-server.ts';
+import { located, createLocate } from '../client/locate.ts';
+import { readServer } from '../client/read-server.ts';
 import { aConfig, aLooker, aShop, noRoles } from '../testing/a-shop.ts';
 import { zookeeper } from './zookeeper.ts';
 

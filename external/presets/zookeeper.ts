@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { passwordKeys, preset, type Read, refused } from './preset.ts';
-import { valuesIn } from './tree.ts';
+import { valuesIn } from './parse-answer.ts';
 import { type Node, openZooKeeper, SESSION_MS, ZooKeeperError } from './zookeeper-client.ts';
 
 const MAX_NODES = 2_000;

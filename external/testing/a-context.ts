@@ -1,7 +1,6 @@
 import { createBrokerWorker } from '../events/broker-worker.ts';
 import type { Context } from '../events/event.ts';
-import { located } from '../locate.ts';
-import { placeOf } from '../talk.ts';
+import { located, placeOf } from '../client/locate.ts';
 
 /** One thread for all tests, as the program has one for all listeners. */
 const runJob = createBrokerWorker();

@@ -3,8 +3,8 @@ import type { ExternalConfig } from '../../crds/external-config.ts';
 import { createAsk } from '../../lib/http/ask.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
-import { AT_ONCE, createCopying } from '../copying.ts';
-import { createListening } from '../listening.ts';
+import { AT_ONCE, createCopying } from '../copy/copying.ts';
+import { createListening } from '../events/listening.ts';
 import { aShop, noRoles } from './a-shop.ts';
 
 /** The program beside an API server in memory, with the ExternalConfigs that are applied. It asks servers on the loopback, too. */

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { rabbitmq } from '../events/rabbitmq.ts';
-import { int } from '../framed.ts';
+import { int } from '../presets/zookeeper-client.ts';
 import { aContext } from './a-context.ts';
 
 export const short = (value: number) => int(value).subarray(2);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { signWebhook } from '../../lib/http/auth-headers.ts';
 import { machineClock } from '../../lib/process/process.ts';
-import { parseBrokers, serveRelay } from '../relay.ts';
+import { parseBrokers, serveRelay } from '../endpoints/relay.ts';
 
 const KEY = 'a key of this test';
 

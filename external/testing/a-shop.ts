@@ -6,7 +6,7 @@ import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
-import { type Edge, look, type Seen } from '../poll.ts';
+import { type Edge, look, type Seen } from '../copy/poll.ts';
 
 type Plural = 'configmaps' | 'secrets' | 'serviceaccounts';
 type Stored = {

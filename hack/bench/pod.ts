@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { bundle } from '../images/bundle.ts';
 import { SIDECAR_ENV, SIDECAR_FLAGS } from '../images/sidecar-process.ts';
 import { type Handle, PING_MS } from '../../lib/protocol/protocol.ts';
-import { anAssignment, type Bytes } from '../../sidecar/test/operator-double.ts';
-import { aPod, type Pod } from '../../sidecar/test/pod.ts';
+import { anAssignment, type Bytes } from '../../sidecar/testing/operator-double.ts';
+import { aPod, type Pod } from '../../sidecar/testing/pod.ts';
 import { median } from './median.ts';
 import { connectionsOf, privateMb, threadsCpuMs } from './process.ts';
 import type { Findings } from './table.ts';
@@ -20,7 +20,7 @@ const EVERY = 100;
 const IDLE_MS = 60_000;
 const SETTLE_MS = 10_000;
 const FOLDER = 'dist/bench';
-const REPORTING_APP = resolve(import.meta.dirname, '../../sidecar/test/reporting-app.ts');
+const REPORTING_APP = resolve(import.meta.dirname, '../../sidecar/testing/reporting-app.ts');
 
 /** One sidecar beside a real app: what it costs at rest, and what is left of each reload. */
 export async function podBench(): Promise<Findings> {

@@ -6,7 +6,7 @@ import { Agent, request } from 'node:https';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { after, test } from 'node:test';
-import { testCa } from '../../sidecar/test/certificate.ts';
+import { testCa } from '../../sidecar/testing/certificate.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { type Clock, machineClock } from '../../lib/process/process.ts';
 import { until } from '../link/testing/a-link.ts';

@@ -1,10 +1,7 @@
-import { begin } from './begin-try.ts';
-import { replaced, servingIn } from './draining.ts';
-import type { Journal, Placed, Try } from '../state/journal.ts';
-import { appliedNow, refusedNow } from './end-try.ts';
+import { appliedNow, begin, refusedNow, swapTells } from './tries.ts';
+import type { Journal, Placed, Process, Seen, Try } from '../state/journal.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
-import { swapTells } from './swap-tells.ts';
-import { enter, type TargetPod, type Next, type Result, stay } from '../state/work.ts';
+import { enter, type Next, type Result, stay, type TargetPod } from '../state/work.ts';
 
 /** The work of a step has ended: the next step, or the answer. */
 export function ended(pod: TargetPod, t: Try, result: Result, now: number): Next {
@@ -175,4 +172,26 @@ function then(ending: Next, now: number): Next {
 
 function lastGood({ good }: Journal): string {
   return good?.revision ?? 'the files it booted on';
+}
+
+/*
+ * A worker that was told to quit stays until its last connection ends, which may take days. Of all masters alike only this is known: who worked before a
+ * proved reload drains after it.
+ */
+
+/** The process as it was found, with those apart that drain. */
+export function servingIn({ draining }: Journal, found: Seen | null): Seen | null {
+  if (found === null) return null;
+  const drains = (worker: Process) => draining.some(({ pid, startTime }) => pid === worker.pid && startTime === worker.startTime);
+  return {
+    ...found,
+    workers: found.workers.filter((worker) => !drains(worker)),
+    draining: [...(found.draining ?? []), ...found.workers.filter(drains)],
+  };
+}
+
+/** The reload is proved. */
+export function replaced(pod: TargetPod, before: Seen | null): TargetPod {
+  if (before === null) return pod;
+  return { ...pod, journal: { ...pod.journal, draining: [...before.workers, ...(before.draining ?? [])] } };
 }

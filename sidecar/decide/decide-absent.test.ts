@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { aRunningPod, assigned } from '../test/fleet-of-one.ts';
-import { finishUntil, outcomes } from '../test/ending.ts';
+import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
+import { finishUntil, outcomes } from '../testing/ending.ts';
 import type { Result } from '../state/work.ts';
 
 describe('an app that is not there', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { aRunningPod, assigned } from '../test/fleet-of-one.ts';
-import { finishUntil, outcomes, refuse } from '../test/ending.ts';
+import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
+import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
 
 describe('an app that watches its files', () => {
   const watching = (behaviour?: Parameters<typeof aRunningPod>[0]) => aRunningPod(behaviour, true);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { assigned, fleetOfOne, type FleetOfOne } from '../test/fleet-of-one.ts';
+import { assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
 
 type Happening = (fleet: FleetOfOne) => void;
 

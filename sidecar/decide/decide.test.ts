@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Result } from '../state/work.ts';
 import { hello } from '../link/hello.ts';
-import { aRunningPod, assigned, fleetOfOne, type FleetOfOne } from '../test/fleet-of-one.ts';
-import { finishUntil, outcomes, refuse } from '../test/ending.ts';
+import { aRunningPod, assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
+import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
 
 const noVerify = { handle: { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null, verify: null } } as const;
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { replaced, servingIn } from './draining.ts';
-import { findTarget } from '../handles/signal/target.ts';
-import { lookAtWorkers } from '../handles/verify-workers.ts';
+import { replaced, servingIn } from './advance.ts';
+import { findTarget } from '../handles/signal/signal.ts';
+import { lookAtWorkers } from '../handles/verify.ts';
 import { EMPTY_JOURNAL, type Seen } from '../state/journal.ts';
-import { addProcess, aProc } from '../test/proc.ts';
+import { addProcess, aProc } from '../testing/proc.ts';
 import type { TargetPod } from '../state/work.ts';
 
 for (const [who, title] of [

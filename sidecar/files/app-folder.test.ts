@@ -6,7 +6,7 @@ import { recover } from '../runtime/boot.ts';
 import { collect, deleteOld } from './placed-files.ts';
 import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
 import { areInPlace, swap } from './swap.ts';
-import { aVolume } from '../test/volume.ts';
+import { aVolume } from '../testing/volume.ts';
 import { until } from '../../test/support/until.ts';
 
 const web = (a: string) => ({ 'configmaps/web': { a, b: 'the same' } });

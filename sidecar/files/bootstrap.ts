@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
-import { eachPiece } from './file-bytes.ts';
-import { type Folder, openFolder } from './folder.ts';
+import { eachPiece, type Folder, openFolder } from './folder.ts';
 import type { Folders } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
-import { wrongKey } from './key-rules.ts';
-import { isByHand, isRequired, notFound } from './layout.ts';
+import { isByHand, isRequired, notFound, wrongKey } from './layout.ts';
 import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/protocol.ts';
 import { receive } from './receive.ts';
 import { discard, stage } from './staging.ts';

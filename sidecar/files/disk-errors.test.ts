@@ -10,10 +10,10 @@ import { inVolume } from './disk-errors.ts';
 import { createFolders } from './volume-folders.ts';
 import type { Ack } from '../../lib/protocol/protocol.ts';
 import { areInPlace, swap } from './swap.ts';
-import { type Mount, mountAt, NO_MOUNTS } from '../test/mount.ts';
-import { anAssignment } from '../test/operator-double.ts';
-import { aPod } from '../test/pod.ts';
-import { aVolume, put } from '../test/volume.ts';
+import { type Mount, mountAt, NO_MOUNTS } from '../testing/mount.ts';
+import { anAssignment } from '../testing/operator-double.ts';
+import { aPod } from '../testing/pod.ts';
+import { aVolume, put } from '../testing/volume.ts';
 import { volumesByHand } from './read-volumes.ts';
 
 const USED_UP = 'ENOSPC: no space left on device (its sizeLimit or its inodes are used up: restart the pod, or make it larger)';

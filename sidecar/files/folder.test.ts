@@ -5,7 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { openFolder, removeAll } from './folder.ts';
-import { mountAt, NO_MOUNTS } from '../test/mount.ts';
+import { mountAt, NO_MOUNTS } from '../testing/mount.ts';
 
 test('what may not be removed is said of it, be it no folder: nothing is looked for below a file', { skip: NO_MOUNTS }, (t) => {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'folder-'));

@@ -1,4 +1,5 @@
-import type { FileEntry, SourcePath } from '../../lib/protocol/protocol.ts';
+import type { FileEntry, Handle, SourcePath } from '../../lib/protocol/protocol.ts';
+import { DEEPEST } from './folder.ts';
 
 /** A volume of the app that we fill. Its folder is `/fleet/volumes/<name>`. */
 export type Volume = {
@@ -82,4 +83,105 @@ export function noKey(source: SourcePath, key: string): string {
 function objectOf(source: SourcePath): string {
   const [kind, name] = source.split('/');
   return `${kind === 'secrets' ? 'secret' : 'configmap'} "${name}"`;
+}
+
+/** A revision's files, and how the app proves that it runs them. */
+export type Wanted = {
+  readonly files: readonly FileEntry[];
+  readonly sources: readonly SourcePath[];
+  readonly handle?: Handle;
+};
+
+/** What keeps this pod's volumes from showing these files, in the kubelet's words where it has some. `concerned`: those that are to change. Null: nothing. */
+export function unfit(volumes: readonly Volume[], concerned: readonly Volume[], wanted: Wanted): string | null {
+  const places = placesOf(volumes, wanted.files);
+  return wrongFile(volumes, wanted) ?? lacking(concerned, wanted) ?? crossed(places) ?? unseen(places, wanted);
+}
+
+function wrongFile(volumes: readonly Volume[], { files, sources }: Wanted): string | null {
+  const seen = new Set<string>();
+  for (const { source, key } of files) {
+    const wrong = wrongKey(key);
+    if (wrong !== null) return `${source}: ${wrong}`;
+    if (!sources.includes(source)) return `${source} has files, but is not among the sources`;
+    // A pod that was injected shows what its volumes named; by hand, a source without a folder is one that was forgotten.
+    if (volumes.every(isByHand) && !volumes.some(({ name }) => name === source))
+      return `${source} has no folder in this pod: mount a volume at volumes/${source} in the sidecar, and with subPath files in the app`;
+    if (seen.has(`${source}/${key}`)) return `${source}: key ${JSON.stringify(key)} is there twice`;
+    seen.add(`${source}/${key}`);
+  }
+  return null;
+}
+
+function lacking(volumes: readonly Volume[], { files, sources }: Wanted): string | null {
+  const keys = new Set(files.map(({ source, key }) => `${source}/${key}`));
+  for (const volume of volumes.filter((each) => !isByHand(each))) {
+    const at = `volume ${JSON.stringify(volume.name)}:`;
+    for (const { source, items } of volume.sources.filter(({ optional }) => !optional)) {
+      if (!sources.includes(source)) return `${at} ${notFound(source)} among the sources of the policy`;
+      const missing = items?.find(({ key }) => !keys.has(`${source}/${key}`));
+      if (missing !== undefined) return `${at} ${noKey(source, missing.key)}`;
+    }
+  }
+  return null;
+}
+
+/** One path cannot be a file and a folder. */
+function crossed(places: readonly Place[]): string | null {
+  const folders = new Set(places.flatMap((place) => foldersOf([place]).map((folder) => `${place.volume}/${folder}`)));
+  const both = places.find(({ volume, path }) => folders.has(`${volume}/${path}`));
+  return both === undefined
+    ? null
+    : `volume ${JSON.stringify(both.volume)}: ${JSON.stringify(both.path)} is a file, and a folder of another one`;
+}
+
+/** What no volume shows is not kept, and the app cannot know it. */
+function unseen(places: readonly Place[], { files, handle }: Wanted): string | null {
+  const verify = handle?.verify;
+  if (verify?.kind !== 'http' || verify.equals === 'Revision' || verify.equals === null) return null;
+  const { source, key } = verify.equals;
+  const isIt = (file: FileEntry) => file.source === source && file.key === key;
+  if (!files.some(isIt) || places.some(({ file }) => isIt(file))) return null;
+  return `verify compares with ${source}/${key}, which no volume of this pod shows: name the key in a volume's items`;
+}
+
+/** The kubelet's rules for a key that becomes a file's name. Null if it is fine, else what is wrong. */
+export function wrongKey(key: string): string | null {
+  const quoted = JSON.stringify(key.slice(0, 80));
+  if (key.length === 0 || key.length > 253) return `key ${quoted} must have 1 to 253 characters`;
+  if (!/^[-._a-zA-Z0-9]+$/.test(key)) return `key ${quoted} must consist of letters, digits, '-', '_' and '.'`;
+  if (key === '.' || key.startsWith('..')) return `key ${quoted} must not be '.' or begin with '..'`;
+  return null;
+}
+
+/** The kubelet's rules for an item's path below its volume. Null if it is fine, else what is wrong. */
+export function wrongPath(path: string): string | null {
+  const quoted = JSON.stringify(path.slice(0, 80));
+  const names = namesOf(path);
+  if (path.startsWith('/')) return `path ${quoted} must be relative`;
+  if (names.includes('..')) return `path ${quoted} must not contain '..'`;
+  if (names[0] === undefined) return `path ${quoted} must name a file`;
+  if (names[0].startsWith('..')) return `path ${quoted} must not start with '..'`;
+  if (path.includes('\0')) return `path ${quoted} must not have a NUL`;
+  if (names.some((name) => Buffer.byteLength(name) > 255)) return `path ${quoted} must have names of at most 255 bytes`;
+  if (Buffer.byteLength(path) > 4096) return `path ${quoted} must have at most 4096 bytes`;
+  if (names.length > DEEPEST) return `path ${quoted} must go through fewer than ${DEEPEST} folders`;
+  return null;
+}
+
+/** `./a//b/` is `a/b`, as for the kubelet. */
+export function cleanPath(path: string): string {
+  return namesOf(path).join('/');
+}
+
+function namesOf(path: string): string[] {
+  return path.split('/').filter((name) => name !== '' && name !== '.');
+}
+
+/** A source's name is an object's name (RFC 1123 subdomain), so that its path stays in its folder. */
+export function isSourcePath(path: string): path is SourcePath {
+  return (
+    path.length <= 253 + 'configmaps/'.length &&
+    /^(configmaps|secrets)\/[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(path)
+  );
 }

@@ -3,10 +3,10 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { makeMountPoints } from './mount-points.ts';
+import { makeMountPoints } from './volume-folders.ts';
 import { areInPlace, swap } from './swap.ts';
-import { aPod } from '../test/pod.ts';
-import { injectedVolumes } from '../test/volume.ts';
+import { aPod } from '../testing/pod.ts';
+import { injectedVolumes } from '../testing/volume.ts';
 
 const conf = (mountPoints: readonly string[]) => ({ name: 'conf', sources: [{ source: 'configmaps/web' }], mountPoints });
 

@@ -1,9 +1,8 @@
-import { bytesOf } from './file-bytes.ts';
-import { eachName, type Folder, linkTarget, removeAll } from './folder.ts';
-import { asSeen, atPlace, DATA, type Folders, isTimestamped, placesIn } from './volume-folders.ts';
+import { bytesOf, digestOf, eachName, type Folder, isCode, linkTarget, removeAll, sizeOf } from './folder.ts';
+import { asSeen, atPlace, DATA, DATA_TMP, type Folders, isTimestamped, placesIn } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
-import { isHalfDone } from './swap.ts';
+import type { Place } from './layout.ts';
 
 /** Does any volume show files, whoever put them there? */
 export function hasFiles(folders: Folders): boolean {
@@ -28,6 +27,11 @@ export function deleteOld(folders: Folders): void {
   }
 }
 
+/** An interrupted swap leaves symlinks with these temporary names. */
+function isHalfDone(name: string): boolean {
+  return name === DATA_TMP || /^\.\.key\d+_tmp$/.test(name);
+}
+
 function clear(folder: Folder, isOver: (name: string) => boolean): void {
   eachName(folder, (name) => {
     try {
@@ -42,4 +46,28 @@ export function readText(folders: Folders, placed: Placed, source: SourcePath, k
   const place = placesIn(folders, placed).find(({ file }) => file.source === source && file.key === key);
   if (place === undefined) throw new Error(`${source}/${key} is shown by no volume of this pod`);
   return atPlace(folders, placed, place, bytesOf).toString('utf8');
+}
+
+/** What became of these files on the disk: the first that is not what it was. Null: all are there, with the bytes that they had. */
+export function damageOf(folders: Folders, placed: Placed): string | null {
+  const lost = placed.folders.find(({ volume }) => !folders.has(volume));
+  if (lost !== undefined) return `volume ${JSON.stringify(lost.volume)} is not in this pod any more`;
+  for (const place of placesIn(folders, placed)) {
+    const damage = damageAt(folders, placed, place);
+    if (damage !== null) return `volume ${JSON.stringify(place.volume)}: ${JSON.stringify(place.path)} ${damage}`;
+  }
+  return null;
+}
+
+function damageAt(folders: Folders, placed: Placed, place: Place): string | null {
+  const { bytes, sha256 } = place.file;
+  try {
+    const size = atPlace(folders, placed, place, sizeOf);
+    if (size !== bytes) return `has ${size} bytes, and had ${bytes}`;
+    return atPlace(folders, placed, place, digestOf) === sha256 ? null : 'has other bytes than it had';
+  } catch (error) {
+    if (isCode(error, 'ENOENT')) return 'is missing';
+    if (isCode(error, 'ELOOP') || isCode(error, 'ENOTDIR')) return 'is a symlink now, or below one';
+    return `cannot be read: ${error instanceof Error ? error.message : String(error)}`;
+  }
 }

@@ -1,7 +1,6 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { cleanPath, isSourcePath, wrongKey, wrongPath } from './key-rules.ts';
-import type { Item, Shown, Volume } from './layout.ts';
+import { cleanPath, isSourcePath, type Item, type Shown, type Volume, wrongKey, wrongPath } from './layout.ts';
 
 /** Of a manifest written by hand: each folder `configmaps/NAME` and `secrets/NAME` below `root` is a volume that shows the whole source. */
 export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {

@@ -5,8 +5,8 @@ import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { collect, deleteOld } from './placed-files.ts';
 import { swap } from './swap.ts';
-import { POLLS, type Polled, STOP, TIMES } from '../test/reader.ts';
-import { aVolume, IN_MEMORY } from '../test/volume.ts';
+import { POLLS, type Polled, STOP, TIMES } from '../testing/reader.ts';
+import { aVolume, IN_MEMORY } from '../testing/volume.ts';
 
 const SWAPS = 1000;
 /** However busy the machine is, swaps go on until the reader had so many chances to see a mix. */
@@ -24,7 +24,9 @@ test('a reader who polls as fast as it can through 1,000 swaps sees each source 
 
   const shared = new Int32Array(new SharedArrayBuffer(8));
   const alone = [at('configmaps/web', 'a'), at('configmaps/web', 'b'), at('secrets/tls', 'key')];
-  const reader = new Worker(new URL('../test/reader.ts', import.meta.url), { workerData: { folder: at('configmaps/web'), alone, shared } });
+  const reader = new Worker(new URL('../testing/reader.ts', import.meta.url), {
+    workerData: { folder: at('configmaps/web'), alone, shared },
+  });
   t.after(() => reader.terminate());
   await once(reader, 'message');
   const polls = () => Atomics.load(shared, POLLS);

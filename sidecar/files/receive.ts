@@ -1,13 +1,12 @@
 import { createHash, type Hash } from 'node:crypto';
 import fs from 'node:fs';
-import { createFile, finish, writePiece } from './file-bytes.ts';
+import { createFile, finish, writePiece } from './folder.ts';
 import { atPlace, type Folders, placesIn } from './volume-folders.ts';
 import { inVolume } from './disk-errors.ts';
 import type { Placed } from '../state/journal.ts';
 import type { Place } from './layout.ts';
 import type { FileEntry } from '../../lib/protocol/protocol.ts';
-import { take } from './reuse.ts';
-import { seal } from './staging.ts';
+import { seal, take } from './staging.ts';
 
 export type Receiver = {
   /** The next bytes, of one file only. True once all files are whole, checked and on the disk. What is wrong with them throws. */

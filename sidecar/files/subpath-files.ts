@@ -1,7 +1,6 @@
 import fs from 'node:fs';
-import { digestOf, eachPiece, writePiece, writeWhole } from './file-bytes.ts';
+import { alongPath, digestOf, eachPiece, type Folder, isCode, pathIn, writePiece, writeWhole } from './folder.ts';
 import { inVolume } from './disk-errors.ts';
-import { alongPath, type Folder, isCode, pathIn } from './folder.ts';
 import { atPlace, type Folders, folderOf, placesIn } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
 import type { Place } from './layout.ts';

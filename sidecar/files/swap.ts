@@ -1,15 +1,12 @@
 import fs from 'node:fs';
 import { isAloneShown, writeAlone } from './subpath-files.ts';
-import { copyForApp, handOver } from './app-folder.ts';
-import { damageOf } from './damage.ts';
+import { damageOf } from './placed-files.ts';
 import { inVolume } from './disk-errors.ts';
-import { eachName, type Folder, isCode, isFolder, linkTarget, pathIn, remove, removeAll } from './folder.ts';
-import { asSeen, DATA, type Folders, folderOf, placesIn } from './volume-folders.ts';
+import { eachName, eachPiece, type Folder, isCode, isFolder, linkTarget, pathIn, remove, removeAll, within, writeWhole } from './folder.ts';
+import { asSeen, DATA, DATA_TMP, type Filled, folderOf, type Folders, placesIn } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
 import { topOf, type Volume } from './layout.ts';
 import { REVISION_FILE } from './staging.ts';
-
-const DATA_TMP = '..data_tmp';
 
 /** A link that is about to take its name. */
 type Link = { readonly folder: Volume & Folder; readonly temporary: string; readonly name: string; readonly target: string };
@@ -58,11 +55,6 @@ function isShown(seen: Folders, placed: Placed, each: Placed['folders'][number])
   const folder = seen.get(each.volume);
   if (folder === undefined) return false;
   return inVolume(each.volume, () => linkTarget(folder, DATA) === each.name && damageOf(seen, { ...placed, folders: [each] }) === null);
-}
-
-/** What a swap that was cut off leaves. */
-export function isHalfDone(name: string): boolean {
-  return name === DATA_TMP || /^\.\.key\d+_tmp$/.test(name);
 }
 
 function topsOf(folders: Folders, placed: Placed, volume: string): ReadonlySet<string> {
@@ -124,4 +116,41 @@ function removeOld(folder: Folder, tops: ReadonlySet<string>): void {
   eachName(folder, (name) => {
     if (!tops.has(name) && linkTarget(folder, name) === `${DATA}/${name}`) remove(folder, name);
   });
+}
+
+/*
+ * The app's folder has one revision and nothing else; what is kept to go back to lies beside it, where the app sees nothing of it. So a program
+ * that walks the folder finds each file once, and one that watches a file hears that it was deleted, as with the kubelet.
+ */
+
+const COPY = '_copy';
+
+/** A copy, and no links: of a file that has another name left, a watcher does not hear that it was deleted. */
+export function copyForApp(volume: Filled, name: string): void {
+  const copy = name + COPY;
+  removeAll(volume, copy);
+  try {
+    fs.mkdirSync(pathIn(volume, copy), 0o700);
+    within(volume, name, (from) => within(volume, copy, (to) => copyAll(from, to)));
+  } catch (error) {
+    removeAll(volume, copy);
+    throw error;
+  }
+}
+
+function copyAll(from: Folder, to: Folder): void {
+  eachName(from, (name) => {
+    const stats = fs.lstatSync(pathIn(from, name));
+    if (!stats.isDirectory()) return writeWhole(to, name, stats.mode, (write) => eachPiece(from, name, write));
+    fs.mkdirSync(pathIn(to, name), 0o700);
+    within(from, name, (inner) => within(to, name, (copy) => copyAll(inner, copy)));
+  });
+  fs.fchmodSync(to.fd, fs.fstatSync(from.fd).mode & 0o7777);
+  fs.fsyncSync(to.fd);
+}
+
+/** The copy gets into the app's folder, where nothing points at it yet, unless it takes the place of one that was harmed. */
+export function handOver(volume: Filled, name: string): void {
+  removeAll(volume.app, name);
+  fs.renameSync(pathIn(volume, name + COPY), pathIn(volume.app, name));
 }

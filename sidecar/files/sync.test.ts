@@ -6,7 +6,7 @@ import { bootstrap } from './bootstrap.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
 import { writeJournal } from '../state/journal-file.ts';
 import { swap } from './swap.ts';
-import { aVolume, injectedVolumes, mountedSources } from '../test/volume.ts';
+import { aVolume, injectedVolumes, mountedSources } from '../testing/volume.ts';
 
 /* A machine that loses its power has what was synced, and perhaps what was not: so what a name leads to is synced before the name is given. */
 

@@ -4,6 +4,7 @@ import { inVolume } from './disk-errors.ts';
 import { alongPath, type Folder, isCode, openBelow, openFolder, pathIn, within } from './folder.ts';
 import type { Placed } from '../state/journal.ts';
 import { type Place, placesOf, type Volume } from './layout.ts';
+import { errorSummary } from '../../lib/text/one-line.ts';
 
 /** The folders of this pod's volumes, by the volume's name. */
 export type Folders = ReadonlyMap<string, Filled>;
@@ -20,6 +21,7 @@ const APP = 'files';
 
 /** In each volume's folder, the symlink to the timestamped folder that is in place. */
 export const DATA = '..data';
+export const DATA_TMP = '..data_tmp';
 
 /** Such as `..2026_11_24_22_48_33.x7Kq2a`, as the kubelet names the folders of its revisions. */
 export function isTimestamped(name: string): boolean {
@@ -81,4 +83,33 @@ export function inFolder<T>(folders: Folders, placed: Placed, volume: string, wo
 /** Works where a file is shown: with the folder that it is in, and its name there. */
 export function atPlace<T>(folders: Folders, placed: Placed, { volume, path: to }: Place, work: (inner: Folder, name: string) => T): T {
   return inFolder(folders, placed, volume, (inner) => alongPath(inner, to, work));
+}
+
+/**
+ * Makes the folders for what the pod mounts inside its volumes, as the kubelet does in its own: read-only as they are there, nobody else can.
+ * What cannot be made is said, and is no reason to hold the pod: a container that mounts it says the rest.
+ */
+export function makeMountPoints(folders: Folders, say: (because: string) => void): void {
+  for (const folder of asSeen(folders).values()) {
+    for (const path of folder.mountPoints ?? []) {
+      try {
+        inVolume(folder.name, () => makeFolders(folder, path));
+      } catch (error) {
+        say(`nothing can be mounted at ${JSON.stringify(path)}: ${errorSummary(error)}`);
+      }
+    }
+  }
+}
+
+function makeFolders(folder: Folder, path: string): void {
+  const names = path.split('/');
+  for (const i of names.keys()) alongPath(folder, names.slice(0, i + 1).join('/'), makeFolder);
+}
+
+function makeFolder(inner: Folder, name: string): void {
+  try {
+    fs.mkdirSync(pathIn(inner, name), 0o755);
+  } catch (error) {
+    if (!isCode(error, 'EEXIST')) throw error;
+  }
 }

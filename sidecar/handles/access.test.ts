@@ -10,7 +10,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { Handle, tellHandle } from '../../crds/handles/handle.ts';
-import { testCa } from '../test/certificate.ts';
+import { testCa } from '../testing/certificate.ts';
 import { kindOf, readHandle, type Context } from './index.ts';
 
 const SECRETS = {

@@ -1,6 +1,6 @@
 /** Readers of a frame's fields: what is malformed throws a sentence that names the field, and never quotes it. */
 
-import { isSourcePath } from '../files/key-rules.ts';
+import { isSourcePath } from '../files/layout.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;

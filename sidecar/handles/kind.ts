@@ -1,7 +1,7 @@
 import type { Fields } from './frame-fields.ts';
 import type { Placed, Seen } from '../state/journal.ts';
 import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
-import type { Quote } from '../log/quote.ts';
+import type { Quote } from '../log/json-log.ts';
 import type { Result } from '../state/work.ts';
 
 /** What handles and proofs need of the machine. */
@@ -62,4 +62,12 @@ export type WithVerify<Told> = Told & { readonly verify: Verify | null };
 /** Lets the compiler infer `Told` from `read`. */
 export function handleRunner<Told extends object>(runner: HandleRunner<Told>): HandleRunner<Told> {
   return runner;
+}
+
+/** The text of a key in the files that the app is to run. Throws a sentence unless exactly one source has the key. */
+export function textOfKey(key: string, { placed, read }: Pick<Context, 'placed' | 'read'>, field: string): string {
+  const [file, other] = placed.files.filter((each) => each.key === key);
+  if (file === undefined) throw new Error(`no source has the key ${key}, which ${field} names`);
+  if (other !== undefined) throw new Error(`${file.source} and ${other.source} both have the key ${key}`);
+  return read(placed, file.source, key);
 }

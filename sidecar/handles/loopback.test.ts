@@ -5,7 +5,7 @@ import net, { type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import type { Verify } from '../../lib/protocol/protocol.ts';
 import { ask, type Request } from './loopback.ts';
-import { lookOverHttp } from './verify-http.ts';
+import { lookOverHttp } from './verify.ts';
 
 const WORLD = { quote: (text: string) => text, logins: '/nowhere' };
 

@@ -6,9 +6,9 @@ import net, { type AddressInfo, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
-import { testCa } from '../test/certificate.ts';
+import { testCa } from '../testing/certificate.ts';
 import { ask } from './loopback.ts';
-import { lookOverHttp } from './verify-http.ts';
+import { lookOverHttp } from './verify.ts';
 
 const WORLD = { quote: (text: string) => text.replaceAll('hunter2', '…'), logins: '/nowhere' };
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seen } from '../state/journal.ts';
-import { aProc, type MadeUp } from '../test/proc.ts';
-import { lookAtWorkers, type Look } from './verify-workers.ts';
+import { aProc, type MadeUp } from '../testing/proc.ts';
+import { lookAtWorkers, type Look } from './verify.ts';
 
 const master: MadeUp = { pid: 7, comm: 'nginx' };
 const worker = (pid: number, more: Partial<MadeUp> = {}): MadeUp => ({ pid, comm: 'nginx', parent: 7, ...more });

@@ -1,10 +1,13 @@
-import type { Placed } from '../state/journal.ts';
+import { isUtf8 } from 'node:buffer';
+import type { Placed, Process, Seen } from '../state/journal.ts';
 import type { Verify } from '../../lib/protocol/protocol.ts';
-import { summaryLine } from '../../lib/text/one-line.ts';
+import { seconds, summaryLine } from '../../lib/text/one-line.ts';
 import type { Result, Work } from '../state/work.ts';
 import { kindOf, type Context } from './index.ts';
-import { lookOverHttp } from './verify-http.ts';
-import { lookAtWorkers, type Look } from './verify-workers.ts';
+import { isQuitting, isSame, processes, processOf, titleOf } from './processes.ts';
+import type { Quote } from '../log/json-log.ts';
+import { atPath } from '../../lib/http/expect.ts';
+import { type Answer, ask, type Asking, quotingFor } from './loopback.ts';
 
 type Verifying = Extract<Work, { kind: 'verify' }>;
 type NotYet = Extract<Look, { kind: 'not yet' }>;
@@ -78,4 +81,119 @@ function sleep(ms: number, signal: AbortSignal): Promise<void> {
     const timer = setTimeout(end, Math.max(0, ms));
     signal.addEventListener('abort', end);
   });
+}
+
+export type Look =
+  | { readonly kind: 'proved' }
+  /** `absent`: nobody listens. `late`: the time was over before it answered. */
+  | { readonly kind: 'not yet'; readonly because: string; readonly absent?: boolean; readonly late?: boolean }
+  | { readonly kind: 'never'; readonly because: string };
+
+/** A master starts its new workers together: who has fewer of them after this time wants fewer. */
+const START_MS = 1000;
+
+/**
+ * A master that took its new config has new workers: as many as it had; or fewer, but then more in all, since one that died is followed by one. Old
+ * ones may drain for long, but one that says that it still serves may take one more connection on the old config. A master that did not take it
+ * keeps them; one that died will show none.
+ */
+export function lookAtWorkers(before: Seen, what: string, tookMs: number, proc: string): Look {
+  const { name, pid } = before;
+  const master = processOf(proc, pid);
+  if (master === null || !isSame(master, before))
+    return { kind: 'never', because: `${name} ${pid} was gone ${seconds(tookMs)} after ${what}` };
+  const isDraining = (child: Process) => before.draining.some((worker) => isSame(child, worker));
+  const children = processes(proc).filter(
+    (child) => child.parent === pid && (!before.sameName || child.name === name) && !isDraining(child),
+  );
+  const isOld = (child: Process) => before.workers.some((worker) => isSame(child, worker));
+  const old = children.filter((child) => isOld(child) && !isQuitting(titleOf(proc, child.pid)));
+  const renewed = children.filter((child) => !isOld(child));
+  const hasFewer = tookMs >= START_MS && old.length + renewed.length > before.workers.length;
+  const isRenewed = renewed.length >= 1 && (renewed.length >= before.workers.length || old.length === 0 || hasFewer);
+  if (isRenewed && !old.some((child) => serves(titleOf(proc, child.pid)))) return { kind: 'proved' };
+  return { kind: 'not yet', because: `${name} master ${pid} ${shown(old, renewed)} for ${seconds(tookMs)} after ${what}` };
+}
+
+/** nginx and its kin rename a worker that was told to quit: `nginx: worker process is shutting down`. Who names itself otherwise is not asked. */
+function serves(title: string): boolean {
+  return title.endsWith(': worker process');
+}
+
+function shown(old: readonly Process[], renewed: readonly Process[]): string {
+  if (old.length === 0) return 'had no workers';
+  return `kept its workers ${pids(old)}${renewed.length === 0 ? '' : ` beside the new ${pids(renewed)}`}`;
+}
+
+function pids(processes: readonly Process[]): string {
+  return processes.map(({ pid }) => pid).join(', ');
+}
+
+/** Asks the app what it runs. `expected` is trimmed; where it comes from a Secret neither it nor the answer is told. Null: its answer is not compared. */
+export async function lookOverHttp(
+  verify: Extract<Verify, { kind: 'http' }>,
+  expected: string | null,
+  tookMs: number,
+  timeoutMs: number,
+  signal: AbortSignal,
+  context: Asking,
+): Promise<Look> {
+  const { port, path, access, jsonPath, equals } = verify;
+  const answer = await ask({ port, path, method: 'GET', headers: [], access }, timeoutMs, signal, context);
+  if (answer.kind === 'failed')
+    return { kind: 'not yet', because: answer.because, absent: answer.absent === true, late: answer.late === true };
+  if (expected === null) return { kind: 'proved' };
+  const said = valueIn(answer, jsonPath, quotingFor(access, context.quote));
+  if (said.value === expected) return { kind: 'proved' };
+  const secret = typeof equals === 'object' && equals?.source.startsWith('secrets/') === true;
+  if (secret) return { kind: 'not yet', because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}` };
+  return {
+    kind: 'not yet',
+    because: `${answer.asked} answered ${said.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
+  };
+}
+
+/** Null: no value that could be compared. */
+type Said = { readonly value: string | null; readonly shown: string };
+
+function valueIn({ body, encoding }: Extract<Answer, { kind: 'answer' }>, jsonPath: string | null, quote: Quote): Said {
+  if (encoding !== undefined && encoding !== 'identity')
+    return { value: null, shown: `a body in ${shownOf(encoding, quote, 'an encoding')} (the sidecar does not decode it)` };
+  // Decoded, other bytes might look like those expected.
+  if (!isUtf8(body)) return { value: null, shown: 'bytes that are no UTF-8' };
+  const text = body.toString('utf8');
+  if (jsonPath === null) return plain(text, quote);
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    const said = quote(text);
+    // The parser's own words have a piece of the body in them, cut anywhere.
+    return { value: null, shown: said === null ? 'no JSON' : `no JSON (${quoted(said)})` };
+  }
+  const found = atPath(value, jsonPath);
+  if (found === undefined) return { value: null, shown: `nothing at ${jsonPath}` };
+  return plain(typeof found === 'string' ? found : written(found), quote);
+}
+
+/** What is nested too deeply to be written is not what anybody expects. */
+function written(value: unknown): string {
+  try {
+    return JSON.stringify(value);
+  } catch {
+    return '[…';
+  }
+}
+
+function plain(text: string, quote: Quote): Said {
+  return { value: text.trim(), shown: shownOf(text, quote, 'something else') };
+}
+
+function shownOf(text: string, quote: Quote, otherwise: string): string {
+  const said = quote(text);
+  return said === null ? otherwise : quoted(said);
+}
+
+function quoted(text: string): string {
+  return JSON.stringify(summaryLine(text, 80));
 }

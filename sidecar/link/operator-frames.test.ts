@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromOperator } from './operator-frames.ts';
 import { kindOf, type Context } from '../handles/index.ts';
-import { anAssignment } from '../test/operator-double.ts';
+import { anAssignment } from '../testing/operator-double.ts';
 
 const good = anAssignment({ 'configmaps/web': { 'a.conf': 'A', '../evil': 'B' }, 'secrets/tls': {} });
 const http = {

@@ -9,8 +9,8 @@ import { hello } from './hello.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
 import type { FromOperator } from '../../lib/protocol/protocol.ts';
 import { type Link, session } from './operator-stream.ts';
-import { testCa, type TestCa } from '../test/certificate.ts';
-import { anAssignment, operatorDouble } from '../test/operator-double.ts';
+import { testCa, type TestCa } from '../testing/certificate.ts';
+import { anAssignment, operatorDouble } from '../testing/operator-double.ts';
 
 test('dials with the token and CA of that moment, says hello first, and takes frames and bytes', async (t) => {
   const { operator, frames, bytes, tokens } = await anOperator(t);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { quoting } from './quote.ts';
+import { quoting } from './json-log.ts';
 
 test('an app that has a Secret is not quoted, another one is', () => {
   assert.equal(quoting(['configmaps/web'])('unknown key "timeot"'), 'unknown key "timeot"');

@@ -8,7 +8,7 @@ import { bootstrap } from '../files/bootstrap.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
 import { readJournal, writeJournal } from '../state/journal-file.ts';
-import { aVolume, mountedSources } from '../test/volume.ts';
+import { aVolume, mountedSources } from '../testing/volume.ts';
 
 const journalOf = (placed: Placed): Journal => ({
   ...EMPTY_JOURNAL,

@@ -1,6 +1,5 @@
 import { bootstrap } from '../files/bootstrap.ts';
-import { damageOf } from '../files/damage.ts';
-import { hasFiles } from '../files/placed-files.ts';
+import { damageOf, hasFiles } from '../files/placed-files.ts';
 import type { Folders } from '../files/volume-folders.ts';
 import { EMPTY_JOURNAL, type Journal } from '../state/journal.ts';
 import type { Log } from '../log/json-log.ts';

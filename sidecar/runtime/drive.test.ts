@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drive } from './drive.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
-import { assigned } from '../test/fleet-of-one.ts';
+import { assigned } from '../testing/fleet-of-one.ts';
 import type { Effect } from '../state/work.ts';
 
 test('what was decided is on the disk before it is done', () => {

@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { damageOf } from '../files/damage.ts';
-import { collect, deleteOld } from '../files/placed-files.ts';
+import { collect, damageOf, deleteOld } from '../files/placed-files.ts';
 import type { Folders } from '../files/volume-folders.ts';
 import { kindOf, type Context } from '../handles/index.ts';
 import { verify } from '../handles/verify.ts';
 import type { Placed } from '../state/journal.ts';
-import { type Ack, type Assign, type FileEntry, inOrder, type Want } from '../../lib/protocol/protocol.ts';
-import { quoting } from '../log/quote.ts';
+import { type Ack, type Assign, type FileEntry, inOrder, type Step, type StepsMs, type Want } from '../../lib/protocol/protocol.ts';
+import { quoting } from '../log/json-log.ts';
 import { receive, type Receiver } from '../files/receive.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { discard, stage } from '../files/staging.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import type { Effect, Result, Work } from '../state/work.ts';
+import { isSameTry } from '../decide/tries.ts';
 
 /** Whoever has just opened a file of the revision before reads it to its end. */
 const LAST_READ_MS = 50;
@@ -183,4 +183,47 @@ function failed(because: string, told = false): Result {
 function fileReason(error: unknown): string {
   const reason = errorSummary(error);
   return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;
+}
+
+type Timed = { readonly assign: Assign; readonly step: Step; readonly since: number; readonly ended: StepsMs };
+
+/**
+ * Adds to the ack of a try how long its steps took, for traces. It is handed every effect, in order. Nothing of it is on the disk: a try that is taken up after a
+ * restart of the sidecar has no steps. `now`: monotonic ms.
+ */
+export function createStopwatch(now: () => number): (effect: Effect) => Effect {
+  let timed: Timed | null = null;
+  const stepsUntil = (at: number, { step, since, ended }: Timed): StepsMs => ({ ...ended, [step]: Math.round(at - since) });
+  const start = (work: Work): Timed | null => {
+    const since = now();
+    if (work.kind === 'stage') return { assign: work.assign, step: 'assign', since, ended: {} };
+    if (timed === null || timed.step === 'back' || timed.step === stepOf(work)) return timed;
+    return { ...timed, step: stepOf(work), since, ended: stepsUntil(since, timed) };
+  };
+  return (effect) => {
+    if (effect.do === 'work') timed = start(effect.work);
+    if (effect.do === 'abandon') timed = null;
+    if (effect.do !== 'ack' || timed === null) return effect;
+    const { ack } = effect;
+    // An answer to an earlier leader does not end the try.
+    if (!isSameTry(timed.assign, ack) || (ack.outcome.kind === 'refused' && ack.outcome.seen !== undefined)) return effect;
+    const stepsMs = stepsUntil(now(), timed);
+    timed = null;
+    return { do: 'ack', ack: { ...ack, stepsMs } };
+  };
+}
+
+function stepOf(work: Work): Step {
+  switch (work.kind) {
+    case 'stage':
+    case 'receive':
+    case 'look':
+      return 'assign';
+    case 'swap':
+      // Only a swap to the last good has files that were not checked just now.
+      return work.checked ? 'swap' : 'back';
+    case 'fire':
+    case 'verify':
+      return work.kind;
+  }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { giveBackLater } from './free-memory.ts';
+import { giveBackLater } from './idle-tasks.ts';
 
 test('memory is given back once for a burst of acks, when it has been quiet for long enough, and again after the next one', (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });

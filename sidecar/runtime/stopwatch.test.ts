@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, StepsMs } from '../../lib/protocol/protocol.ts';
-import { createStopwatch } from './stopwatch.ts';
+import { createStopwatch } from './effects.ts';
 import type { Effect } from '../state/work.ts';
 
 const tried = { content: 'c', attempt: '7.1' };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { testCa } from '../../sidecar/test/certificate.ts';
+import { testCa } from '../../sidecar/testing/certificate.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';

@@ -7,7 +7,7 @@ import { fromOperator } from '../../sidecar/link/operator-frames.ts';
 import { EMPTY_JOURNAL } from '../../sidecar/state/journal.ts';
 import { step } from '../../sidecar/decide/decide.ts';
 import { type Assign, contentOf, type Epoch } from '../../lib/protocol/protocol.ts';
-import { anAssignment } from '../../sidecar/test/operator-double.ts';
+import { anAssignment } from '../../sidecar/testing/operator-double.ts';
 import type { TargetPod } from '../../sidecar/state/work.ts';
 import { nearly } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';

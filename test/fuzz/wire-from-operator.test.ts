@@ -11,7 +11,7 @@ import { hello } from '../../sidecar/link/hello.ts';
 import { EMPTY_JOURNAL } from '../../sidecar/state/journal.ts';
 import { MAX_TEXT_BYTES, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { session } from '../../sidecar/link/operator-stream.ts';
-import { testCa } from '../../sidecar/test/certificate.ts';
+import { testCa } from '../../sidecar/testing/certificate.ts';
 import { until } from '../support/until.ts';
 import { converseOften, FRAMES } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { createExternal } from '../../external/external.ts';
-import { configAt } from '../../external/target.ts';
+import { configAt } from '../../external/copy/target.ts';
 import { aSource } from '../../external/testing/a-shop.ts';
 import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/credentials.ts';

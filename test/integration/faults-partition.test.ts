@@ -9,9 +9,9 @@ import { createLink } from '../../operator/link/link.ts';
 import { anAssignment, aPod as aKnownPod, managed, tokenOf } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 import { PING_MS } from '../../lib/protocol/protocol.ts';
-import type { App } from '../../sidecar/test/app.ts';
-import { HUP } from '../../sidecar/test/operator-double.ts';
-import { aPod } from '../../sidecar/test/pod.ts';
+import type { App } from '../../sidecar/testing/app.ts';
+import { HUP } from '../../sidecar/testing/operator-double.ts';
+import { aPod } from '../../sidecar/testing/pod.ts';
 import { createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import { testCa } from '../../sidecar/test/certificate.ts';
-import { anAssignment, type Bytes, type OperatorDouble, operatorDouble } from '../../sidecar/test/operator-double.ts';
+import { testCa } from '../../sidecar/testing/certificate.ts';
+import { anAssignment, type Bytes, type OperatorDouble, operatorDouble } from '../../sidecar/testing/operator-double.ts';
 import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { podsAreLetIn } from '../support/pods-let-in.ts';

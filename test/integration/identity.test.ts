@@ -15,7 +15,7 @@ import { aHello, aSidecar, refusal } from '../../operator/link/testing/a-link.ts
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 import { createMetrics } from '../../operator/report/metrics/registry.ts';
 import { LINK_PATH, type SourcePath, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
-import { anAssignment } from '../../sidecar/test/operator-double.ts';
+import { anAssignment } from '../../sidecar/testing/operator-double.ts';
 import { type BoundPod, makeNamespace, makePod, removePod, resigned, tokenOf, tokenOfPod } from '../support/bound-tokens.ts';
 
 const HERE = '127.0.0.1';

@@ -9,7 +9,7 @@ import { json } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { release } from '../../operator/act/restart.ts';
-import { testCa } from '../../sidecar/test/certificate.ts';
+import { testCa } from '../../sidecar/testing/certificate.ts';
 import { createCluster } from '../support/cluster.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { machine } from '../support/machine.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SAMPLE, appAt } from '../../sidecar/test/model-app.ts';
+import { SAMPLE, appAt } from '../../sidecar/testing/model-app.ts';
 import { clients } from './clients.ts';
 import { mlserver, startServer, triton } from './servers.ts';
 

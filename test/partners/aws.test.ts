@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { createAssumeRole } from '../../external/aws-roles.ts';
-import { located } from '../../external/locate.ts';
+import { createAssumeRole } from '../../external/client/aws-roles.ts';
+import { located } from '../../external/client/locate.ts';
 import { aProgram } from '../../external/testing/a-program.ts';
 import { aConfig, aShop } from '../../external/testing/a-shop.ts';
 import { createAsk } from '../../lib/http/ask.ts';

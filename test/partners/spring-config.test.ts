@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { serveHints } from '../../external/hints.ts';
+import { serveHints } from '../../external/endpoints/hints.ts';
 import { aProgram } from '../../external/testing/a-program.ts';
 import { aConfig } from '../../external/testing/a-shop.ts';
 import { machineClock } from '../../lib/process/process.ts';

@@ -9,8 +9,8 @@ import { type Link, createLink } from '../../operator/link/link.ts';
 import { anAssignment, aPod as aKnownPod, managed, tokenOf } from '../../operator/link/testing/a-link.ts';
 import { createMetrics } from '../../operator/report/metrics/registry.ts';
 import type { Assign, Handle } from '../../lib/protocol/protocol.ts';
-import { anAssignment as aFrame } from '../../sidecar/test/operator-double.ts';
-import { aPod, type Pod } from '../../sidecar/test/pod.ts';
+import { anAssignment as aFrame } from '../../sidecar/testing/operator-double.ts';
+import { aPod, type Pod } from '../../sidecar/testing/pod.ts';
 import { createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 

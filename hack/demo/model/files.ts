@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:https';
-import { testCa } from '../../../sidecar/test/certificate.ts';
+import { testCa } from '../../../sidecar/testing/certificate.ts';
 import { tritonFiles } from '../../../test/models/servers.ts';
 
 /** What each version answers, as the body of a Python function; null: its code is broken. */

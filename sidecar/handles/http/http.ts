@@ -2,9 +2,8 @@ import { METHODS } from '../../../crds/handles/enums.ts';
 import { integer, list, object, oneOf, path, string } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
 import { readAccess } from '../access.ts';
-import { handleRunner, type Context } from '../kind.ts';
+import { type Context, handleRunner, textOfKey } from '../kind.ts';
 import { ask } from '../loopback.ts';
-import { textOfKey } from '../text-of-key.ts';
 
 export const http = handleRunner({
   read: (told) => ({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { differ } from './differ.ts';
+import { differ } from './run.ts';
 
 const cases: readonly (readonly [before: unknown, now: unknown, where: string | null])[] = [
   [[{ name: 'y', data: [1, 2] }], [{ name: 'y', data: [1.1, 1.9] }], null],

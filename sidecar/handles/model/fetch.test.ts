@@ -8,9 +8,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { testCa } from '../../test/certificate.ts';
-import { appAt } from '../../test/model-app.ts';
-import { modelServer } from '../../test/model-server.ts';
+import { testCa } from '../../testing/certificate.ts';
+import { appAt } from '../../testing/model-app.ts';
+import { modelServer } from '../../testing/model-server.ts';
 import { type Fetching, fetchModel, forgetModels } from './fetch.ts';
 
 const WEIGHTS = Buffer.alloc(300_000, 'weights ');

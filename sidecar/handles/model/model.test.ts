@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appAt } from '../../test/model-app.ts';
-import { modelServer } from '../../test/model-server.ts';
+import { appAt } from '../../testing/model-app.ts';
+import { modelServer } from '../../testing/model-server.ts';
 
 test('a new version is loaded and proved beside the old one, and only then clients are answered by it', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);

@@ -10,7 +10,7 @@ import { before, after, test, type TestContext } from 'node:test';
 import { until } from '../../../test/support/until.ts';
 import type { Seen } from '../../state/journal.ts';
 import { processes, processOf } from '../processes.ts';
-import { findTarget, type Signal, sendSignal } from './target.ts';
+import { findTarget, type Signal, sendSignal } from './signal.ts';
 
 const isRoot = process.getuid?.() === 0;
 let folder = '';

@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, test } from 'node:test';
 import type { Seen } from '../../state/journal.ts';
-import { addProcess, aProc, type MadeUp, removeProcess } from '../../test/proc.ts';
+import { addProcess, aProc, type MadeUp, removeProcess } from '../../testing/proc.ts';
 import { processOf } from '../processes.ts';
-import { findTarget, type Signal, sendSignal } from './target.ts';
+import { findTarget, type Signal, sendSignal } from './signal.ts';
 
 const hup = (process: string, container: string | null = 'web'): Signal => ({
   signal: 'SIGHUP',

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listening } from '../../../test/listening.ts';
-import { appAt } from '../../../test/model-app.ts';
+import { listening } from '../../../testing/listening.ts';
+import { appAt } from '../../../testing/model-app.ts';
 
 type Config = {
   readonly name: string;

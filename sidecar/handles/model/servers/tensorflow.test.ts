@@ -6,8 +6,8 @@ import http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import { listening } from '../../../test/listening.ts';
-import { appAt } from '../../../test/model-app.ts';
+import { listening } from '../../../testing/listening.ts';
+import { appAt } from '../../../testing/model-app.ts';
 import { reloadRequest } from './tensorflow.ts';
 
 test("the request is the one that TensorFlow Serving's own Python classes make", () => {

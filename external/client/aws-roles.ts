@@ -1,0 +1,126 @@
+/**
+ * Credentials of an AWS role, for a ServiceAccount of the ExternalConfig's namespace: a TokenRequest, and then AssumeRoleWithWebIdentity. The SDK's default chain of
+ * providers is never used, because it would find the identity of our own pod or node.
+ */
+
+import { z } from 'zod';
+import type { Ask } from '../../lib/http/ask.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { isKube } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import type { Locate } from './locate.ts';
+import { type Refused, refused, type Role, SEND_TO } from '../presets/preset.ts';
+
+/** The access key's id, its secret, and the session token. `origin`: where requests with them go. Throws where the API server does not answer. */
+export type AssumeRole = (role: Role, origin: string, namespace: string) => Promise<readonly string[] | Refused>;
+
+type Options = { readonly kube: Pick<Kube, 'get' | 'create'>; readonly ask: Ask; readonly locate: Locate; readonly now?: () => number };
+
+const SERVICE_ACCOUNTS = { apiVersion: 'v1', plural: 'serviceaccounts' };
+/** The annotation that EKS and External Secrets read. */
+const ROLE_ARN = 'eks.amazonaws.com/role-arn';
+/** The API server does not accept a token with this audience. No field or annotation changes the audience. */
+const AUDIENCE = 'sts.amazonaws.com';
+/** The least that Kubernetes allows. */
+const TOKEN_S = 600;
+/** The region becomes part of the host of STS. With `s3` in its place, the token would go to somebody's bucket `sts`. */
+const AWS_REGION = /^[a-z]{2,4}(-[a-z]+)+-[0-9]{1,2}$/;
+/** Credentials are valid for an hour. They are renewed long before, so that a clock that is off does no harm. */
+const KEEP_MS = 30 * 60_000;
+const STS_MS = 10_000;
+const MAX_ANSWER_BYTES = 64 * 1024;
+
+type ServiceAccount = { readonly metadata: { readonly uid: string; readonly annotations?: Readonly<Record<string, string>> } };
+type Session = { readonly until: number; readonly login: Promise<readonly string[] | Refused> };
+
+/** Keeps credentials for KEEP_MS. It reads the ServiceAccount for each request, so a removed annotation or right counts at once. */
+export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options): AssumeRole {
+  const sessions = new Map<string, Session>();
+  return async ({ serviceAccount: name, region }, origin, namespace) => {
+    if (!AWS_REGION.test(region)) return refused('LoginMissing', `${region} is no region of AWS, so it has no roles`);
+    try {
+      const account = await kube.get<ServiceAccount>(pathOf(SERVICE_ACCOUNTS, { namespace, name }));
+      if (account === null) return refused('LoginMissing', `ServiceAccount ${name} is not there: make it`);
+      const { uid, annotations: { [SEND_TO]: origins = '', [ROLE_ARN]: roleArn = '' } = {} } = account.metadata;
+      if (!origins.split(',').some((allowed) => allowed.trim().replace(/\/$/, '') === origin))
+        return refused(
+          'LoginMissing',
+          `ServiceAccount ${name} does not let its role be used at ${origin}: annotate it with ${SEND_TO}=${origin}`,
+        );
+      if (!/^arn:[-a-z]+:iam::[0-9]{12}:role\/[!-~]{1,600}$/.test(roleArn))
+        return refused('LoginMissing', `ServiceAccount ${name} names no role: annotate it with ${ROLE_ARN}`);
+
+      for (const [id, { until }] of sessions) if (until <= now()) sessions.delete(id);
+      const id = JSON.stringify([namespace, name, uid, roleArn, region]);
+      const session = sessions.get(id) ?? { until: now() + KEEP_MS, login: startSession(namespace, name, roleArn, region) };
+      sessions.set(id, session);
+      const forget = () => sessions.get(id) === session && sessions.delete(id);
+      session.login.then((login) => 'reason' in login && forget(), forget);
+      return await session.login;
+    } catch (error) {
+      if (!isKube(error, 'Forbidden')) throw error;
+      return refused(
+        'LoginMissing',
+        `there is no right to ServiceAccount ${name}: list it in the chart's value externalConfig.awsServiceAccounts`,
+      );
+    }
+  };
+
+  async function startSession(namespace: string, name: string, roleArn: string, region: string): Session['login'] {
+    const { fromWebToken } = await import('@aws-sdk/credential-provider-web-identity');
+    const { status } = await kube.create<{ readonly status: { readonly token: string } }>(
+      pathOf(SERVICE_ACCOUNTS, { namespace, name, subresource: 'token' }),
+      { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { audiences: [AUDIENCE], expirationSeconds: TOKEN_S } },
+    );
+    const requestHandler = { handle: (request: StsRequest) => askSts(request, namespace) };
+    const provider = fromWebToken({
+      roleArn,
+      roleSessionName: `fleet-reload-${namespace}`.slice(0, 64),
+      webIdentityToken: status.token,
+      clientConfig: { region, requestHandler, maxAttempts: 1 },
+    });
+    try {
+      const { accessKeyId, secretAccessKey, sessionToken = '' } = await provider();
+      return [accessKeyId, secretAccessKey, sessionToken];
+    } catch (error) {
+      return error instanceof StsUnreachable ? error.refusal : explain(error, name);
+    }
+  }
+
+  /** In place of the SDK's HTTP client, so that the rules for addresses hold. The ExternalConfig's `ca` is not trusted here. */
+  async function askSts({ hostname, path, headers, body }: StsRequest, namespace: string) {
+    const located = await locate(new URL(`https://${hostname}`), namespace);
+    if (typeof located === 'string') throw new StsUnreachable(refused('AddressRefused', located));
+    const { servername, ...where } = located;
+    const request = { method: 'POST', path, headers: { ...headers, ...where.headers }, body: Buffer.from(body).toString() } as const;
+    const limits = { timeoutMs: STS_MS, maxBytes: MAX_ANSWER_BYTES };
+    // Other ExternalConfigs may wait for the same answer, so no caller can abort it.
+    const answer = await ask({ ...where, ...request, ...limits, tls: { servername } }, new AbortController().signal);
+    if (answer.kind === 'never asked')
+      throw new StsUnreachable(
+        refused('AddressRefused', `${hostname} has a private address: list it in the chart's value externalConfig.allow`),
+      );
+    if (answer.kind !== 'answer') throw new StsUnreachable(refused('Unreachable', `${hostname} ${answer.message}`));
+    return { response: { statusCode: answer.status, headers: {}, body: Buffer.from(answer.body) } };
+  }
+}
+
+type StsRequest = { readonly hostname: string; readonly path: string; readonly headers: Record<string, string>; readonly body: string };
+
+class StsUnreachable extends Error {
+  readonly refusal: Refused;
+  constructor(refusal: Refused) {
+    super(refusal.message);
+    this.refusal = refusal;
+  }
+}
+
+const StsError = z.object({ name: z.string().regex(/^\w{1,64}$/), $metadata: z.object({ httpStatusCode: z.number() }) });
+
+/** Only the name of the error is shown: its message may repeat the token. */
+function explain(error: unknown, account: string): Refused {
+  const { name, $metadata } = StsError.safeParse(error).data ?? { name: 'no credentials', $metadata: { httpStatusCode: 200 } };
+  const says = `STS answered ${$metadata.httpStatusCode} (${name})`;
+  if ($metadata.httpStatusCode >= 500 || name.startsWith('Throttling')) return refused('Unreachable', says);
+  return refused('LoginRefused', `${says}: check that the role's trust policy names ServiceAccount ${account}`);
+}

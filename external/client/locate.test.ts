@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Kube } from '../../lib/kube/client.ts';
+import { createLocate } from './locate.ts';
+
+const SERVICES: Readonly<Record<string, object>> = {
+  '/api/v1/namespaces/shop/services/consul': { spec: { clusterIP: '10.96.0.7' } },
+  '/api/v1/namespaces/shop/services/headless': { spec: { clusterIP: 'None' } },
+  '/api/v1/namespaces/shop/services/alias': { spec: { type: 'ExternalName', externalName: 'consul.infra.svc' } },
+};
+const endpoints = [
+  { addresses: ['10.0.0.4'], conditions: { ready: false } },
+  { addresses: ['10.0.0.5'] },
+  { addresses: ['10.0.0.6'], hostname: 'kafka-1' },
+];
+const kube = {
+  get: async (path: string) => SERVICES[path] ?? null,
+  list: async () => ({ metadata: { resourceVersion: '1' }, items: [{ endpoints }] }),
+} as unknown as Pick<Kube, 'get' | 'list'>;
+const locate = createLocate(kube, ['consul.infra.svc', '10.20.0.0/16', '192.168.7.7']);
+
+const services: readonly [string, string][] = [
+  ['http://consul:8500', 'http://10.96.0.7:8500'],
+  ['https://consul.shop', 'https://10.96.0.7'],
+  ['http://consul.shop.svc:8500', 'http://10.96.0.7:8500'],
+  ['http://headless.shop.svc.cluster.local:8500', 'http://10.0.0.5:8500'],
+  ['http://kafka-1.headless.shop.svc:9092', 'http://10.0.0.6:9092'],
+];
+for (const [address, origin] of services) {
+  test(`a Service of the same namespace is asked by its own address: ${address}`, async () => {
+    const url = new URL(address);
+    const located = await locate(url, 'shop');
+    assert.ok(typeof located === 'object');
+    assert.deepEqual([located.origin, located.headers.host, located.servername], [origin, url.host, url.hostname]);
+  });
+}
+
+test('a Service that is another name, or none, is not asked', async () => {
+  const alias = 'Service alias of namespace shop is only another name: write its externalName into address';
+  assert.equal(await locate(new URL('http://alias'), 'shop'), alias);
+  assert.equal(await locate(new URL('http://nobody'), 'shop'), 'there is no Service nobody of namespace shop');
+});
+
+const addresses: readonly [string, string, boolean][] = [
+  ['http://config.example.com', '93.184.216.34', true],
+  // Whatever a name leads to, its address counts.
+  ['http://config.example.com', '10.96.0.7', false],
+  ['http://consul.other.svc', '10.96.0.9', false],
+  ['http://consul.infra.svc', '10.96.0.9', true],
+  ['http://consul.infra.svc', '169.254.169.254', false],
+  ['http://vault.corp', '10.20.3.4', true],
+  ['http://vault.corp', '10.21.3.4', false],
+  ['http://vault.corp', '::ffff:10.21.3.4', false],
+  ['http://vault.corp', '64:ff9b::10.21.3.4', false],
+  ['http://vault.corp', 'fd12::1', false],
+  ['http://192.168.7.7', '192.168.7.7', true],
+  ['http://192.168.7.8', '192.168.7.8', false],
+  ['http://127.0.0.1', '127.0.0.1', false],
+  ['http://[2a00::7]', '2a00::7', true],
+  ['tcp://[fd12::1]:2181', 'fd12::1', false],
+  ['http://vault.corp', '64:ff9b:1::a00:7', false],
+  ['http://vault.corp', '240.1.2.3', false],
+];
+for (const [address, ip, may] of addresses) {
+  test(`${address} at ${ip} ${may ? 'may' : 'may not'} be asked`, async () => {
+    const located = await locate(new URL(address), 'shop');
+    assert.ok(typeof located === 'object');
+    assert.equal(located.mayAsk?.(ip), may);
+  });
+}

@@ -1,0 +1,144 @@
+import { BlockList, connect as connectPlain, isIP, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { assertMayAsk, isElsewhere, lookupOf, type MayAsk, type Question, TOO_SLOW } from '../../lib/http/ask.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+
+/** Where a request goes: what `ask` needs beside path and headers. */
+export type Located = Pick<Question, 'origin' | 'mayAsk'> & { readonly headers: { readonly host: string }; readonly servername: string };
+
+/** A sentence where the address may not be asked, or leads nowhere. */
+export type Locate = (url: URL, namespace: string) => Promise<Located | string>;
+
+/**
+ * Whoever writes an ExternalConfig asks from our pod, and may not reach more than their own pods do. So of the cluster, and of private networks, only Services of
+ * the ExternalConfig's own namespace are asked, and what the chart lists. `allowed`: names, addresses and nets, such as `consul.infra.svc` and `10.20.0.0/16`.
+ */
+export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly string[]): Locate {
+  const nets = netsOf(allowed);
+  return async (url, namespace) => {
+    const service = serviceIn(url.hostname, namespace);
+    const address = service === null ? null : await addressOf(kube, namespace, service);
+    if (address !== null) return 'ip' in address ? located(url, isElsewhere, address.ip) : address.message;
+    const isListed = allowed.includes(url.hostname);
+    return located(url, (ip) => isElsewhere(ip) && (isListed || !isIn(PRIVATE, ip) || isIn(nets, ip)));
+  };
+}
+
+/** Without an `ip`, the name is resolved for the connection. */
+export function located(url: URL, mayAsk: MayAsk, ip?: string): Located {
+  const host = ip === undefined ? url.hostname : isIP(ip) === 6 ? `[${ip}]` : ip;
+  return {
+    origin: `${url.protocol}//${host}${url.port === '' ? '' : `:${url.port}`}`,
+    mayAsk,
+    headers: { host: url.host },
+    servername: isIP(url.hostname.replace(/^\[|\]$/g, '')) === 0 ? url.hostname : '',
+  };
+}
+
+/** `consul`, `consul.shop`, `consul.shop.svc`: the names that a pod of the namespace shop may use for its Service consul. `kafka-0.kafka.shop.svc` is one pod of it. */
+function serviceIn(host: string, namespace: string): { readonly name: string; readonly pod?: string } | null {
+  const ending = [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`].find((each) => host.endsWith(each)) ?? '';
+  const [name = '', ...more] = host
+    .slice(0, host.length - ending.length)
+    .split('.')
+    .toReversed();
+  const [pod] = more;
+  // An IPv6 address has no dot, either.
+  if (name === '' || host.startsWith('[') || more.length > (ending.includes('.svc') ? 1 : 0)) return null;
+  return pod === undefined ? { name } : { name, pod };
+}
+
+type Service = { readonly spec: { readonly type?: string; readonly clusterIP?: string } };
+type Slice = {
+  readonly endpoints?: readonly {
+    readonly addresses: readonly string[];
+    readonly hostname?: string;
+    readonly conditions?: { readonly ready?: boolean };
+  }[];
+};
+
+/** Of the API server and not of DNS, where a Service can lead anywhere by a name. */
+async function addressOf(
+  kube: Pick<Kube, 'get' | 'list'>,
+  namespace: string,
+  { name, pod }: { readonly name: string; readonly pod?: string },
+): Promise<{ readonly ip: string } | { readonly message: string }> {
+  const service = await kube.get<Service>(pathOf({ apiVersion: 'v1', plural: 'services' }, { namespace, name }));
+  const what = `Service ${name} of namespace ${namespace}`;
+  if (service === null) return { message: `there is no ${what}` };
+  if (service.spec.type === 'ExternalName') return { message: `${what} is only another name: write its externalName into address` };
+  if (pod === undefined && service.spec.clusterIP && service.spec.clusterIP !== 'None') return { ip: service.spec.clusterIP };
+  const slices = await kube.list<Slice>(pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }), {
+    query: { labelSelector: `kubernetes.io/service-name=${name}` },
+  });
+  const ready = slices.items
+    .flatMap(({ endpoints }) => endpoints ?? [])
+    .filter(({ hostname, conditions }) => conditions?.ready !== false && (pod === undefined || hostname === pod));
+  const [ip] = ready.flatMap(({ addresses }) => addresses);
+  return ip === undefined ? { message: `${what} has no pod ${pod === undefined ? '' : `${pod} `}that is ready` } : { ip };
+}
+
+/** Some clusters give pods addresses of 240.0.0.0/4. 64:ff9b:1::/48 translates to whatever a network wants. */
+const PRIVATE = netsOf(
+  '10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 198.18.0.0/15 240.0.0.0/4 fc00::/7 fec0::/10 64:ff9b:1::/48'.split(' '),
+);
+
+/** Names are left out. */
+function netsOf(entries: readonly string[]): BlockList {
+  const nets = new BlockList();
+  for (const entry of entries) {
+    const [net = '', bits] = entry.split('/');
+    const version = isIP(net);
+    if (version === 0) continue;
+    const length = bits === undefined ? (version === 4 ? 32 : 128) : Number(bits);
+    nets.addSubnet(net, length, version === 4 ? 'ipv4' : 'ipv6');
+    // The same address behind NAT64.
+    if (version === 4) nets.addSubnet(`64:ff9b::${net}`, 96 + length, 'ipv6');
+  }
+  return nets;
+}
+
+function isIn(nets: BlockList, address: string): boolean {
+  const [bare = ''] = address.split('%');
+  return nets.check(bare, isIP(bare) === 6 ? 'ipv6' : 'ipv4');
+}
+
+/** For what speaks no HTTP, by the same rules for addresses. */
+export function placeOf({ origin, servername, mayAsk = isElsewhere }: Located, tls: Question['tls']) {
+  assertMayAsk(origin, mayAsk);
+  const { protocol, hostname, port } = new URL(origin);
+  const where = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), lookup: lookupOf(mayAsk) };
+  return { isPlain: protocol !== 'tls:', ...where, ...tls, ...(servername !== '' && { servername }) };
+}
+
+export type Place = ReturnType<typeof placeOf>;
+
+/** It ends with the signal. */
+function openSocket({ isPlain, ...where }: Place, signal: AbortSignal): Socket {
+  signal.throwIfAborted();
+  const socket = isPlain ? connectPlain(where) : connectTls(where);
+  signal.addEventListener('abort', () => socket.destroy(), { once: true });
+  return socket;
+}
+
+/** Talks on a connection of its own, for at most so long. */
+export async function talk<T>(
+  located: Located,
+  tls: Question['tls'],
+  withinMs: number,
+  signal: AbortSignal,
+  say: (socket: Socket, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const over = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
+  const socket = openSocket(placeOf(located, tls), over);
+  try {
+    return await say(socket, over);
+  } catch (error) {
+    signal.throwIfAborted();
+    if (over.aborted) throw Object.assign(new Error(`nothing came within ${withinMs / 1000}s`, { cause: error }), { code: TOO_SLOW });
+    throw error;
+  } finally {
+    socket.destroySoon();
+  }
+}

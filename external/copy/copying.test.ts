@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { until } from '../../test/support/until.ts';
+import { aProgram } from '../testing/a-program.ts';
+import { aConfig, aSource } from '../testing/a-shop.ts';
+
+test('an edit of the spec ends the request that waits for a change, and the new one is asked at once', async (t) => {
+  const server = await aSource(t);
+  server.answers((from, to) => {
+    if (!from.url?.includes('index')) to.writeHead(200, { 'x-consul-index': '7' }).end('[{"Key":"a/x","Value":"MQ==","ModifyIndex":7}]');
+  });
+  const { apply } = aProgram(t);
+  const config = aConfig({ consul: { address: server.address, prefix: 'a/' } });
+  apply(config);
+  await server.next();
+  const waiting = await server.next();
+  assert.match(waiting.url ?? '', /^\/v1\/kv\/a\/\?recurse=true&index=7/);
+  const ended = once(waiting.socket, 'close');
+  apply({
+    ...config,
+    metadata: { ...config.metadata, generation: 2 },
+    spec: aConfig({ consul: { address: server.address, key: 'b' } }).spec,
+  });
+  await ended;
+  assert.equal((await server.next()).url, '/v1/kv/b');
+});
+
+test('a server that has trouble is asked at most once a second, and the status says why', async (t) => {
+  const server = await aSource(t);
+  server.answers((_, to) => to.writeHead(500).end());
+  const { apply, statuses } = aProgram(t);
+  apply(aConfig({ http: { address: server.address, file: 'a' } }));
+  const times: number[] = [];
+  for (let asked = 0; asked < 2; asked++) {
+    await server.next();
+    times.push(performance.now());
+  }
+  const [first = 0, second = 0] = times;
+  assert.ok(second - first >= 990, times.join(' '));
+  const [condition] = statuses[0]?.conditions ?? [];
+  assert.equal(condition?.status, 'False');
+  assert.equal(condition?.reason, 'Unreachable');
+});
+
+test('the status says so where the address is none, such as with a port that cannot be', async (t) => {
+  const { apply, statuses } = aProgram(t);
+  apply(aConfig({ http: { address: 'http://config.example.com:99999/a', file: 'a' } }));
+  await until('the status is written', () => statuses.length > 0);
+  assert.equal(statuses[0]?.conditions?.[0]?.reason, 'AddressRefused');
+});
+
+test('a server that names a time in Retry-After is left alone for so long, also where a message says that there is news', async (t) => {
+  const server = await aSource(t);
+  server.answers((_, to) => to.writeHead(429, { 'retry-after': '4' }).end());
+  const { apply, lookNow } = aProgram(t);
+  apply(aConfig({ http: { address: server.address, file: 'a' } }));
+  await server.next();
+  const first = performance.now();
+  const hinting = setInterval(() => lookNow('shop/app'), 100);
+  t.after(() => clearInterval(hinting));
+  await server.next();
+  assert.ok(performance.now() - first >= 3_900);
+});
+
+test('an ExternalConfig that is being deleted makes its ConfigMap no more', async (t) => {
+  const server = await aSource(t);
+  server.answers((_, to) => to.end('limit: 5'));
+  const { apply, shop } = aProgram(t);
+  const config = aConfig({ http: { address: server.address, file: 'a' } });
+  apply({ ...config, metadata: { ...config.metadata, deletionTimestamp: '2026-12-22T12:00:00Z' } });
+  apply({ ...config, metadata: { ...config.metadata, name: 'other' }, spec: { ...config.spec, to: { configMap: { name: 'other' } } } });
+  await until('the other one is copied', () => shop.writes.length > 0);
+  assert.deepEqual(shop.writes, ['create other']);
+});
+
+test('requests that wait for a change leave workers free: the 101st ExternalConfig is copied, and hears a hint', async (t) => {
+  const server = await aSource(t);
+  let value = 'MQ==';
+  server.answers((from, to) => {
+    if (!from.url?.includes('index')) to.writeHead(200, { 'x-consul-index': '7' }).end(`[{"Key":"a","Value":"${value}"}]`);
+  });
+  const { apply, shop, lookNow } = aProgram(t);
+  const applyNamed = (name: string) => {
+    const config = aConfig({ consul: { address: server.address, key: name } }, { to: { configMap: { name } }, refresh: '1h' });
+    apply({ ...config, metadata: { ...config.metadata, name } });
+  };
+  for (let at = 0; at < 100; at++) applyNamed(`app-${at}`);
+  const waiting = () => server.asked.filter(({ url }) => url?.includes('index')).length;
+  await until('all are copied, and most wait', () => shop.writes.length === 100 && waiting() >= 80);
+  applyNamed('late');
+  await until('the late one is copied', () => shop.writes.includes('create late'));
+  value = 'Mg==';
+  lookNow('shop/late');
+  await until('the change is copied', () => shop.read('configmaps', 'late')?.data?.['a'] === '2');
+  assert.equal(waiting(), 80);
+});

@@ -1,0 +1,199 @@
+import { isDeepStrictEqual } from 'node:util';
+import { millis } from '../../crds/duration.ts';
+import type { ExternalConfig } from '../../crds/external-config.ts';
+import type { Change } from '../../lib/kube/cache.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { backoffMs } from '../../lib/kube/errors.ts';
+import { createQueue } from '../../lib/kube/queue.ts';
+import { slotsByKey } from '../../lib/limits/limiters.ts';
+import type { Log } from '../../lib/process/process.ts';
+import { type Copied, type Edge, look, type Seen } from './poll.ts';
+import { createWebhookReceiver } from './circuit-breaker.ts';
+import { originOf, type Refused, refused } from '../presets/preset.ts';
+import { isWatched, serverOf } from '../presets/table.ts';
+import { createBudget } from '../client/budget.ts';
+import { configAt, targetOf } from './target.ts';
+import { MESSAGE_MAX } from '../../crds/message.ts';
+import { cut } from '../../lib/text/cut.ts';
+import { timeOf } from '../../crds/time.ts';
+
+export type Copying = {
+  readonly onChange: (change: Change<ExternalConfig>) => void;
+  /** Somebody says that there is news. */
+  readonly lookNow: (key: string) => void;
+  /** Resolves when no look is under way. */
+  readonly stop: () => Promise<void>;
+};
+
+type Options = Edge & {
+  readonly kube: Edge['kube'] & Pick<Kube, 'patch'>;
+  readonly configs: (key: string) => ExternalConfig | undefined;
+  readonly log: Log;
+};
+
+/** For one ExternalConfig, its server is asked at most so often, whatever happens. */
+const PACE_MS = 1_000;
+const BACKOFF = { baseMs: 2 * PACE_MS, maxMs: 60_000, random: Math.random };
+/** All who waited for a server come back within this time. */
+const RETURN_MS = 5_000;
+/** A request that waits for a change needs a socket, and little else. */
+export const AT_ONCE = 1_000;
+const AT_ONCE_IN_A_NAMESPACE = 100;
+/** A look that waits for a change holds its worker for a minute. Only this share of the workers may wait: the rest is for new ExternalConfigs and hints. */
+const WAITING_SHARE = 0.8;
+
+/** At once. The API server gets no more than 8 requests at once anyway. */
+const WRITES_IN_A_NAMESPACE = 4;
+
+/** Looks at each ExternalConfig again and again. */
+export function createCopying({ configs, log, ...edge }: Options): Copying {
+  const memories = new Map<string, { readonly seen: Seen | null; readonly failures: number; readonly quietUntil: number }>();
+  const underWay = new Map<string, AbortController>();
+  const receiver = createWebhookReceiver();
+  const budget = createBudget();
+  const writes = slotsByKey(WRITES_IN_A_NAMESPACE);
+  const begun = new Map<string, number>();
+  /** The looks that wait for a change: the namespace of each, by its key. */
+  const waiting = new Map<string, string>();
+  const queue = createQueue({
+    workers: AT_ONCE,
+    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: AT_ONCE_IN_A_NAMESPACE },
+    restMs: (key) => (begun.get(key) ?? 0) + PACE_MS - performance.now(),
+    work,
+    onError: (key, error) => log.error({ externalConfig: key, err: error }, 'the look failed: looking again'),
+  });
+
+  return {
+    onChange: (change) => {
+      const { kind, key, object } = change;
+      // Our own status is no news.
+      if (kind === 'changed' && object.metadata.generation === change.before.metadata.generation) return;
+      memories.delete(key);
+      receiver.leave(key);
+      underWay.get(key)?.abort();
+      if (kind === 'removed') begun.delete(key);
+      else queue.add(key);
+    },
+    lookNow: queue.add,
+    stop: () => {
+      const stopped = queue.stop();
+      for (const ending of underWay.values()) ending.abort();
+      return stopped;
+    },
+  };
+
+  async function work(key: string): Promise<void> {
+    const config = configs(key);
+    // One that is being deleted would make the ConfigMap again that goes with it.
+    if (config === undefined || config.metadata.deletionTimestamp !== undefined) return;
+    const { seen, failures, quietUntil } = memories.get(key) ?? { seen: null, failures: 0, quietUntil: 0 };
+    if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
+    const ending = new AbortController();
+    const place = budget(config.metadata.namespace);
+    const mayWait = isWatched(config.spec.from) && hasRoomToWait(config.metadata.namespace);
+    if (mayWait && (seen?.since ?? null) !== null) waiting.set(key, config.metadata.namespace);
+    // Without `since`, a server that can be watched answers at once.
+    const known = seen !== null && isWatched(config.spec.from) && !mayWait ? { ...seen, since: null } : seen;
+    underWay.set(key, ending);
+    begun.set(key, performance.now());
+    try {
+      const server = serverIn(config);
+      const heard = server === null ? NO_ADDRESS : receiver.heard(server, key);
+      const result =
+        heard ??
+        (await look(
+          config,
+          known,
+          { ...edge, fits: place.fits, inWriteSlot: (write) => writes(config.metadata.namespace, write) },
+          ending.signal,
+        ));
+      if (ending.signal.aborted) return;
+      if (server !== null && heard === null)
+        for (const other of receiver.tell(server, key, result)) queue.addAfter(other, Math.random() * RETURN_MS);
+      if (result.kind === 'again') {
+        memories.set(key, { seen: result.seen, failures, quietUntil: 0 });
+        return queue.addAfter(key, 0);
+      }
+      const quiet = performance.now() + (result.restMs ?? 0);
+      if (result.kind === 'copied') {
+        memories.set(key, { seen: result.seen, failures: 0, quietUntil: quiet });
+        queue.addAfter(key, mayWait ? 0 : refreshMs(config));
+      } else {
+        // What the server said before may be worth nothing now: the whole content is asked for.
+        memories.set(key, { seen: null, failures: failures + 1, quietUntil: quiet });
+        queue.addAfter(key, backoffMs(failures + 1, BACKOFF));
+      }
+      tell(config, result, failures);
+      await writeStatus(config, result);
+    } catch (error) {
+      if (!ending.signal.aborted) throw error;
+    } finally {
+      underWay.delete(key);
+      waiting.delete(key);
+      place.leave();
+    }
+  }
+
+  function hasRoomToWait(namespace: string): boolean {
+    if (waiting.size >= AT_ONCE * WAITING_SHARE) return false;
+    return [...waiting.values()].filter((each) => each === namespace).length < AT_ONCE_IN_A_NAMESPACE * WAITING_SHARE;
+  }
+
+  function tell(config: ExternalConfig, result: Copied | Refused, failures: number): void {
+    const { namespace, name } = config.metadata;
+    const fields = { namespace, externalConfig: name, target: targetOf(config).what };
+    if (result.kind === 'refused') {
+      const { reason, message } = result;
+      if (failures === 0) log.warn({ ...fields, reason, message }, 'config was not copied: the last content stays');
+    } else if (result.isWritten) log.info({ ...fields, version: result.content?.version }, 'config was copied');
+    else if (failures > 0) log.info(fields, 'the server answers again, and has nothing new');
+  }
+
+  async function writeStatus(config: ExternalConfig, result: Copied | Refused): Promise<void> {
+    const status = statusAfter(config, result, Date.now());
+    if (status === null) return;
+    const { namespace, name } = config.metadata;
+    await edge.kube.patch(configAt(namespace, name, 'status'), { status }, 'merge').catch((error: unknown) => {
+      log.warn({ namespace, externalConfig: name, message: String(error) }, 'the status was not written: it follows with the next look');
+    });
+  }
+}
+
+const NO_ADDRESS = refused('AddressRefused', 'the address in spec.from leads nowhere: correct its host and port');
+
+/** Null where the address is none, such as `http://consul:85000`: the API server checks its characters only. */
+function serverIn({ metadata: { namespace }, spec: { from } }: ExternalConfig): string | null {
+  try {
+    return `${namespace} ${originOf(new URL(serverOf(from).address))}`;
+  } catch {
+    return null;
+  }
+}
+
+/** Spread by a tenth, so that not all ask at the same time for ever. */
+function refreshMs({ spec: { refresh } }: ExternalConfig): number {
+  return millis(refresh) * (0.9 + Math.random() / 5);
+}
+
+/** What has to change in the status after a look, as a merge patch; null where nothing has. */
+export function statusAfter(config: ExternalConfig, result: Copied | Refused, now: number): object | null {
+  const before: Readonly<Record<string, unknown>> = config.status ?? {};
+  const last = config.status?.conditions?.find(({ type }) => type === 'Ready');
+  const status = result.kind === 'copied' ? 'True' : 'False';
+  const ready = {
+    type: 'Ready',
+    status,
+    observedGeneration: config.metadata.generation,
+    lastTransitionTime: last?.status === status ? last.lastTransitionTime : timeOf(now),
+    reason: result.kind === 'copied' ? 'Copied' : result.reason,
+    message: cut(result.kind === 'copied' ? `${targetOf(config).what} has what the server has` : result.message, MESSAGE_MAX),
+  };
+  const patch = { conditions: [ready], ...(result.kind === 'copied' && contentOf(result, now)) };
+  const isNews = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));
+  return isNews ? patch : null;
+}
+
+function contentOf({ content, isWritten }: Copied, now: number) {
+  if (content === null) return {};
+  return { version: content.version, changedBy: content.changedBy, ...(isWritten && { changedAt: timeOf(now) }) };
+}

@@ -1,0 +1,115 @@
+import type { ExternalConfig } from '../../crds/external-config.ts';
+import { dataKey } from '../../crds/names.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { slots } from '../../lib/limits/limiters.ts';
+import { firstLine } from '../../lib/text/one-line.ts';
+import { type Asking, NOT_ASKED, readServer } from '../client/read-server.ts';
+import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
+import { serverOf } from '../presets/table.ts';
+import { isOwned, type Target, targetOf, write } from './target.ts';
+
+export type Edge = Asking & {
+  readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'>;
+  /** A write keeps the whole old object in memory, so few may run at once. Default: no limit. */
+  readonly inWriteSlot?: ReturnType<typeof slots>;
+};
+
+/** What is remembered of a good look. The next one asks only for news, unless somebody changed the ConfigMap or the spec meanwhile. */
+export type Seen = {
+  /** Undefined: there is no ConfigMap yet. */
+  readonly resourceVersion: string | undefined;
+  readonly generation: number | undefined;
+  readonly since: string | null;
+};
+
+/** `content`: null where the server has no news. */
+export type Copied = {
+  readonly kind: 'copied';
+  readonly seen: Seen;
+  readonly content: Content | null;
+  readonly isWritten: boolean;
+  /** The server wants to be left alone for so long. */
+  readonly restMs: number;
+};
+
+/** Nothing is known yet, or somebody else was faster to write: the next look follows at once. */
+export type Again = { readonly kind: 'again'; readonly seen: Seen };
+
+/** Asks the server once, and writes the ConfigMap or Secret where there is news. */
+export async function look(config: ExternalConfig, seen: Seen | null, edge: Edge, signal: AbortSignal): Promise<Copied | Again | Refused> {
+  const { what, path } = targetOf(config);
+  const { name, namespace, generation } = config.metadata;
+  try {
+    const target = await glanceAt(path, config, edge.kube);
+    if (target?.isOwned === false)
+      return refused('TargetTaken', `${what} is there already, and ${name} did not make it: delete it, or name another one in spec.to`);
+    const last = seen?.resourceVersion === target?.resourceVersion && seen?.generation === generation ? seen : null;
+    const read = await readServer(serverOf(config.spec.from), last?.since ?? null, namespace, edge, signal);
+    if (read.kind === 'refused') return read;
+    const next = { resourceVersion: target?.resourceVersion, generation };
+    if (read.kind === 'news') return { kind: 'again', seen: { ...next, since: read.since } };
+    const { restMs = 0 } = read;
+    if (read.kind === 'same') {
+      const since = read.since ?? last?.since ?? null;
+      if (since === null || target === null) return NOT_ASKED;
+      return { kind: 'copied', seen: { ...next, since }, content: null, isWritten: false, restMs };
+    }
+    const fault = faultIn(read.content.data);
+    if (fault !== null) return fault;
+    const { data, version, changedBy, isEtag = false } = read.content;
+    // Anybody who sees the status could try passwords against a digest.
+    const isShown = !isEtag || config.spec.to.secret === undefined;
+    const content = { data, version: isShown ? wordsOf(version) : null, changedBy: wordsOf(changedBy) };
+    const { inWriteSlot = slots(1) } = edge;
+    const written = await inWriteSlot(async () => {
+      const before = await edge.kube.get<Target>(path);
+      // Somebody wrote it while the server was asked, such as another replica with something newer.
+      return before?.metadata.resourceVersion === target?.resourceVersion ? await write(edge.kube, config, before, content) : null;
+    });
+    if (written === null) return againOf(config);
+    const { resourceVersion, isWritten } = written;
+    return { kind: 'copied', seen: { resourceVersion, generation, since: read.since }, content, isWritten, restMs };
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    // Somebody wrote or deleted it in this moment.
+    if (error.status === 409 || error.status === 404) return againOf(config);
+    // The API server's message may repeat the object.
+    if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
+      return refused('NotWritten', `there is no right to ${what}: grant it by the chart's value secrets`);
+    return refused('NotWritten', `the API server answered ${error.reason} for what ${name} reads and writes: ${what} stays as it is`);
+  }
+}
+
+/** Null where there is no such object. A thousand looks may wait for a change, so they keep no more of it: its metadata alone may take megabytes. */
+async function glanceAt(path: string, config: ExternalConfig, kube: Edge['kube']) {
+  const target = await kube.get<Pick<Target, 'metadata'>>(path, { metadataOnly: true });
+  return target && { resourceVersion: target.metadata.resourceVersion, isOwned: isOwned(target, config) };
+}
+
+/** The next one reads all. */
+function againOf({ metadata: { generation } }: ExternalConfig): Again {
+  return { kind: 'again', seen: { resourceVersion: undefined, generation, since: null } };
+}
+
+const WORDS_MAX = 120;
+
+/** What a server says of itself reaches terminals and logs. */
+function wordsOf(text: string | null): string | null {
+  return firstLine(text ?? '', WORDS_MAX) || null;
+}
+
+const Key = dataKey('a key');
+
+function faultIn(data: Content['data']): Refused | null {
+  const keys = Object.keys(data);
+  const bytes = keys.reduce((sum, key) => sum + key.length + Buffer.byteLength(data[key] ?? ''), 0);
+  const strange = keys.find((key) => !Key.safeParse(key).success);
+  if (keys.length === 0) return refused('Empty', 'the server has no keys there');
+  if (strange !== undefined)
+    return refused(
+      'Unreadable',
+      `${JSON.stringify(strange.slice(0, 60))} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`,
+    );
+  return refuseIfTooLarge(bytes);
+}

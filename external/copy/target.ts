@@ -1,0 +1,82 @@
+import { CHANGED_BY, COPIER, VERSION } from '../../crds/copied.ts';
+import { API_VERSION } from '../../crds/kind.ts';
+import type { ExternalConfig } from '../../crds/external-config.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import type { Content } from '../presets/preset.ts';
+
+export const EXTERNAL_CONFIGS = { apiVersion: API_VERSION, plural: 'externalconfigs' };
+
+export function configAt(namespace: string, name: string, subresource?: 'status'): string {
+  return pathOf(EXTERNAL_CONFIGS, { namespace, name, ...(subresource !== undefined && { subresource }) });
+}
+
+/** The ConfigMap or Secret that an ExternalConfig writes, as the API server has it. */
+export type Target = {
+  readonly metadata: {
+    readonly resourceVersion: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly ownerReferences?: readonly { readonly uid: string; readonly controller?: boolean }[];
+  };
+  readonly data?: Readonly<Record<string, string>>;
+  readonly binaryData?: object;
+};
+
+/** `ConfigMap shop-config`, and where it is. */
+export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConfig) {
+  const isSecret = to.secret !== undefined;
+  const name = (to.secret ?? to.configMap)?.name ?? '';
+  const resource = { apiVersion: 'v1', plural: isSecret ? 'secrets' : 'configmaps' };
+  const kind = isSecret ? 'Secret' : 'ConfigMap';
+  return {
+    isSecret,
+    kind,
+    name,
+    what: `${kind} ${name}`,
+    all: pathOf(resource, { namespace }),
+    path: pathOf(resource, { namespace, name }),
+  };
+}
+
+export function isOwned({ metadata }: Pick<Target, 'metadata'>, { metadata: { uid } }: ExternalConfig): boolean {
+  return (metadata.ownerReferences ?? []).some((owner) => owner.uid === uid && owner.controller === true);
+}
+
+/** Makes the object, or replaces all its content. Returns its resourceVersion, and whether there was anything to write. */
+export async function write(
+  kube: Pick<Kube, 'create' | 'replace'>,
+  config: ExternalConfig,
+  before: Target | null,
+  { data, version, changedBy }: Content,
+): Promise<{ readonly resourceVersion: string; readonly isWritten: boolean }> {
+  const { isSecret, kind, name, all, path } = targetOf(config);
+  const stored = isSecret
+    ? Object.fromEntries(Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')]))
+    : data;
+  if (before !== null && before.binaryData === undefined && isSame(before.data ?? {}, stored))
+    return { resourceVersion: before.metadata.resourceVersion, isWritten: false };
+
+  const { [VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = before?.metadata.annotations ?? {};
+  const metadata = {
+    ...(before?.metadata ?? { name, ownerReferences: [ownerOf(config)] }),
+    annotations: {
+      ...annotations,
+      ...(version !== null && { [VERSION]: version }),
+      ...(changedBy !== null && { [CHANGED_BY]: changedBy }),
+    },
+  };
+  const { binaryData: _binaryData, ...rest } = before ?? {};
+  const object = { ...rest, apiVersion: 'v1', kind, metadata, data: stored };
+  const options = { query: { fieldManager: COPIER } };
+  const written = before === null ? await kube.create<Target>(all, object, options) : await kube.replace<Target>(path, object, options);
+  return { resourceVersion: written.metadata.resourceVersion, isWritten: true };
+}
+
+function ownerOf({ metadata: { name, uid } }: ExternalConfig) {
+  return { apiVersion: API_VERSION, kind: 'ExternalConfig', name, uid, controller: true };
+}
+
+function isSame(a: Readonly<Record<string, string>>, b: Readonly<Record<string, string>>): boolean {
+  const keys = Object.keys(a);
+  return keys.length === Object.keys(b).length && keys.every((key) => Object.hasOwn(b, key) && a[key] === b[key]);
+}

@@ -1,0 +1,106 @@
+import { createHmac, hash, timingSafeEqual } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
+import { unescape } from 'node:querystring';
+import type { ExternalConfig } from '../../crds/external-config.ts';
+import { readSecret } from '../../lib/kube/secret-keys.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { createExpiring } from '../../lib/limits/limiters.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { type Reply, serve, type Served } from './serve.ts';
+
+type Options = {
+  readonly port: number;
+  readonly kube: Pick<Kube, 'get'>;
+  readonly configs: (key: string) => ExternalConfig | undefined;
+  /** Called with `NAMESPACE/NAME`. */
+  readonly onHint: (key: string) => void;
+  readonly clock: Clock;
+};
+
+/** Of the Secret that a webhook names. Its name is fixed, so that nobody can try guesses at other Secrets here. */
+export const HINT_KEY = 'webhookSecret';
+/** A Secret is read at most so often, however many ask. */
+const FRESH_MS = 5_000;
+const MAX_SECRETS = 1_000;
+/** The body is not kept, and the text of `contains` may come in two pieces. It has at most 256 characters, and a form writes one in up to 12 bytes. */
+const OVERLAP_BYTES = 256 * 12;
+const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.webhook, or its Secret did not sign this'];
+
+/**
+ * `POST /look/NAMESPACE/NAME` has the server asked at once. It must be signed as GitHub, Gitea or MLflow sign. The body is only searched for `contains`: a request
+ * that is lost, repeated or forged changes nothing but when the server is asked.
+ */
+export async function serveHints({ port, kube, configs, onHint, clock }: Options): Promise<Served> {
+  const secrets = createExpiring<Promise<Buffer | null>>(MAX_SECRETS, clock.now);
+  return await serve(port, clock, async (request) => {
+    const [, key = ''] = /^\/look\/([^/?]+\/[^/?]+)$/.exec(request.url ?? '') ?? [];
+    const signature = signatureIn(request.headers);
+    const config = configs(key);
+    if (request.method !== 'POST' || signature === null || config === undefined) return UNSIGNED;
+    const checks: { readonly mac: ReturnType<typeof createHmac>; readonly contains: string; isFound: boolean }[] = [];
+    for (const { secret, contains = '' } of (config.spec.refreshOn ?? []).flatMap(({ webhook }) => webhook ?? [])) {
+      const value = await secretOf(config.metadata.namespace, secret.name);
+      if (value !== null) checks.push({ mac: createHmac('sha256', value).update(signature.before), contains, isFound: contains === '' });
+    }
+    const isForm = /^application\/x-www-form-urlencoded\b/i.test(request.headers['content-type'] ?? '');
+    let latest = Buffer.alloc(0);
+    for await (const batch of inBatches(request)) {
+      latest = Buffer.concat([latest.subarray(-OVERLAP_BYTES), batch]);
+      const form = isForm && checks.some(({ isFound }) => !isFound) ? decodeForm(latest) : '';
+      for (const check of checks) {
+        check.mac.update(batch);
+        check.isFound ||= latest.includes(check.contains) || form.includes(check.contains);
+      }
+    }
+    const signed = checks.filter(({ mac }) => timingSafeEqual(mac.digest(), signature.mac));
+    if (signed.length === 0) return UNSIGNED;
+    if (!signed.some(({ isFound }) => isFound)) return [200, 'the server is not asked: the body does not have the text of contains'];
+    onHint(key);
+    return [202, 'the server will be asked'];
+  });
+
+  function secretOf(namespace: string, name: string): Promise<Buffer | null> {
+    const place = `${namespace}/${name}`;
+    const known = secrets.get(place);
+    if (known !== undefined) return known;
+    const value = readSecret(kube, namespace, { secret: { name, key: HINT_KEY } }).then((read) =>
+      read === null || typeof read === 'string' ? null : shortKey(read.value),
+    );
+    secrets.set(place, value, clock.now() + FRESH_MS);
+    return value;
+  }
+}
+
+/** HMAC takes the digest of a key that is longer than a block (RFC 2104). So the digest signs the same, and a Secret of 1 MB is not kept. */
+function shortKey(secret: string): Buffer {
+  return Buffer.byteLength(secret) > 64 ? hash('sha256', secret, 'buffer') : Buffer.from(secret);
+}
+
+/** Joins small pieces. Each search reads the overlap again, and a stranger may send a body byte by byte. */
+export async function* inBatches(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let batch: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of pieces) {
+    batch.push(piece);
+    bytes += piece.length;
+    if (bytes < OVERLAP_BYTES) continue;
+    yield Buffer.concat(batch);
+    [batch, bytes] = [[], 0];
+  }
+  yield Buffer.concat(batch);
+}
+
+/** GitHub sends a form by default, with `refs%2Fheads%2Fmain`. `unescape` also takes text that is cut off. */
+function decodeForm(bytes: Buffer): string {
+  return unescape(bytes.toString().replaceAll('+', ' '));
+}
+
+/** `before`: what is signed before the body. */
+function signatureIn(headers: IncomingHttpHeaders): { readonly mac: Buffer; readonly before: string } | null {
+  const text = (name: string) => String(headers[name] ?? '');
+  const [, hex] = /^sha256=([0-9a-f]{64})$/.exec(text('x-hub-signature-256')) ?? [];
+  if (hex !== undefined) return { mac: Buffer.from(hex, 'hex'), before: '' };
+  const [, base64] = /^v1,([A-Za-z0-9+/]{43}=)$/.exec(text('x-mlflow-signature')) ?? [];
+  if (base64 === undefined) return null;
+  return { mac: Buffer.from(base64, 'base64'), before: `${text('x-mlflow-delivery-id')}.${text('x-mlflow-timestamp')}.` };
+}

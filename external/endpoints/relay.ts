@@ -1,0 +1,107 @@
+import { timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { z } from 'zod';
+import { isElsewhere, type MayAsk, createAsk } from '../../lib/http/ask.ts';
+import { readReceiverKeys, signWebhook } from '../../lib/http/auth-headers.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { reasonOf } from '../../lib/text/one-line.ts';
+import { createBrokerWorker } from '../events/broker-worker.ts';
+import { MessageRefused, type Outgoing, type Publisher } from '../events/event.ts';
+import { EVENTS } from '../events/table.ts';
+import { located, placeOf } from '../client/locate.ts';
+import { type Reply, serve, type Served } from './serve.ts';
+
+/** By the name of the receiver. */
+export type Brokers = ReadonlyMap<string, Publisher>;
+
+type Options = {
+  readonly port: number;
+  readonly brokers: Brokers;
+  readonly clock: Clock;
+  /** For tests: the Secrets are in memory, and the brokers on the loopback. */
+  readonly readKeys?: typeof readReceiverKeys;
+  readonly mayAsk?: MayAsk;
+};
+
+/** The operator waits 10 s for the answer. */
+const PUBLISH_MS = 8_000;
+const MAX_BYTES = 256 * 1024;
+/** A recorded request can be sent again only for so long. */
+const FRESH_MS = 5 * 60_000;
+
+/**
+ * `POST /RECEIVER` passes a signed message of the operator on to that receiver's broker. The answer is 202 only when the broker has confirmed the message.
+ * Nothing is kept here: after any other answer the operator sends the message again. Later messages wait after 502, and do not wait after 422.
+ */
+export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isElsewhere }: Options): Promise<Served> {
+  const ask = createAsk(clock, mayAsk);
+  // A thread of its own: a tenant's broker can stop the thread of the listeners.
+  const runJob = createBrokerWorker();
+  return serve(port, clock, async (request) => {
+    const receiver = request.url?.slice(1) ?? '';
+    const publisher = brokers.get(receiver);
+    const [key] = publisher === undefined ? [] : await readKeys(receiver, ['key']);
+    const message = key ? await readSigned(request, key) : null;
+    if (publisher === undefined || message === null)
+      return [401, 'the relay has no such receiver, or its key did not sign this message in the last 5 minutes'];
+    return await publish(receiver, publisher, message);
+  });
+
+  async function publish(receiver: string, publisher: Publisher, message: Outgoing): Promise<Reply> {
+    const [ca, cert, key, ...login] = await readKeys(receiver, ['ca.crt', 'tls.crt', 'tls.key', ...publisher.loginKeys]);
+    const tls = { ...(ca && { ca }), ...(cert && key && { cert, key }) };
+    const ending = new AbortController();
+    const { signal } = ending;
+    const cancel = clock.after(PUBLISH_MS, () => ending.abort());
+    try {
+      await publisher.publish(message, {
+        login: login.some(Boolean) ? login : [],
+        placeOf: async (address) => placeOf(located(new URL(address), mayAsk), tls),
+        post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_MS, maxBytes: MAX_BYTES }, signal),
+        runJob,
+        signal,
+      });
+      return [202, 'the broker has the message'];
+    } catch (error) {
+      if (error instanceof MessageRefused) return [422, `the broker refused this message: ${reasonOf(error)}`];
+      return [502, `the broker did not confirm the message${signal.aborted ? ` within ${PUBLISH_MS / 1000}s` : `: ${reasonOf(error)}`}`];
+    } finally {
+      cancel();
+      ending.abort();
+    }
+  }
+}
+
+/** Null if the request is too large, too old, or not signed by that key. */
+async function readSigned(request: IncomingMessage, key: string): Promise<Outgoing | null> {
+  const header = (name: string) => String(request.headers[name] ?? '');
+  const signedAt = Number(header('webhook-timestamp')) * 1000;
+  const isFresh = Math.abs(Date.now() - signedAt) <= FRESH_MS;
+  const isSmall = Number(request.headers['content-length']) <= MAX_BYTES;
+  if (!isFresh || !isSmall) return null;
+  const [id, body] = [header('webhook-id'), await text(request)];
+  const signature = signWebhook(key, id, body, signedAt);
+  const [expected, found] = [Buffer.from(signature['webhook-signature']), Buffer.from(header('webhook-signature'))];
+  if (expected.length !== found.length || !timingSafeEqual(expected, found)) return null;
+  // The content type is not signed, and AMQP has one byte for its length.
+  return { id, contentType: header('content-type').slice(0, 100), headers: { 'webhook-id': id, ...signature }, body };
+}
+
+const Broker = z
+  .strictObject(Object.fromEntries(Object.entries(EVENTS).map(([kind, { publisher }]) => [kind, publisher.optional()])))
+  .transform((kinds) => Object.values(kinds).filter((publisher) => publisher !== undefined))
+  .refine(({ length }) => length === 1, `needs exactly one of ${Object.keys(EVENTS).join(', ')}`);
+
+/** Reads `{"bus": {"kafka": {"address": …, "topic": …}}}`. A sentence says what is wrong with the text. */
+export function parseBrokers(json: string): Brokers | string {
+  let value: unknown;
+  try {
+    value = JSON.parse(json);
+  } catch {
+    return 'is no JSON';
+  }
+  const parsed = z.record(z.string(), Broker).safeParse(value);
+  if (!parsed.success) return parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
+  return new Map(Object.entries(parsed.data).flatMap(([receiver, publishers]) => publishers.map((it) => [receiver, it] as const)));
+}

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { until } from '../../test/support/until.ts';
+import { createHearing } from './listening.ts';
+import { aProgram } from '../testing/a-program.ts';
+import { aConfig, aSource } from '../testing/a-shop.ts';
+
+/** An upload, as S3 tells SNS, and SNS the queue. */
+const upload = (key: string) =>
+  JSON.stringify({
+    Type: 'Notification',
+    Message: JSON.stringify({ Records: [{ eventName: 'ObjectCreated:Put', s3: { object: { key } } }] }),
+  });
+
+test('a message has the server asked at once where it has the text, and is deleted then', async (t) => {
+  const source = await aSource(t);
+  source.answers((_, to) => to.end('limit: 5'));
+  const queue = await aSource(t);
+  const deleted: unknown[] = [];
+  const messages = [upload('shop/other.yaml'), 'no JSON', upload('shop/app.yaml')];
+  queue.answers((from, to) => {
+    void text(from).then((body) => {
+      const { Entries } = JSON.parse(body) as { readonly Entries?: unknown };
+      if (Entries !== undefined) deleted.push(Entries);
+      // With nothing to say, SQS keeps the request.
+      const Body = Entries === undefined ? messages.shift() : undefined;
+      if (Entries !== undefined) to.end('{"Successful":[]}');
+      else if (Body !== undefined)
+        to.end(JSON.stringify({ Messages: [{ Body, ReceiptHandle: Body.length }].map((it) => ({ ...it, ReceiptHandle: 'r' })) }));
+    });
+  });
+  const { apply, shop } = aProgram(t);
+  const data = { accessKeyId: Buffer.from('AKID').toString('base64'), secretAccessKey: Buffer.from('s3cret').toString('base64') };
+  shop.put('secrets', 'aws', { metadata: { name: 'aws', annotations: { 'fleetreload.dev/send-to': queue.address } }, data });
+  const sqs = {
+    queue: `${queue.address}/1/shop`,
+    region: 'eu-central-1',
+    credentials: { secret: { name: 'aws' } },
+    contains: 'shop/app.yaml',
+  };
+  apply(aConfig({ http: { address: source.address, file: 'a' } }, { refresh: '24h', refreshOn: [{ sqs }] }));
+  await until('the last message is deleted', () => deleted.length === 3);
+  await until('the server is asked again', () => source.asked.length === 2);
+  assert.deepEqual(deleted[0], [{ Id: '0', ReceiptHandle: 'r' }]);
+});
+
+test('where nobody speaks, the log says it once, and the server is asked as ever', async (t) => {
+  const source = await aSource(t);
+  source.answers((_, to) => to.end('limit: 5'));
+  const { apply, warnings, statuses } = aProgram(t);
+  const refreshOn = [
+    { kafka: { address: 'tcp://127.0.0.1:1', topic: 'config' } },
+    { rabbitmq: { address: 'tcp://127.0.0.1:1', exchange: 'config' } },
+  ];
+  apply(aConfig({ http: { address: source.address, file: 'a' } }, { refreshOn }));
+  await until('both are in the log', () => warnings.length === 2);
+  assert.deepEqual(warnings[0], {
+    namespace: 'shop',
+    server: 'tcp://127.0.0.1:1',
+    message: 'ECONNREFUSED',
+    says: 'messages are not heard: until they are, changes wait for refresh',
+  });
+  await until('the content is there', () => statuses.at(-1)?.conditions?.[0]?.reason === 'Copied');
+});
+
+test('a queue whose address is none is in the log, and the program goes on', async (t) => {
+  const { apply, warnings } = aProgram(t);
+  const sqs = { queue: 'https://sqs.example.com:99999/1/shop', region: 'eu-central-1', credentials: { secret: { name: 'aws' } } };
+  apply(aConfig({ http: { address: 'http://127.0.0.1:1', file: 'a' } }, { refreshOn: [{ sqs }] }));
+  await until('it is in the log', () => warnings.some((warning) => 'server' in warning));
+});
+
+test('of 3,000 messages in one read each hearer hears once, and the next read counts again', async () => {
+  const asked: string[] = [];
+  const said = createHearing(new Map(['a', 'b'].map((key) => [key, [key]])), (key) => asked.push(key));
+  for (let i = 0; i < 3_000; i++) said('a');
+  await new Promise(setImmediate);
+  said('a');
+  assert.deepEqual(asked, ['a', 'a']);
+  for (let i = 0; i < 100; i++) said('x'.repeat(500_000));
+  assert.deepEqual(asked, ['a', 'a', 'b'], 'there was too much to search');
+});

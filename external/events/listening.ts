@@ -1,0 +1,159 @@
+import type { ExternalConfig } from '../../crds/external-config.ts';
+import type { Change } from '../../lib/kube/cache.ts';
+import { backoffMs } from '../../lib/kube/errors.ts';
+import type { Clock, Log } from '../../lib/process/process.ts';
+import { reasonOf } from '../../lib/text/one-line.ts';
+import { createBrokerWorker } from './broker-worker.ts';
+import type { EventKind } from './event.ts';
+import { eventsOf } from './table.ts';
+import { type Asking, reach, readServer } from '../client/read-server.ts';
+import { createBudget } from '../client/budget.ts';
+import { placeOf } from '../client/locate.ts';
+
+export type Listening = { readonly onChange: (change: Change<ExternalConfig>) => void; readonly stop: () => void };
+
+type Options = Asking & { readonly log: Log; readonly clock: Clock; readonly lookNow: (key: string) => void };
+
+/** Of one namespace. A listener has a connection for hours. */
+const MAX = 50;
+const BACKOFF = { baseMs: 2_000, maxMs: 60_000, random: Math.random };
+
+type Listener = {
+  readonly namespace: string;
+  readonly ending: AbortController;
+  /** By ExternalConfig: the texts of which a message has to contain one. Undefined where each message counts. */
+  readonly hearers: Map<string, readonly (string | undefined)[]>;
+};
+
+/**
+ * Hears what brokers and queues say, and has servers asked. ExternalConfigs with the same queue share a listener: each message of a queue is given to one. Messages that are lost,
+ * repeated, forged or out of order change nothing but when a server is asked.
+ */
+export function createListening({ log, clock, lookNow, ...edge }: Options): Listening {
+  const listeners = new Map<string, Listener>();
+  const budget = createBudget();
+  const runJob = createBrokerWorker();
+  return {
+    onChange: ({ kind, key, object }) => {
+      const wanted = kind === 'removed' ? new Map<string, Wanted>() : wantedBy(object);
+      for (const [id, { hearers, ending }] of listeners) {
+        if (!wanted.has(id)) hearers.delete(key);
+        if (hearers.size > 0) continue;
+        ending.abort();
+        listeners.delete(id);
+      }
+      for (const [id, { texts, ...what }] of wanted) {
+        const listener = listeners.get(id) ?? begin(id, object.metadata.namespace, what);
+        listener?.hearers.set(key, texts);
+      }
+    },
+    stop: () => {
+      for (const { ending } of listeners.values()) ending.abort();
+      listeners.clear();
+    },
+  };
+
+  function begin(id: string, namespace: string, what: Pick<Wanted, 'kind' | 'spec'>): Listener | null {
+    if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX) {
+      log.warn({ namespace, most: MAX }, 'there are too many different entries of refreshOn in this namespace: this one is not heard');
+      return null;
+    }
+    const listener = { namespace, ending: new AbortController(), hearers: new Map() } satisfies Listener;
+    listeners.set(id, listener);
+    void listen(listener, what);
+    return listener;
+  }
+
+  async function listen(
+    { namespace, ending: { signal }, hearers }: Listener,
+    { kind, spec }: Pick<Wanted, 'kind' | 'spec'>,
+  ): Promise<void> {
+    const said = createHearing(hearers, lookNow);
+    for (let failures = 0; !signal.aborted; failures += 1) {
+      const since = clock.now();
+      let address: string | null = null;
+      const unfinished = budget(namespace);
+      try {
+        // Throws where the address is none: the API server checks its characters only.
+        const { listen: hear, ...server } = kind.open(spec);
+        ({ address } = server);
+        const reached = await reach(server, namespace, edge);
+        if ('reason' in reached) throw new Error(reached.message);
+        const { credentials } = reached;
+        await hear({
+          login: credentials.login,
+          placeOf: async (address) => {
+            const located = await edge.locate(new URL(address), namespace);
+            if (typeof located === 'string') throw new Error(located);
+            return placeOf(located, credentials.tls);
+          },
+          read: async (asked, last) => {
+            const place = budget(namespace);
+            return readServer(asked, last, namespace, { ...edge, fits: place.fits }, signal).finally(place.leave);
+          },
+          runJob,
+          said,
+          fits: unfinished.fits,
+          signal,
+        });
+        throw new Error('the server ended the connection');
+      } catch (error) {
+        if (signal.aborted) return;
+        if (clock.now() - since > BACKOFF.maxMs) failures = 0;
+        const fields = { namespace, server: address, message: reasonOf(error) };
+        if (failures === 0) log.warn(fields, 'messages are not heard: until they are, changes wait for refresh');
+      } finally {
+        unfinished.leave();
+      }
+      await new Promise<void>((resolve) => {
+        const go = () => {
+          cancel();
+          signal.removeEventListener('abort', go);
+          resolve();
+        };
+        const cancel = clock.after(backoffMs(failures + 1, BACKOFF), go);
+        signal.addEventListener('abort', go, { once: true });
+      });
+    }
+  }
+}
+
+/** So many characters are searched in one turn of the event loop. Each search counts for SEARCH_CHARACTERS more. */
+const MAX_SEARCHED = 8 << 20;
+const SEARCH_CHARACTERS = 64;
+
+/**
+ * Has the server of each hearer asked whose text is in a message, at most once in a turn of the event loop: one read of a socket may bring 3,000 messages.
+ * If there is too much to search, all servers are asked.
+ */
+export function createHearing(hearers: Listener['hearers'], lookNow: (key: string) => void): (message: string | null) => void {
+  /** The hearers whose servers were not asked in this turn. Null before the first message of a turn. */
+  let unasked: Listener['hearers'] | null = null;
+  let searched = 0;
+  return (message) => {
+    if (unasked === null) {
+      [unasked, searched] = [new Map(hearers), 0];
+      setImmediate(() => (unasked = null));
+    }
+    for (const [key, texts] of unasked) {
+      searched += texts.length * ((message?.length ?? 0) + SEARCH_CHARACTERS);
+      const isMeant = message === null || searched > MAX_SEARCHED || texts.some((text) => text === undefined || message.includes(text));
+      if (isMeant && unasked.delete(key)) lookNow(key);
+    }
+  };
+}
+
+type Wanted = { readonly kind: EventKind; readonly spec: object; readonly texts: readonly (string | undefined)[] };
+
+/** By what tells them apart: all but the texts. */
+function wantedBy({ metadata: { namespace }, spec: { refreshOn = [] } }: ExternalConfig): ReadonlyMap<string, Wanted> {
+  const wanted = new Map<string, Wanted>();
+  for (const entry of refreshOn) {
+    const events = eventsOf(entry);
+    if (events === null) continue;
+    const { contains, ...spec } = events.spec;
+    const id = JSON.stringify([namespace, Object.keys(entry), spec]);
+    wanted.set(id, { kind: events.kind, spec, texts: [...(wanted.get(id)?.texts ?? []), contains] });
+  }
+  return wanted;
+}
