@@ -7,13 +7,12 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, test } from 'node:test';
 import { API_VERSION } from '../crds/kind.ts';
-import { ReloadPolicySpec } from '../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../crds/reload-policy-status.ts';
+import { ReloadPolicySpec } from '../crds/reload-policy.ts';
 import { type Structural, structural } from '../crds/structural.ts';
 import type { Kube } from '../lib/kube/client.ts';
-import { commands } from './command-table.ts';
+import { commands, program } from './program.ts';
 import type { Outcome } from './terminal/outcome.ts';
-import { program } from './program.ts';
 import { aReload, CANDIDATE, counts, healthy, rolling, STABLE } from './testing/objects.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'every-policy-'));

@@ -25,7 +25,7 @@ if (tooOld !== null) {
 
 // Loaded only now: on an older Node what they import ends in a stack.
 try {
-  if (word === '__complete') process.stdout.write(await (await import('./completion/complete-here.ts')).completeHere(words));
+  if (word === '__complete') process.stdout.write(await (await import('./completion.ts')).completeHere(words));
   else await (await import('./program.ts')).program().parseAsync();
 } catch (error) {
   if (!(error instanceof CommanderError)) console.error(error instanceof Error ? error.message : error);

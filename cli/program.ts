@@ -1,8 +1,46 @@
 import { Command } from 'commander';
 import { createCluster } from './cluster/cluster.ts';
-import type { Surroundings } from './commands/command.ts';
-import { commands } from './command-table.ts';
+import type { Entry, Surroundings } from './commands/command.ts';
+import { doctor } from './commands/doctor.ts';
+import { freeze, unfreeze } from './commands/freeze.ts';
+import { diff, history } from './commands/history-diff.ts';
+import { get, list } from './commands/list-get.ts';
+import { inject, lint, migrate } from './commands/manifests.ts';
+import { leave, pin } from './commands/pin-leave.ts';
+import { plan } from './commands/plan.ts';
+import { abort, approve, pause, promote, resume } from './commands/steer.ts';
+import { retry, undo } from './commands/undo-retry.ts';
+import { uninstall } from './commands/uninstall.ts';
+import { wait } from './commands/wait.ts';
+import { dashboard } from './dashboard/dashboard-command.ts';
 import type { Outcome } from './terminal/outcome.ts';
+
+/** In the order of the help. */
+export const commands: readonly Entry[] = [
+  list,
+  get,
+  dashboard,
+  history,
+  diff,
+  plan,
+  wait,
+  approve,
+  pause,
+  resume,
+  promote,
+  abort,
+  retry,
+  undo,
+  freeze,
+  unfreeze,
+  doctor,
+  lint,
+  inject,
+  migrate,
+  pin,
+  leave,
+  uninstall,
+];
 
 export function program(surroundings: Surroundings = { open: createCluster, end }): Command {
   const whole = new Command('kubectl reload')

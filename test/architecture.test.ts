@@ -14,7 +14,7 @@ const LAYERS = [
   ...below('sidecar', 'log state files handles decide link runtime'),
   'sidecar',
   'external',
-  ...below('cli', 'terminal cluster manifests preview show watch actions migrate doctor commands dashboard'),
+  ...below('cli', 'terminal cluster manifests preview show actions migrate doctor commands dashboard'),
   'cli',
   'hack',
 ];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lint } from '../cli/manifests/lint.ts';
-import { unknownFields } from '../cli/manifests/unknown-fields.ts';
+import { unknownFields } from '../cli/manifests/policies.ts';
 import { parseAllDocuments } from 'yaml';
 import { ExternalConfig } from '../crds/external-config.ts';
 import { Reload } from '../crds/reload.ts';

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { progressOf } from './progress.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { aPolicy, counts, healthy } from '../testing/objects.ts';
+import { progressOf, versionsOf } from './progress.ts';
 
 const SEEN = new Map([['ConfigMap/web-config', '8']]);
 const condition = (type: 'Ready' | 'Reconciling' | 'Stalled', status: 'True' | 'False' = 'True') => ({
@@ -74,4 +77,15 @@ test('apps that were told and proved nothing are counted, unless a gate asks the
 test('a fleet that an undo holds back does not run what the sources say', () => {
   const status = { conditions: [condition('Ready')], reasons: [{ reason: 'HeldByUndo', revision: 'r2', text: 'undone by alice' }] };
   assert.equal(progressOf(at(status), SEEN).kind, 'failed');
+});
+
+const cluster: Cluster = {
+  namespace: 'shop',
+  kube: { get: async () => ({ metadata: { resourceVersion: '7' } }) } as unknown as Kube,
+};
+
+test('of a policy that names no sources, those are looked at that the operator has found: else an edit that nobody has seen yet would pass for done', async () => {
+  const observedSources = [{ kind: 'ConfigMap', name: 'web-config', resourceVersion: '6' }];
+  const policy = { spec: { sources: [] }, status: { observedSources } } as unknown as ReloadPolicy;
+  assert.deepEqual([...(await versionsOf(cluster, policy))], [['ConfigMap/web-config', '7']]);
 });

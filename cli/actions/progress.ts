@@ -1,4 +1,8 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourcesOf } from '../../crds/source.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { sayUnproved } from '../cluster/proof.ts';
 
 /** By `kind/name`: the resourceVersion of each source as it is now. One that may not be read is left out. */
@@ -37,4 +41,25 @@ export function progressOf(policy: ReloadPolicy, versions: Versions): Progress {
 /** By kind and resourceVersion, which no two objects of a kind share: names may be cut, to the same beginning even, and what is absent has no place. */
 function isOf(source: string, version: string) {
   return ({ kind, resourceVersion }: Observed) => source.startsWith(`${kind}/`) && resourceVersion === version;
+}
+
+/** Metadata alone. Who may not read a source, or finds none, leaves it to the operator to say. */
+export async function versionsOf({ kube, namespace }: Cluster, { spec, status }: ReloadPolicy): Promise<Versions> {
+  // Of a policy that names none, the operator has found them in its pods.
+  const sources = spec.sources.length > 0 ? sourcesOf(spec.sources) : (status?.observedSources ?? []);
+  const found = await Promise.all(
+    sources.map(async ({ kind, name }) => {
+      const plural = kind === 'Secret' ? 'secrets' : 'configmaps';
+      const object = await kube
+        .get<{ metadata: { resourceVersion: string } }>(pathOf({ apiVersion: 'v1', plural }, { namespace, name }), { metadataOnly: true })
+        .catch(nullWhereRefused);
+      return object === null ? [] : [[`${kind}/${name}`, object.metadata.resourceVersion] as const];
+    }),
+  );
+  return new Map(found.flat());
+}
+
+function nullWhereRefused(error: unknown): null {
+  if (error instanceof KubeError && error.kind === 'refusal') return null;
+  throw error;
 }

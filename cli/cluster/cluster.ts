@@ -1,3 +1,4 @@
+import { BY_MAX } from '../../crds/action.ts';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/credentials.ts';
 import { VERSION } from '../../lib/process/process.ts';
@@ -25,4 +26,16 @@ async function contextOf(kubeconfig: string | undefined, context: string) {
 function inASentence(error: Error): never {
   if (error.name !== 'YAMLException') throw error;
   throw new Error(`the kubeconfig is no YAML: ${error.message.split('\n')[0]}`, { cause: error });
+}
+
+const REVIEWS = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+
+/** Who we are to the API server, for the `by` beside a verb; nothing where it does not say: then the field manager of the write is recorded. */
+export async function byUser({ kube }: Cluster): Promise<{ readonly by?: string }> {
+  const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
+  const answer = await kube
+    .create<{ status?: { userInfo?: { username?: string } } }>(REVIEWS, review, { query: MANAGER })
+    .catch(() => null);
+  const by = answer?.status?.userInfo?.username ?? '';
+  return by === '' || by.length > BY_MAX ? {} : { by };
 }

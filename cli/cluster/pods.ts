@@ -1,14 +1,14 @@
 import { text } from 'node:stream/consumers';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
-import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
+import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
+import { sentenceOf } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
-import { sentenceOf } from '../terminal/sentence.ts';
 import { type Words, wordsIn } from './sidecar-log.ts';
 
 export type TargetPod = {

@@ -1,8 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { Cluster, Flags } from '../cluster/cluster.ts';
-import { Misuse, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type Screen, screenOf } from '../show/screen.ts';
-import { sentenceOf } from '../terminal/sentence.ts';
+import { Misuse, misused, type Outcome, refused, sentenceOf } from '../terminal/outcome.ts';
 
 export type Help = {
   /** `approve <name>` */

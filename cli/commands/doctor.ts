@@ -1,20 +1,19 @@
 import { Option } from 'commander';
-import { type Pod } from '../../lib/inject/inject.ts';
+import type { Pod } from '../../lib/inject/inject.ts';
 import { allContainers } from '../../lib/inject/pod-spec.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import { INJECT_LABEL, isSidecar } from '../../lib/kube/pod-marks.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
+import { INJECT_LABEL, isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { onCluster } from './command.ts';
+import { policiesIn } from '../cluster/objects.ts';
+import { wordsOf } from '../cluster/pods.ts';
 import { type Finding, told } from '../doctor/finding.ts';
 import { installation } from '../doctor/installation.ts';
-import { otherTools } from '../doctor/other-tools.ts';
 import { podFindings } from '../doctor/pod.ts';
-import { standings } from '../doctor/policy.ts';
+import { otherTools, standings } from '../doctor/policy.ts';
 import { rights } from '../doctor/rights.ts';
-import { wordsOf } from '../cluster/pods.ts';
-import { policiesIn } from '../cluster/objects.ts';
+import { onCluster } from './command.ts';
 
 export const doctor = onCluster<{ readonly system?: string }>(
   {

@@ -1,7 +1,7 @@
-import { onCluster } from './command.ts';
 import { annotateFreeze } from '../cluster/freeze.ts';
+import { reasonOption, type WithReason } from '../terminal/options.ts';
 import { done } from '../terminal/outcome.ts';
-import { reasonOption, type WithReason } from '../terminal/reason.ts';
+import { onCluster } from './command.ts';
 
 export const freeze = onCluster<WithReason>(
   {
@@ -13,5 +13,17 @@ export const freeze = onCluster<WithReason>(
   async ({ cluster, args: [namespace = ''], options: { reason = '' } }) => {
     const before = await annotateFreeze(cluster, namespace, reason);
     return done(`${namespace} is frozen${before === undefined ? '' : `; it was already: ${before || 'no reason given'}`}`);
+  },
+);
+
+export const unfreeze = onCluster(
+  {
+    usage: 'unfreeze <namespace>',
+    says: 'end a freeze: rollouts go on, if their windows are open',
+    example: 'kubectl reload unfreeze shop',
+  },
+  async ({ cluster, args: [namespace = ''] }) => {
+    const before = await annotateFreeze(cluster, namespace, null);
+    return done(before === undefined ? `${namespace} was not frozen` : `${namespace} is frozen no more`);
   },
 );

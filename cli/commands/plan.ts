@@ -1,24 +1,29 @@
 import { Option } from 'commander';
 import { stringify } from 'yaml';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isOlder, conflictWith } from '../../lib/inject/claim.ts';
+import { isKube } from '../../lib/kube/errors.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import { faultsBySchema, questionOf } from '../../lib/preflight/schema-faults.ts';
-import { checkHere } from '../preview/check.ts';
-import { onCluster } from './command.ts';
-import { olderOver } from '../preview/conflict.ts';
-import { revisionsOf } from '../cluster/contents.ts';
-import { appended, fileOption } from '../manifests/files.ts';
+import type { SourceContent } from '../../lib/sources/content.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { contentsOf, revisionsOf } from '../cluster/contents.ts';
 import { frozen } from '../cluster/freeze.ts';
-import { gatesNow } from '../preview/gates-now.ts';
-import { isReady, managedBy, podsOf } from '../cluster/pods.ts';
 import { policiesIn, reloadsIn } from '../cluster/objects.ts';
 import { systemOf } from '../cluster/operators.ts';
-import { done, Misuse } from '../terminal/outcome.ts';
-import { proposed } from '../preview/proposed.ts';
-import { isContentOf, quarantinedFor } from '../actions/quarantined.ts';
+import { isReady, managedBy, podsOf } from '../cluster/pods.ts';
+import { appended, fileOption } from '../manifests/files.ts';
+import { checkHere } from '../preview/check.ts';
+import { gatesNow } from '../preview/gates.ts';
+import { proposed } from '../preview/proposal.ts';
+import { compared } from '../preview/sources.ts';
 import { changes, type Comparable } from '../show/changes.ts';
 import { plan as shown } from '../show/plan.ts';
-import { compared } from '../preview/sources-now.ts';
+import { plain } from '../show/screen.ts';
+import { done, Misuse } from '../terminal/outcome.ts';
+import { onCluster } from './command.ts';
 
 type Options = {
   readonly filename?: readonly string[];
@@ -89,4 +94,39 @@ export const plan = onCluster<Options>(
 /** As text, to be compared. */
 function specIn({ kind, metadata: { name }, spec }: ReloadPolicy): Comparable {
   return { kind, name, files: [{ key: 'spec', bytes: Buffer.from(stringify(spec, { sortMapEntries: true })) }] };
+}
+
+type Kept = ReadonlyMap<string, readonly SourceRef[]>;
+
+/** Why that content failed before, where it did and is kept. By its bytes: the key that names a revision is the operator's. */
+export async function quarantinedFor(
+  cluster: Cluster,
+  { status }: ReloadPolicy,
+  kept: Kept,
+  contents: readonly SourceContent[],
+): Promise<string | null> {
+  for (const { revision, message } of status?.quarantined ?? [])
+    if (await isContentOf(cluster, kept.get(revision), contents)) return message;
+  return null;
+}
+
+/** Not where it may not be read. */
+export async function isContentOf(
+  cluster: Cluster,
+  revision: readonly SourceRef[] | undefined,
+  contents: readonly SourceContent[],
+): Promise<boolean> {
+  const itself = await contentsOf(cluster, revision ?? []).catch(nullWhereForbidden);
+  return itself !== null && itself.length > 0 && changes(itself, contents, plain) === '';
+}
+
+function nullWhereForbidden(error: unknown): null {
+  if (isKube(error, 'Forbidden')) return null;
+  throw error;
+}
+
+/** Which policy has a pod of these already: the older one has it, and this one would send nothing. Null where none has. */
+export function olderOver(policy: ReloadPolicy, pods: readonly Pod[], policies: readonly ReloadPolicy[]): string | null {
+  const older = policies.filter((it) => it.metadata.name !== policy.metadata.name && isOlder(it, policy));
+  return older.find((it) => conflictWith(it, policy, pods) !== null)?.metadata.name ?? null;
 }

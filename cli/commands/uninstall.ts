@@ -1,7 +1,7 @@
 import { Option } from 'commander';
-import { onCluster } from './command.ts';
 import { phases, type Step } from '../actions/removal.ts';
-import { sentenceOf } from '../terminal/sentence.ts';
+import { sentenceOf } from '../terminal/outcome.ts';
+import { onCluster } from './command.ts';
 
 export const uninstall = onCluster<{ readonly yes?: boolean }>(
   {

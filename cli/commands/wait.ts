@@ -1,12 +1,11 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
-import { onCluster } from './command.ts';
-import { durationIn } from '../terminal/duration-in.ts';
+import { type Progress, progressOf, versionsOf } from '../actions/progress.ts';
 import { policyOf } from '../cluster/objects.ts';
+import { durationIn } from '../terminal/options.ts';
 import { done, refused } from '../terminal/outcome.ts';
 import { poll } from '../terminal/poll.ts';
-import { type Progress, progressOf } from '../actions/progress.ts';
-import { versionsOf } from '../actions/versions.ts';
+import { onCluster } from './command.ts';
 
 type Options = { readonly for: 'succeeded'; readonly timeout: string };
 

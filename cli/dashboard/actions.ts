@@ -1,22 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Command } from 'commander';
 import { z } from 'zod';
-import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Reload } from '../../crds/reload.ts';
 import type { CallOptions, Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { freezeIn } from '../../lib/policy/windows.ts';
 import { MANAGER } from '../cluster/cluster.ts';
-import { abort } from '../commands/abort.ts';
-import { approve } from '../commands/approve.ts';
-import { freeze } from '../commands/freeze.ts';
-import { pause } from '../commands/pause.ts';
-import { promote } from '../commands/promote.ts';
-import { resume } from '../commands/resume.ts';
-import { retry } from '../commands/retry.ts';
-import { undo } from '../commands/undo.ts';
-import { unfreeze } from '../commands/unfreeze.ts';
 import { policyOf, policyPath } from '../cluster/objects.ts';
+import { freeze, unfreeze } from '../commands/freeze.ts';
+import { abort, approve, pause, promote, resume } from '../commands/steer.ts';
+import { retry, undo } from '../commands/undo-retry.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
 

@@ -1,12 +1,11 @@
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
-import { onCluster } from '../commands/command.ts';
-import { createDashboard } from '../dashboard/dashboard.ts';
-import { policyView } from '../dashboard/view.ts';
-import { targetPodsOf } from '../cluster/pods.ts';
 import { policiesIn, reloadsIn } from '../cluster/objects.ts';
-import { done } from '../terminal/outcome.ts';
-import { sentenceOf } from '../terminal/sentence.ts';
+import { targetPodsOf } from '../cluster/pods.ts';
+import { onCluster } from '../commands/command.ts';
+import { done, sentenceOf } from '../terminal/outcome.ts';
+import { createDashboard } from './dashboard.ts';
+import { policyView } from './view.ts';
 
 type Options = { readonly allNamespaces?: true; readonly port: number; readonly actions?: true; readonly output?: 'json' };
 

@@ -4,11 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../cluster/cluster.ts';
 import { contentsOf, revisionsOf } from '../cluster/contents.ts';
 import { changes } from '../show/changes.ts';
-import type { Colour } from '../show/paint.ts';
+import type { Colour } from '../show/screen.ts';
 import { createActions } from './actions.ts';
-import { pageFiles } from './files.ts';
 import { follow, type Live, type Seen } from './live.ts';
-import { serve, type Server, type Write } from './server.ts';
+import { pageFiles, serve, type Server, type Write } from './server.ts';
 
 /** What the page gets as one line, again with each change. `now` is this machine's clock: that of the browser may be another one. */
 export type Line = Seen & { readonly now: number; readonly server: string; readonly namespace: string | null; readonly canAct: boolean };

@@ -3,7 +3,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { filledIn } from '../../lib/gates/metrics/metrics.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { TargetPod } from '../cluster/pods.ts';
-import { serviceIn, throughServices } from '../cluster/through.ts';
+import { serviceIn, throughServices } from '../cluster/proxy.ts';
 
 /** What the query of a metrics gate answered since shortly before the rollout: of several values the one that is nearest to a bound, or beyond it. */
 export type GateLine = {

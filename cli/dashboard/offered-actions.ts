@@ -1,10 +1,9 @@
 /** What a person can do from the page. Each action is a command of the terminal: the page shows it, and the server runs it. Pure. */
 
-import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { before } from '../actions/before.ts';
-import { retryable } from '../actions/retryable.ts';
-import { nothingUnderWay, underWay } from '../actions/say.ts';
+import type { Reload } from '../../crds/reload.ts';
+import { before, retryable } from '../actions/past-revisions.ts';
+import { nothingUnderWay, underWay } from '../actions/request.ts';
 
 /** `lacks`: why it cannot be done now; null where it can. `does`: what comes of it, as the person agrees to it. */
 export type OfferedAction = {

@@ -1,16 +1,16 @@
 /** What the dashboard shows, as plain data without a page: also for other programs, by `dashboard -o json`. Pure. */
 
-import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Reload } from '../../crds/reload.ts';
+import { mapGates } from '../../lib/gates/table.ts';
 import { planned } from '../../lib/policy/planned-policy.ts';
 import { startOf } from '../../lib/policy/stored-progress.ts';
-import { sayStart } from '../../operator/plan/words.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import { sayStart } from '../../operator/plan/words.ts';
 import type { TargetPod } from '../cluster/pods.ts';
 import { sayUnproved } from '../cluster/proof.ts';
-import { standingOf } from '../show/pod-branches.ts';
-import { why } from '../show/why.ts';
-import { mapGates } from '../../lib/gates/table.ts';
+import { why } from '../show/history.ts';
+import { standingOf } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;

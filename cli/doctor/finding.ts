@@ -1,5 +1,5 @@
 import { KubeError } from '../../lib/kube/errors.ts';
-import { sentenceOf } from '../terminal/sentence.ts';
+import { sentenceOf } from '../terminal/outcome.ts';
 
 /** `wrong`: what is, and what to change; null where all is well. `unknown`: we may not look, or cannot tell, which is no fault. */
 export type Finding = { readonly what: string; readonly wrong: string | null; readonly unknown?: true };

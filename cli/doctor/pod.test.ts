@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../lib/inject/inject.ts';
-import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import type { Words } from '../cluster/sidecar-log.ts';
+import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import { podFindings } from './pod.ts';
 
 const POLICY = aPolicy(healthy);

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { Seen } from '../migrate/objects.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
-import { policyFinding } from './policy.ts';
+import { policyFinding, restartedToo } from './policy.ts';
 
 const all = { ...counts, total: 4 };
 const conditions = (message: string) => [
@@ -57,3 +58,20 @@ for (const [status, says, unknown, title] of [
     else assert.match(wrong ?? '', says);
     assert.equal(isUnknown, unknown);
   });
+
+const workload = (labels: Readonly<Record<string, string>>, annotations: Readonly<Record<string, string>>): Seen => ({
+  kind: 'Deployment',
+  metadata: { name: 'web', annotations },
+  spec: { template: { metadata: { labels } } },
+});
+const WAVE = { 'wave.pusher.com/update-on-config-change': 'true' };
+
+test('a workload that another tool restarts, too, is named with what to do', () => {
+  const { matchLabels = {} } = aPolicy({}).spec.targets.selector;
+  assert.match(
+    restartedToo([aPolicy({})], [workload(matchLabels, WAVE)]) ?? '',
+    /^wave restarts those of Deployment web: remove its annotations/,
+  );
+  assert.equal(restartedToo([aPolicy({})], [workload(matchLabels, {})]), null);
+  assert.equal(restartedToo([aPolicy({})], [workload({ app: 'other' }, WAVE)]), null);
+});

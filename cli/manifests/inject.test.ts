@@ -3,7 +3,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
 import { OPTIONS, shapes } from '../../lib/inject/testing/shapes.ts';
-import { type File, injectInto } from './inject.ts';
+import type { File } from './files.ts';
+import { injectInto } from './inject.ts';
 
 const GOLDEN = new URL('golden/', import.meta.url);
 

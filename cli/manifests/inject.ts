@@ -1,12 +1,10 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { injectEach, type InjectOptions } from '../../lib/inject/inject.ts';
-import { editDocument, type Manifest, read } from './manifests.ts';
-import type { Outcome } from '../terminal/outcome.ts';
+import { type Outcome, sentenceOf } from '../terminal/outcome.ts';
+import type { File } from './files.ts';
 import { policyIn } from './policies.ts';
-import { sentenceOf } from '../terminal/sentence.ts';
 import { templateOf } from './templates.ts';
-
-export type File = { readonly name: string; readonly text: string };
+import { editDocument, type Manifest, read } from './yaml-documents.ts';
 
 type Opened = File & { readonly manifests: readonly Manifest[] };
 

@@ -2,7 +2,6 @@ import type { z } from 'zod';
 import { checkExpressions } from '../../crds/re2.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { tooLarge } from '../../lib/policy/read-policy.ts';
-import { unknownFields } from './unknown-fields.ts';
 
 /** `policy`: null where it is none for the API server. `wrong`: what that or the operator would refuse, a sentence each. */
 type Written = { readonly policy: ReloadPolicy | null; readonly wrong: readonly string[] };
@@ -38,4 +37,15 @@ function valueAt(object: unknown, path: readonly PropertyKey[]): unknown {
 /** `spec.waves[0].upTo` */
 function pathOf(path: readonly PropertyKey[]): string {
   return path.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i === 0 ? '' : '.'}${String(key)}`)).join('');
+}
+
+/** Paths of fields that the type does not have, such as `spec.wavs`: parsing left them out. The API server would do the same, without a word. */
+export function unknownFields(written: unknown, parsed: unknown, path = ''): readonly string[] {
+  if (Array.isArray(written)) return written.flatMap((it, i) => unknownFields(it, (parsed as readonly unknown[])[i], `${path}[${i}]`));
+  if (typeof written !== 'object' || written === null) return [];
+  return Object.entries(written).flatMap(([key, value]) => {
+    const at = path === '' ? key : `${path}.${key}`;
+    const known = (parsed ?? {}) as Readonly<Record<string, unknown>>;
+    return key in known ? unknownFields(value, known[key], at) : [at];
+  });
 }

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { objectsIn } from '../manifests/documents.ts';
+import { objectsIn } from '../manifests/files.ts';
 import { lint } from '../manifests/lint.ts';
 import { migrate } from './migrate.ts';
-import type { Seen } from './object.ts';
+import type { Seen } from './objects.ts';
 
 const migrated = (text: string) => migrate(objectsIn([{ name: 'all.yaml', text }]).map(({ value }) => value as Seen));
 

@@ -3,7 +3,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
 import { referencesIn } from '../../lib/kube/references.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import { type Duty, nameOf, type Seen } from './object.ts';
+import { type Duty, nameOf, type Seen } from './objects.ts';
 import { readReloader } from './reloader.ts';
 import { readSpring } from './spring.ts';
 import { readWave } from './wave.ts';

@@ -1,6 +1,6 @@
 import { DURATION } from '../../crds/duration.ts';
 import { referencesIn } from '../../lib/kube/references.ts';
-import { type Duty, isTrue, listIn, type Seen } from './object.ts';
+import { type Duty, isTrue, listIn, type Seen } from './objects.ts';
 
 const DOMAIN = 'reloader.stakater.com';
 

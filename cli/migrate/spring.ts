@@ -1,5 +1,5 @@
 import { referencesIn } from '../../lib/kube/references.ts';
-import { type Duty, isTrue, listIn, type Seen, type Template } from './object.ts';
+import { type Duty, isTrue, listIn, type Seen, type Template } from './objects.ts';
 
 /** Its word for each kind of source in annotations, and the label that marks one whose name is the app's. */
 const KINDS = [

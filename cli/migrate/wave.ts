@@ -1,5 +1,5 @@
 import { referencesIn } from '../../lib/kube/references.ts';
-import { type Duty, isTrue, listIn, type Seen } from './object.ts';
+import { type Duty, isTrue, listIn, type Seen } from './objects.ts';
 
 const DOMAIN = 'wave.pusher.com';
 

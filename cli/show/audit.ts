@@ -1,6 +1,6 @@
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
-import { table } from './table.ts';
+import { table } from './format.ts';
 
 /** What the digest of a record proves. Sealed: it is as the operator wrote it. Changed: it is not, or its digest was removed. Open: the rollout has not ended. */
 type Seal = 'Sealed' | 'Changed' | 'Open';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { changes } from './changes.ts';
-import { plain } from './paint.ts';
+import { plain } from './screen.ts';
 
 function source(kind: SourceContent['kind'], files: Readonly<Record<string, string | Buffer>>): SourceContent {
   return { kind, name: 'web', digest: '0', files: Object.entries(files).map(([key, text]) => ({ key, bytes: Buffer.from(text) })) };

@@ -2,7 +2,7 @@
 import * as util from 'node:util';
 import type { SourceFile } from '../../lib/sources/content.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { Paint } from './paint.ts';
+import type { Paint } from './screen.ts';
 
 /** So many lines around what changed. */
 const AROUND = 3;

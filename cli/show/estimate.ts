@@ -1,7 +1,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import { reach } from '../../operator/plan/pods/limits.ts';
-import type { Wave } from '../../operator/plan/situation.ts';
-import { span } from './age.ts';
+import type { Wave } from '../../operator/plan/policy.ts';
+import { span } from './format.ts';
 
 /** So many of the last rollouts tell how long pods take. */
 const ROLLOUTS = 5;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
-import { type Planned, plan } from './plan.ts';
+import { plan, type Planned } from './plan.ts';
 
 const ASKED: Planned = {
   policy: aPolicy(healthy),

@@ -1,15 +1,17 @@
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { allowedUnavailable, reach } from '../../operator/plan/pods/limits.ts';
+import { timeOf } from '../../crds/time.ts';
 import { planned } from '../../lib/policy/planned-policy.ts';
-import type { GateNow } from '../preview/gates-now.ts';
-import { span } from './age.ts';
-import { estimate } from './estimate.ts';
-import { holds, type Standing } from './holds.ts';
+import { windowOf } from '../../lib/policy/windows.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { table } from './table.ts';
+import { allowedUnavailable, reach } from '../../operator/plan/pods/limits.ts';
+import type { Millis } from '../../operator/plan/situation.ts';
+import type { GateNow } from '../preview/gates.ts';
+import { estimate } from './estimate.ts';
+import { span, table } from './format.ts';
 
-export type Planned = Standing & {
+export type Planned = HoldFacts & {
   /** What a file changes of the policy, as text; null where the cluster has none of that name. */
   readonly edited: string | null;
   /** Pods: all, those with our sidecar, and of them those that are not Ready. */
@@ -78,4 +80,57 @@ function readiness({ policy, pods: { managed, unready } }: Planned): string {
 
 function lines(all: readonly string[]): string {
   return all.map((it) => `${it}\n`).join('');
+}
+
+export type HoldFacts = {
+  readonly policy: ReloadPolicy;
+  /** Why nothing goes forward in the namespace; null where it is not frozen. */
+  readonly freeze: string | null;
+  /** Why the operator would pass this content over; null where it would not. */
+  readonly quarantined: string | null;
+  /** It is what rolls out now. */
+  readonly isCandidate: boolean;
+  /** The policy that has some of the pods already; null where none has. */
+  readonly older: string | null;
+  readonly now: Millis;
+};
+
+/** What a rollout would wait for, a sentence each. `takesMs`: how long it goes on. */
+export function holds({ policy, freeze, quarantined, isCandidate, older, now }: HoldFacts, takesMs: Millis): readonly string[] {
+  const { metadata, spec, status } = policy;
+  return [
+    ...(older === null
+      ? []
+      : [`It would send nothing: ${older} is older and has some of these pods. Make their selectors exclude each other.`]),
+    ...(quarantined === null ? [] : [`It would be passed over: it is in quarantine, ${quarantined}.`]),
+    ...(spec.paused ? ['It would wait: the policy is paused.'] : []),
+    ...(freeze === null ? [] : [`It would wait: ${freeze}.`]),
+    ...(status?.candidateRevision ? [underWay(`${metadata.name}-${status.rollout}`, isCandidate, spec.onNewRevision)] : []),
+    ...windowsNow(spec.windows, now, takesMs),
+  ];
+}
+
+function underWay(rollout: string, isCandidate: boolean, onNewRevision: ReloadPolicy['spec']['onNewRevision']): string {
+  if (isCandidate) return `${rollout} rolls it out already.`;
+  return `${rollout} is under way: ${onNewRevision === 'Finish' ? 'it would end first' : 'it would be superseded'}.`;
+}
+
+function windowsNow(specs: ReloadPolicy['spec']['windows'], now: Millis, takesMs: Millis): readonly string[] {
+  if (!specs) return [];
+  const windows = windowOf(specs, now);
+  if (windows.kind === 'mistake') return [`It would wait: ${windows.message}.`];
+  const { open, changesAt } = windows.window;
+  if (changesAt === null) return [];
+  if (!open) return [`It would wait for the next window at ${toTheSecond(changesAt)}.`];
+  const after = windowOf(specs, changesAt);
+  const next =
+    after.kind === 'window' && !after.window.open && after.window.changesAt !== null
+      ? `; the next one opens at ${toTheSecond(after.window.changesAt)}`
+      : '';
+  const late = now + takesMs > changesAt ? ' It would not end by then, and go on in the next one.' : '';
+  return [`Its window is open until ${toTheSecond(changesAt)}${next}.${late}`];
+}
+
+function toTheSecond(at: Millis): string {
+  return timeOf(at).replace('.000Z', 'Z');
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
-import { policies } from './policies.ts';
+import { policies, summary } from './policies.ts';
 
 const baking = { type: 'Ready', status: 'False', reason: 'Baking', message: '', lastTransitionTime: '2026-11-02T10:43:00Z' } as const;
 const found = [aPolicy(healthy, 'checkout'), aPolicy({ ...rolling, conditions: [baking] }), { ...aPolicy({}, 'new'), status: undefined }];
@@ -32,3 +32,10 @@ test('what somebody wrote into a reason stays in its line, and steers no termina
   const mean = aPolicy({ ...healthy, message: 'all\n\u001b[2Jgone\u202e' });
   assert.match(policies([mean], { everywhere: false, wide: true, now: NOW }), /all \[2Jgone\n$/);
 });
+
+for (const [status, says, message] of [
+  [healthy, 'web Healthy, 4 of 4 applied: every pod is on stable\n', 'between rollouts there is no wave'],
+  [rolling, 'web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes\n', 'a rollout is somewhere'],
+  [{}, 'web was looked at by no operator yet\n', 'a new policy knows nothing'],
+] as const)
+  test(`a policy in a line: ${message}`, () => assert.equal(summary(aPolicy(status)), says));

@@ -1,6 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { span } from './age.ts';
-import { table } from './table.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import { span, table } from './format.ts';
 
 type Shown = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 
@@ -23,4 +23,13 @@ export function policies(found: readonly ReloadPolicy[], { everywhere, wide, now
     ];
   });
   return table(wide ? [...heads, 'MESSAGE'] : heads, rows);
+}
+
+/** How a policy stands, in a line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */
+export function summary({ metadata, spec, status = {} }: ReloadPolicy): string {
+  const { phase, message, wave, candidateRevision, pods } = status;
+  if (!phase) return `${metadata.name} was looked at by no operator yet\n`;
+  const at = candidateRevision && wave ? `, wave ${wave} of ${spec.waves.length}` : '';
+  const applied = pods ? `, ${pods.applied} of ${pods.managed} applied` : '';
+  return `${metadata.name} ${phase}${at}${applied}${message ? `: ${oneLine(message)}` : ''}\n`;
 }

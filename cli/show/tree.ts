@@ -1,5 +1,5 @@
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { Colour, Paint } from './paint.ts';
+import type { Colour, Paint } from './screen.ts';
 
 export type Piece = string | readonly [Colour, string];
 
@@ -53,4 +53,13 @@ function broken(text: string, room: number | null): readonly string[] {
   const space = text.lastIndexOf(' ', room);
   const end = space > 0 ? space : room;
   return [text.slice(0, end), ...broken(text.slice(end).trimStart(), room)];
+}
+
+const CELLS = 20;
+
+/** `[██████████░░░░░░░░░░] 2 of 4`. Full only when all are there, and empty only when nobody is. */
+export function bar(count: number, of: number): readonly Piece[] {
+  const share = of === 0 ? 0 : count / of;
+  const full = count >= of ? CELLS : Math.min(CELLS - 1, Math.max(count > 0 ? 1 : 0, Math.round(share * CELLS)));
+  return ['[', ['green', '█'.repeat(of === 0 ? 0 : full)], ['dim', '░'.repeat(of === 0 ? CELLS : CELLS - full)], `] ${count} of ${of}`];
 }

@@ -1,3 +1,5 @@
+import { KubeError } from '../../lib/kube/errors.ts';
+
 /** How a command ends: 0 done, 1 failed or refused, 2 the files or the command line are wrong, 3 done, and nothing proves that apps took it. `said` is for people, on stderr. */
 export type Outcome = { readonly exitCode: 0 | 1 | 2 | 3; readonly stdout: string; readonly said: readonly string[] };
 
@@ -18,4 +20,19 @@ export class Misuse extends Error {}
 
 function ended(text: string): string {
   return text === '' || text.endsWith('\n') ? text : `${text}\n`;
+}
+
+/** What went wrong, in one sentence: the API server's own words without the request that they answer. */
+export function sentenceOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  if (!(error instanceof KubeError)) return error.message;
+  if (error.reason === 'UnknownKind')
+    return 'the API server does not know the kinds of Fleet Reload: install its CRDs, or choose another --context';
+  if (error.status === null) return `the API server does not answer: ${error.message.replace(/^.*?: (no answer: )?/, '')}`;
+  return withoutRequest(error.message);
+}
+
+/** `GET /api/v1/pods: 403 Forbidden: pods is forbidden` without the request that it answers. */
+export function withoutRequest(message: string): string {
+  return message.replace(/^[A-Z]+ \S+: (\d+ \w+: )?/, '');
 }

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { commands } from '../../cli/command-table.ts';
-import { program } from '../../cli/program.ts';
+import { commands, program } from '../../cli/program.ts';
 import { reference } from './cli-reference.ts';
 
 const FILE = 'docs/kubectl-reload.md';

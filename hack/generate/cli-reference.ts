@@ -1,5 +1,5 @@
-import { commands } from '../../cli/command-table.ts';
 import type { Help } from '../../cli/commands/command.ts';
+import { commands } from '../../cli/program.ts';
 
 /** What docs/kubectl-reload.md says of each command, made of its help. */
 export function reference(): string {

@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Bundle, bundled } from '../images/bundle.ts';
-import { readPage } from '../../cli/dashboard/files.ts';
+import { readPage } from '../../cli/dashboard/server.ts';
 
 const DIST = join(import.meta.dirname, '../../dist');
 

@@ -1,0 +1,62 @@
+import type { Command, Option } from 'commander';
+import { createCluster, type Flags } from './cluster/cluster.ts';
+import { revisionsIn } from './cluster/contents.ts';
+import { policiesIn } from './cluster/objects.ts';
+import { program } from './program.ts';
+
+/** kubectl's own: do not offer files where there is nothing to offer. */
+const NO_FILES = ':4\n';
+
+/** As kubectl asks `kubectl_complete-reload`: a candidate a line, then what the shell is to do with them. Whoever types is not told of errors. */
+export async function completeHere(words: readonly string[]): Promise<string> {
+  const found = await completions(program(), { words, names: (argument) => namesOf(argument, flagsIn(words)).catch(() => null) });
+  return found.map((it) => `${it}\n`).join('') + NO_FILES;
+}
+
+async function namesOf(argument: string, flags: Flags): Promise<readonly string[] | null> {
+  if (!['name', 'revision', 'from', 'to'].includes(argument)) return null;
+  const cluster = await createCluster(flags);
+  try {
+    if (argument === 'name') return (await policiesIn(cluster)).map(({ metadata }) => metadata.name);
+    return [...(await revisionsIn(cluster)).keys()];
+  } finally {
+    await cluster.kube.close();
+  }
+}
+
+function flagsIn(words: readonly string[]): Flags {
+  const after = (...flags: readonly string[]) => words[words.findIndex((word) => flags.includes(word)) + 1 || words.length];
+  const [namespace, context, kubeconfig] = [after('-n', '--namespace'), after('--context'), after('--kubeconfig')];
+  return { ...(namespace && { namespace }), ...(context && { context }), ...(kubeconfig && { kubeconfig }) };
+}
+
+/** `names` are those of the objects that a command's first argument names; null where it names none. */
+export type Completing = { readonly words: readonly string[]; readonly names: (argument: string) => Promise<readonly string[] | null> };
+
+/** What may stand in place of the last word, which is begun or empty. */
+export async function completions(program: Command, { words, names }: Completing): Promise<readonly string[]> {
+  const begun = words.at(-1) ?? '';
+  const before = words.slice(0, -1);
+  const all = await candidates(program, before, begun, names);
+  return all.filter((candidate) => candidate.startsWith(begun));
+}
+
+async function candidates(
+  program: Command,
+  before: readonly string[],
+  begun: string,
+  names: Completing['names'],
+): Promise<readonly string[]> {
+  const command = program.commands.find((it) => it.name() === before[0]);
+  if (!command) return before.length === 0 ? program.commands.map((it) => it.name()) : [];
+  const option = optionWithValue(command, before.at(-1));
+  if (option) return option.argChoices ?? [];
+  if (begun.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
+  const [argument] = command.registeredArguments;
+  const isFirst = before.slice(1).every((word, i) => word.startsWith('-') || optionWithValue(command, before[i]));
+  return argument && isFirst ? ((await names(argument.name())) ?? []) : [];
+}
+
+function optionWithValue({ options }: Command, word: string | undefined): Option | undefined {
+  return options.find((option) => [option.short, option.long].includes(word) && !option.isBoolean());
+}

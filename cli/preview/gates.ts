@@ -1,0 +1,103 @@
+import type { GateName, GatesSpec } from '../../crds/gates/gates.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Gate as Measurable } from '../../lib/gates/gate.ts';
+import { httpGate } from '../../lib/gates/http/http.ts';
+import { metricsGate } from '../../lib/gates/metrics/metrics.ts';
+import { mapGates } from '../../lib/gates/table.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { slots } from '../../lib/limits/limiters.ts';
+import { planned } from '../../lib/policy/planned-policy.ts';
+import type { Measurement } from '../../operator/plan/situation.ts';
+import { faultIn } from '../../operator/plan/steps/measured-gates.ts';
+import { serviceIn, throughPods, throughServices } from '../cluster/proxy.ts';
+import { sentenceOf } from '../terminal/outcome.ts';
+
+/** A gate that is measured in bakes: what holds of it now, as far as it can be measured from here. */
+export type GateNow = { readonly name: string; readonly now: string };
+
+type HttpSpec = NonNullable<GatesSpec['http']>[number];
+type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
+
+/** So many pods are asked: enough to see what they answer. */
+const PODS = 10;
+const WITHIN_MS = 10_000;
+
+/** Measured and judged by the operator's own code; pods that run stable stand for the canary and for whom it is compared with. */
+export async function gatesNow(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GateNow[]> {
+  const asked = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, PODS);
+  return await Promise.all(
+    mapGates(policy.spec.gates, async (gate, entry, kind) => {
+      const { name } = gate.plan(entry);
+      const look = FROM_HERE[kind];
+      const now =
+        look === undefined ? `it is measured in each bake and no sooner${lastSaid(policy, name)}` : look(kube, policy, entry, asked);
+      return { name, now: await now };
+    }),
+  );
+}
+
+type Look = (kube: Kube, policy: ReloadPolicy, entry: unknown, pods: readonly Pod[]) => Promise<string>;
+
+/** Kinds that can be measured from here: through the API server, without the operator's place in the cluster. */
+const FROM_HERE: Readonly<Partial<Record<GateName, Look>>> = {
+  http: (kube, policy, entry, pods) => httpNow(kube, policy, entry as HttpSpec, pods),
+  metrics: (kube, policy, entry, pods) => metricsNow(kube, policy, entry as MetricsSpec, pods),
+};
+
+async function httpNow(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pods: readonly Pod[]): Promise<string> {
+  if (pods.length === 0) return 'there is no pod to ask now';
+  if (spec.auth !== undefined || spec.ca !== undefined) return byOperator(policy, spec.name, 'the pods have its login or its CA');
+  const ask = throughPods(kube, policy.metadata.namespace);
+  const gate = httpGate(spec, { kube, ask, podOf: podOf(pods), inTurn: slots(1), askPod: () => Promise.resolve(null) });
+  return await measured(gate, policy, pods, `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
+}
+
+async function metricsNow(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, pods: readonly Pod[]): Promise<string> {
+  const { address, query, token } = spec.prometheus;
+  if (token !== undefined) return byOperator(policy, spec.name, `it has the token in Secret ${token.secret.name}`);
+  if (serviceIn(new URL(address).hostname) === null)
+    return byOperator(policy, spec.name, `${new URL(address).host} is outside of the cluster`);
+  // The API server, which asks it for us, trusts whatever certificate a Service has.
+  const gate = metricsGate(
+    { ...spec, prometheus: { address, query } },
+    { kube, ask: throughServices(kube), inTurn: (work) => work(), fewAtOnce: (work) => work(), podOf: podOf(pods) },
+  );
+  const bounds = [spec.min === undefined ? [] : `at least ${spec.min}`, spec.max === undefined ? [] : `at most ${spec.max}`].flat();
+  return await measured(gate, policy, pods, (values) => `${values} now, where ${bounds.join(' and ')} is asked`);
+}
+
+function byOperator(policy: ReloadPolicy, name: string, message: string): string {
+  return `the operator alone measures it: ${message}${lastSaid(policy, name)}`;
+}
+
+type Words = string | ((values: string) => string);
+
+async function measured(gate: Measurable, policy: ReloadPolicy, pods: readonly Pod[], holds: Words): Promise<string> {
+  const uids = pods.map(({ uid }) => uid);
+  const measure = { rollout: 0, wave: 0, since: 0, candidate: '', canary: uids, control: uids };
+  try {
+    const outcome = await gate.measure({ policy, measure }, AbortSignal.timeout(WITHIN_MS));
+    const measurement = { ...outcome, at: 0 } as Measurement;
+    if (measurement.kind === 'unknown') return `not known now: ${measurement.message}${lastSaid(policy, gate.name)}`;
+    const plan = planned(policy.spec);
+    const judged = plan.gates.find(({ name }) => name === gate.name);
+    const wrong = judged ? faultIn(judged, measurement, { policy: plan }) : null;
+    if (wrong !== null) return `does not hold now: ${wrong}`;
+    return typeof holds === 'string' ? holds : holds(measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '');
+  } catch (error) {
+    return `cannot be measured from here: ${sentenceOf(error)}${lastSaid(policy, gate.name)}`;
+  }
+}
+
+/** By the last bake in which it was measured. */
+function lastSaid({ status }: ReloadPolicy, name: string): string {
+  const last = status?.gates?.find((it) => it.name === name);
+  return last ? `; in its last bake: ${last.verdict}, ${last.message}` : '';
+}
+
+/** Through the API server a pod is found by its name, and not by its address. */
+function podOf(pods: readonly Pod[]) {
+  const byUid = new Map(pods.map(({ uid, name }) => [uid, { name, ip: name }]));
+  return (uid: string) => byUid.get(uid);
+}

@@ -1,0 +1,55 @@
+import { Option } from 'commander';
+import { stringify } from 'yaml';
+import { oneLine } from '../../lib/text/one-line.ts';
+
+export type Format = 'json' | 'yaml' | 'wide';
+
+export function outputOption(): Option {
+  return new Option('-o, --output <format>', 'another format').choices(['json', 'yaml', 'wide']);
+}
+
+/** The object for programs; null where a person reads. */
+export function structured(object: unknown, format: Format | undefined): string | null {
+  switch (format) {
+    case 'json':
+      return `${JSON.stringify(object, null, 4)}\n`;
+    case 'yaml':
+      return stringify(object);
+    case 'wide':
+    case undefined:
+      return null;
+  }
+}
+
+/** Several, as kubectl writes them. */
+export function listed(items: readonly object[]): object {
+  return { apiVersion: 'v1', kind: 'List', items };
+}
+
+/** Columns as kubectl has them: three spaces between, none at the end. A cell that is empty is a -. */
+export function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
+  const cells = [heads, ...rows.map((row) => row.map((cell) => oneLine(cell) || '-'))];
+  const widths = heads.map((_, i) => Math.max(...cells.map((row) => row[i]?.length ?? 0)));
+  return cells
+    .map(
+      (row) =>
+        `${row
+          .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+          .join('   ')
+          .trimEnd()}\n`,
+    )
+    .join('');
+}
+
+const UNITS = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['m', 60_000],
+  ['s', 1000],
+] as const;
+
+/** How long, as kubectl says it: `42s`, `10m`, `3h`, `12d`. Clocks that do not agree make it no shorter than 0s. */
+export function span(ms: number): string {
+  const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? ['s', 1000];
+  return `${Math.max(0, Math.floor(ms / length))}${unit}`;
+}

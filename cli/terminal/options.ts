@@ -1,0 +1,30 @@
+import { InvalidArgumentError, Option } from 'commander';
+import { WAVES_MAX } from '../../crds/action.ts';
+import { DURATION } from '../../crds/duration.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+
+/** The reason is shown beside the verb in the record, in Events and in the policy's status. */
+export function reasonOption(): Option {
+  return new Option('--reason <text>', 'your reason, as free text; it is saved for other users to read');
+}
+
+export type WithReason = { readonly reason?: string };
+
+/** As it is heard, in one line; nothing where none was given. */
+export function reasonIn({ reason }: WithReason): { readonly reason?: string } {
+  return reason ? { reason: oneLine(reason) } : {};
+}
+
+export function waveOption(says: string): Option {
+  return new Option('--wave <number>', says).argParser((text: string) => {
+    const wave = /^[0-9]{1,2}$/.test(text) ? Number(text) : 0;
+    if (wave < 1 || wave > WAVES_MAX) throw new InvalidArgumentError(`Waves are 1 to ${WAVES_MAX}.`);
+    return wave;
+  });
+}
+
+/** Of an option. */
+export function durationIn(text: string): string {
+  if (!DURATION.test(text)) throw new InvalidArgumentError('A duration is such as 30s or 1h30m.');
+  return text;
+}
