@@ -1,5 +1,5 @@
 import type { Reload } from '../../crds/reload.ts';
-import { reach } from '../../operator/plan/pods/limits.ts';
+import { countReached } from '../../operator/plan/pods/limits.ts';
 import type { Wave } from '../../operator/plan/policy.ts';
 import { span } from './format.ts';
 
@@ -32,7 +32,7 @@ export function estimate(waves: readonly Wave[], reloads: readonly Reload[], pod
 
 /** Waves that reach the same pods bake together: as long as the longest of them. */
 function bakesOf(waves: readonly Wave[], pods: number | undefined): number {
-  const groups = Map.groupBy(waves, ({ upTo }) => (pods === undefined ? upTo : reach(upTo, pods)));
+  const groups = Map.groupBy(waves, ({ upTo }) => (pods === undefined ? upTo : countReached(upTo, pods)));
   return [...groups.values()].reduce((sum, together) => sum + Math.max(...together.map(({ bakeMs }) => bakeMs)), 0);
 }
 

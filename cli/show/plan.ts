@@ -5,7 +5,7 @@ import { timeOf } from '../../crds/time.ts';
 import { planned } from '../../lib/policy/planned-policy.ts';
 import { windowOf } from '../../lib/policy/windows.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { allowedUnavailable, reach } from '../../operator/plan/pods/limits.ts';
+import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
 import type { Millis } from '../../operator/plan/situation.ts';
 import type { GateNow } from '../preview/gates.ts';
 import { estimate } from './estimate.ts';
@@ -39,7 +39,7 @@ export function plan(asked: Planned): string {
   const rows = waves.map(({ upTo, bakeMs, approval }, i) => [
     String(i + 1),
     String(upTo),
-    String(reach(upTo, pods.managed)),
+    String(countReached(upTo, pods.managed)),
     span(bakeMs),
     approval ? 'Required' : '',
   ]);

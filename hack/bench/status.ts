@@ -92,7 +92,7 @@ const AT = 1_790_000_000_000;
 
 function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
   const sources = names.map((name) => ({ kind: 'ConfigMap' as const, name, digest: '3f2a9c01d2e4b6a8' }));
-  const { fleet: pods } = fleet.situation();
+  const { pods } = fleet.situation();
   return {
     progress: { ...planned.progress, candidate: CANDIDATE },
     assignments: pods.map(({ uid, name }) => ({ uid, pod: name, revision: CANDIDATE, attempt: '1.1' })),

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { Conditions } from '../../crds/condition.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { conditionsOf } from '../../lib/policy/conditions.ts';
-import { beginning } from '../../operator/plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
 import { listReasons } from '../../operator/plan/reasons.ts';
 
 export const PAGE = new URL('../../docs/reference/conditions.md', import.meta.url);
@@ -45,10 +45,10 @@ ${listReasons()
   .join('')}`;
 }
 
-type Phase = typeof beginning.phase;
+type Phase = typeof INITIAL_PROGRESS.phase;
 
 function statusesIn(of: Phase): readonly string[] {
-  const facts = { progress: { ...beginning, phase: of }, fleet: [], generation: 1, now: 0 };
+  const facts = { progress: { ...INITIAL_PROGRESS, phase: of }, fleet: [], generation: 1, now: 0 };
   return conditionsOf(facts, []).map(({ status }) => status);
 }
 

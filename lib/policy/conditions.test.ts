@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { conditionsOf, type LeftOut } from './conditions.ts';
-import { beginning } from '../../operator/plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
 import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
 
 const cases: [pods: Record<string, 'managed' | 'plain'>, message: string, reason: string][] = [
@@ -84,7 +84,7 @@ test('Secrets that the operator may not see are named', () => {
   assert.match(ready?.message ?? '', /secrets\.enabled is off, so these Secrets are not followed: db, tls$/);
 });
 
-const healthy: Progress = { ...beginning, phase: 'Healthy', reasons: [{ reason: 'UpToDate', revision: 'r1' }] };
+const healthy: Progress = { ...INITIAL_PROGRESS, phase: 'Healthy', reasons: [{ reason: 'UpToDate', revision: 'r1' }] };
 const fleetOf = (pods: Record<string, 'managed' | 'plain'>) =>
   Object.entries(pods).map(([name, kind]) => ({ name, managed: kind === 'managed' }) as TargetPod);
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { acknowledgeAction } from '../../operator/plan/steps/actions.ts';
-import { viewOf } from '../../operator/plan/view.ts';
+import { createView } from '../../operator/plan/view.ts';
 import { fullStatus, overfullStatus } from '../../crds/fixtures/full-status.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { aFleet } from '../../test/fleet/index.ts';
@@ -83,7 +83,7 @@ test('an action of which status keeps the beginning is not heard again; another 
   const fleet = aFleet(0);
   const after = (by: string, said: string) => {
     fleet.actions = { abort: null, pause: { by, reason: said }, promote: null, approve: null };
-    return acknowledgeAction(viewOf(fleet.situation(), progress));
+    return acknowledgeAction(createView(fleet.situation(), progress));
   };
   assert.equal(after('x'.repeat(253), reason), progress);
   assert.notEqual(after('x'.repeat(253), 'too early'), progress);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
-import { beginning } from '../../operator/plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
 import { statusOf } from './status.ts';
 import { progressOf } from './stored-progress.ts';
 import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from '../../crds/message.ts';
@@ -47,10 +47,10 @@ test('of what failed long ago, the beginning of the reason is kept; of what fail
     message: 'x'.repeat(LISTED_MESSAGE_MAX),
     rollout: i + 1,
   }));
-  const status = statusOf({ ...nobody, progress: { ...beginning, quarantined } }, undefined);
+  const status = statusOf({ ...nobody, progress: { ...INITIAL_PROGRESS, quarantined } }, undefined);
   const lengths = status.quarantined?.map(({ message }) => message.length);
   assert.deepEqual(lengths, [...Array(16).fill(60), ...Array(4).fill(LISTED_MESSAGE_MAX)]);
-  assert.deepEqual(progressOf(statusOf({ ...nobody, progress: progressOf(status) ?? beginning }, undefined)), progressOf(status));
+  assert.deepEqual(progressOf(statusOf({ ...nobody, progress: progressOf(status) ?? INITIAL_PROGRESS }, undefined)), progressOf(status));
 });
 
 test('all that the planner remembers can be written to a status and read back without loss', () => {

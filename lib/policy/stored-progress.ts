@@ -2,7 +2,7 @@ import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/message.ts';
 import { cut } from '../text/cut.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { timeOf } from '../../crds/time.ts';
-import type { Millis, Progress, ProvenRelease, Reason, Share, Start } from '../../operator/plan/situation.ts';
+import type { Millis, Progress, ProvenRelease, Reason, Share, StartCause } from '../../operator/plan/situation.ts';
 import { APPROVED_BY_MAX } from '../../crds/rollout.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
 import { WAVES_MAX } from '../../crds/action.ts';
@@ -101,7 +101,7 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
 }
 
 /** What began the rollout; null before the first one. */
-export function startOf({ startedBy }: ReloadPolicyStatus): Start | null {
+export function startOf({ startedBy }: ReloadPolicyStatus): StartCause | null {
   if (startedBy === undefined) return null;
   const { kind, by = '', reason = null } = startedBy;
   return kind === 'Edit' || kind === 'Renewal' || kind === 'SecondTry' ? { kind } : { kind, by, reason };
@@ -187,7 +187,7 @@ function storeReason(it: Reason): NonNullable<ReloadPolicyStatus['reasons']>[num
   } as NonNullable<ReloadPolicyStatus['reasons']>[number];
 }
 
-function storeStart(start: Start): NonNullable<ReloadPolicyStatus['startedBy']> {
+function storeStart(start: StartCause): NonNullable<ReloadPolicyStatus['startedBy']> {
   if (!('by' in start)) return start;
   const { kind, by, reason } = start;
   return { kind, by, ...(reason !== null && { reason: cut(reason, LISTED_MESSAGE_MAX) }) };

@@ -8,13 +8,13 @@ import { isShort, LOOK_AGAIN_MS } from '../../lib/kube/kube-events.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
-import { decideExemptions, type Exempting, type Starter, type Starting } from '../plan/exemptions.ts';
+import { decideExemptions, type ExemptionPlan, type StartingPod, type StartingWorkload } from '../plan/exemptions.ts';
 import type { Plan } from '../plan/situation.ts';
 import { earliest } from '../plan/words.ts';
 import { tryTo } from './restart.ts';
 import type { Context } from '../runtime/context.ts';
 
-const NOTHING: Exempting = { exemptions: [], remove: [], wakeAt: null };
+const NOTHING: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
 /** A refusal that no sidecar causes: something that the pod needs is missing, or another webhook does not answer. */
 const NOT_OURS = /error looking up|failed calling webhook/;
@@ -22,11 +22,11 @@ const NOT_OURS = /error looking up|failed calling webhook/;
 const NOT_THE_PIN = /exceeded quota|failed quota|violates PodSecurity/;
 
 /** Which templates' pods come without the sidecar, or the pin. */
-export function exemptionsOf(
+export function planExemptions(
   { policy, templates, selected, situation, workloadOf }: Observed,
   { progress }: Plan,
   context: Context,
-): Exempting {
+): ExemptionPlan {
   const { now, source } = situation;
   if (situation.isLeaving === true || situation.isObserving === true) return NOTHING;
   const isPinning = isReplacing(policy);
@@ -34,17 +34,17 @@ export function exemptionsOf(
   const present = selected.filter(
     ({ phase, terminating, isJob, isHeld }) => phase !== 'ended' && !terminating && isJob !== true && isHeld !== true,
   );
-  const looks: number[] = [];
-  const podsOf = Map.groupBy(present, ({ owner }) => owner);
-  const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly Starting[] => {
+  const pollTimes: number[] = [];
+  const podsByOwner = Map.groupBy(present, ({ owner }) => owner);
+  const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly StartingWorkload[] => {
     const label = labels[INJECT_LABEL];
     if (owner === '' || !(label === 'true' || (isLabelled && label !== 'false'))) return [];
-    const own = podsOf.get(owner) ?? [];
+    const own = podsByOwner.get(owner) ?? [];
     // The sidecar depends on the template. A pin is the same for all.
     const pods = isPinning ? own : own.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached);
     const workload = workloadOf(owner);
-    if (workload !== undefined && isShort(workload, own)) looks.push(now + LOOK_AGAIN_MS);
-    return [{ template, pods: pods.map((pod) => starterOf(pod, policy)), refused: refusalOf(workload, isPinning) }];
+    if (workload !== undefined && isShort(workload, own)) pollTimes.push(now + LOOK_AGAIN_MS);
+    return [{ template, pods: pods.map((pod) => startingPod(pod, policy)), refused: readRefusal(workload, isPinning) }];
   });
   const exempting = decideExemptions({
     before: (policy.status?.exemptions ?? []).map((it) => ({ ...it, at: Date.parse(it.at) })),
@@ -55,16 +55,16 @@ export function exemptionsOf(
     source,
     now,
   });
-  return { ...exempting, wakeAt: earliest([exempting.wakeAt, ...looks]) };
+  return { ...exempting, wakeAt: earliest([exempting.wakeAt, ...pollTimes]) };
 }
 
-function refusalOf(workload: Workload | undefined, isPinning: boolean): Starting['refused'] {
+function readRefusal(workload: Workload | undefined, isPinning: boolean): StartingWorkload['refused'] {
   const { stuck = null, stuckSince = 0 } = workload ?? {};
   if (stuck === null || NOT_OURS.test(stuck) || (isPinning && NOT_THE_PIN.test(stuck))) return null;
   return { since: stuckSince, message: stuck };
 }
 
-function starterOf(pod: Pod, policy: ReloadPolicy): Starter {
+function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
   const { uid, name, bornAt, containers, trouble, readySince = null, unreadySince, begunAt = null } = pod;
   return {
     uid,
@@ -81,7 +81,7 @@ function starterOf(pod: Pod, policy: ReloadPolicy): Starter {
 }
 
 /** Deletes pods that do not start, so that their workload makes others. Status says by then whether these have the sidecar. */
-export async function removeFailed({ selected }: Observed, { remove }: Exempting, context: Context): Promise<void> {
+export async function removeFailed({ selected }: Observed, { remove }: ExemptionPlan, context: Context): Promise<void> {
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);
     if (pod === undefined || !context.lead.holds()) continue;

@@ -4,22 +4,22 @@ import { HELD_LABEL, WAVE_GATE } from '../../lib/kube/pod-marks.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
-import { templatesIn } from '../observe/observe-workloads.ts';
+import { createTemplateLookup } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from '../runtime/context.ts';
-import type { Holding, Millis } from '../plan/situation.ts';
-import { type Detached, type ReleasedContext, tryTo } from './restart.ts';
+import type { PodHolds, Millis } from '../plan/situation.ts';
+import { type Detached, type DetachedContext, tryTo } from './restart.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 const TRY_AGAIN_MS: Millis = 5_000;
 
-type Acting = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now'>;
+type HoldContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now'>;
 
 /** Tells which new pods wait, lets pods start, and deletes the first pod of a release that failed. Answers when to try again. */
 export async function holdPods(
   { policy, selected, templates }: Observed,
-  holding: Holding | undefined,
-  context: Acting,
+  holding: PodHolds | undefined,
+  context: HoldContext,
 ): Promise<Millis | null> {
   if (holding === undefined) return null;
   context.slots.hold(policy.metadata.uid, {
@@ -28,7 +28,7 @@ export async function holdPods(
   });
   const steps = [
     ...holding.start.map((uid) => ({ uid, what: 'start', run: (pod: Pod) => letStart(pod, context) })),
-    ...holding.remove.map((uid) => ({ uid, what: 'delete', run: (pod: Pod) => removed(pod, context) })),
+    ...holding.remove.map((uid) => ({ uid, what: 'delete', run: (pod: Pod) => deletePod(pod, context) })),
   ];
   let isDone = true;
   for (const { uid, what, run } of steps) {
@@ -51,18 +51,18 @@ export async function letStart({ namespace, name, uid }: Pod, { kube }: Pick<Con
   );
 }
 
-async function removed({ namespace, name, uid }: Pod, { kube }: Pick<Context, 'kube'>): Promise<void> {
+async function deletePod({ namespace, name, uid }: Pod, { kube }: Pick<Context, 'kube'>): Promise<void> {
   await kube.remove(pathOf(PODS, { namespace, name }), { preconditions: { uid } });
 }
 
-const EVERY_MS: Millis = 10_000;
+const POLL_MS: Millis = 10_000;
 
 /**
  * Looks at each pod that waits, until it does no more. Usually its policy's pass lets it start. This is for pods whose policy was deleted, or holds no releases any
  * more.
  */
 export function createHeld(
-  context: Pick<ReleasedContext, 'kube' | 'pods' | 'policies' | 'lead' | 'log'> & Pick<Context, 'templatesOf'>,
+  context: Pick<DetachedContext, 'kube' | 'pods' | 'policies' | 'lead' | 'log'> & Pick<Context, 'templatesOf'>,
   time?: Time,
 ): Detached {
   const { pods, policies, lead, log } = context;
@@ -72,15 +72,15 @@ export function createHeld(
     work: async (key) => {
       const pod = pods.get(key);
       if (pod?.isHeld !== true || pod.terminating || !lead.holds()) return;
-      const its = policies.list(pod.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-      const spec = templatesIn(context.templatesOf(pod.namespace))(pod)?.spec;
-      if (waitsInVain(pod, spec, its)) await tryTo('start', pod, () => letStart(pod, context), context);
-      queue.addAfter(key, EVERY_MS);
+      const inNamespace = policies.list(pod.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+      const spec = createTemplateLookup(context.templatesOf(pod.namespace))(pod)?.spec;
+      if (waitsInVain(pod, spec, inNamespace)) await tryTo('start', pod, () => letStart(pod, context), context);
+      queue.addAfter(key, POLL_MS);
     },
     onError: (pod, error, awayMs) =>
       log.warn({ pod, message: String(error), retryInMs: Math.round(awayMs) }, 'a pod that waits for nothing could not be started yet'),
   });
-  const touch = (key: string) => queue.addAfter(key, EVERY_MS);
+  const touch = (key: string) => queue.addAfter(key, POLL_MS);
   for (const pod of pods.list()) if (pod.isHeld) touch(`${pod.namespace}/${pod.name}`);
   return { touch, stop: queue.stop };
 }

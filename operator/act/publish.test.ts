@@ -73,7 +73,7 @@ function seenAs(pods: readonly Pod[], contents: readonly RevisionContent[]): Obs
     pods: new Map(pods.map((it) => [it.uid, it])),
     addresses: new Map(pods.map(({ uid }) => [uid, uid])),
     contents,
-    situation: { fleet },
+    situation: { pods: fleet },
   } as unknown as Observed;
 }
 

@@ -26,16 +26,20 @@ export async function publish(
   { link, lead, pods: present, traces }: Pick<Context, 'link' | 'lead' | 'pods' | 'traces'>,
 ): Promise<void> {
   const { spec } = policy;
-  const connected = new Set(situation.fleet.filter((pod) => pod.link.kind === 'connected').map(({ uid }) => uid));
-  const said = assignments.filter(({ uid }) => connected.has(uid));
-  const assigned = new Set(said.map(({ uid }) => uid));
+  const connected = new Set(situation.pods.filter((pod) => pod.link.kind === 'connected').map(({ uid }) => uid));
+  const toSend = assignments.filter(({ uid }) => connected.has(uid));
+  const assigned = new Set(toSend.map(({ uid }) => uid));
   // Who is away hears what the reconcile after its return decides, and not what an earlier one did.
   for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
-  const told = handleOf(spec);
+  const policyHandle = handleOf(spec);
   const handleFor = (pod: Pod, attempt: Attempt) =>
     traces === null || spec.handle.http === undefined
-      ? told
-      : withHeader(told, 'traceparent', traceparentOf({ uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod }, attempt));
+      ? policyHandle
+      : withHeader(
+          policyHandle,
+          'traceparent',
+          traceparentOf({ uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod }, attempt),
+        );
   const timeoutMs = millis(spec.handle.timeout);
   const named = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was taken out of the policy is part of the stable revision still.
@@ -45,18 +49,23 @@ export async function publish(
   // Once for all its pods: there are thousands, in every reconcile.
   const known = new Map(contents.map((content) => [content.name, { content, sources: sourcesIn(content), enclosed: enclosedIn(content) }]));
   let written = 0;
-  for (const { uid, revision, attempt } of said) {
+  for (const { uid, revision, attempt } of toSend) {
     if (written > AT_ONCE_BYTES) {
       await nextTurn();
       if (!lead.holds()) return;
       written = 0;
     }
-    const its = known.get(revision);
+    const payload = known.get(revision);
     const pod = pods.get(uid);
     const address = addresses.get(uid);
-    if (its === undefined || pod === undefined || address === undefined || !isStill(pod, present.get(`${pod.namespace}/${pod.name}`)))
+    if (
+      payload === undefined ||
+      pod === undefined ||
+      address === undefined ||
+      !isUnchanged(pod, present.get(`${pod.namespace}/${pod.name}`))
+    )
       continue;
-    const { content, sources, enclosed } = its;
+    const { content, sources, enclosed } = payload;
     const { containerId, appRuns } = appOf(pod, spec);
     const handle = handleFor(pod, attempt);
     written += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
@@ -69,7 +78,7 @@ export async function publish(
 }
 
 /** Since the reconcile looked, it may have gone, or have been taken out of the policy: then it must not be told anything any more. */
-function isStill({ uid, labels }: Pod, now: Pod | undefined): boolean {
+function isUnchanged({ uid, labels }: Pod, now: Pod | undefined): boolean {
   return now?.uid === uid && (now.labels === labels || isDeepStrictEqual(now.labels, labels));
 }
 
@@ -80,15 +89,15 @@ export function appOf(
 ): { readonly containerId: string | null; readonly appRuns: boolean } {
   const name = targetOf(handle)?.container;
   if (name === undefined) return { containerId: null, appRuns: containers.some(({ id }) => id !== null) };
-  const isIt = (container: Container) => container.name === name;
-  const found = containers.find(isIt) ?? nativeSidecars.find(isIt);
+  const isMatch = (container: Container) => container.name === name;
+  const found = containers.find(isMatch) ?? nativeSidecars.find(isMatch);
   // A name that no container has is a mistake in the policy, and not an app that will start on these files.
   return { containerId: found?.id ?? null, appRuns: found === undefined || found.id !== null };
 }
 
 /** What a sidecar is told of the policy's handle. */
 export function handleOf({ handle, sources }: ReloadPolicySpec): Handle {
-  return { ...tellHandle(handle), verify: verifyOf(handle.verify, sources) };
+  return { ...tellHandle(handle), verify: verifyFrame(handle.verify, sources) };
 }
 
 /** A header that the policy has itself stays as it is. */
@@ -98,7 +107,7 @@ function withHeader(handle: Handle, name: string, value: string | null): Handle 
   return { ...handle, headers: [...headers, { name, value }] };
 }
 
-function verifyOf(verify: ReloadPolicySpec['handle']['verify'], sources: ReloadPolicySpec['sources']): Verify | null {
+function verifyFrame(verify: ReloadPolicySpec['handle']['verify'], sources: ReloadPolicySpec['sources']): Verify | null {
   if (verify?.workers) return { kind: 'workers' };
   if (!verify?.http) return null;
   const { port, path, jsonPath, equals } = verify.http;

@@ -7,16 +7,16 @@ import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import type { Observed } from '../observe/observe.ts';
 import { maxFilesIn } from '../../lib/sources/content.ts';
-import { jobsIn, whyLeftOut } from '../observe/selected-pods.ts';
+import { countJobPods, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan } from '../plan/situation.ts';
 import { type Facts, statusOf } from '../../lib/policy/status.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** The policy as it stands after the record, and when counts that are not worth a write now should be. */
-export type Recorded = { readonly policy: ReloadPolicy; readonly lookAgainAt: Millis | null };
+export type Recorded = { readonly policy: ReloadPolicy; readonly requeueAt: Millis | null };
 
-type Answer = { readonly metadata: { readonly resourceVersion: string }; readonly status: unknown };
+type PatchedPolicy = { readonly metadata: { readonly resourceVersion: string }; readonly status: unknown };
 
 /** Between rollouts, counts alone are written this seldom; during one, only along with a transition. */
 const COUNTS_MS: Millis = 10_000;
@@ -47,8 +47,8 @@ export async function record(
     revisions: alive.flatMap((name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? []),
     observed: observed.observedSources,
     files: maxFilesIn(contents),
-    fleet: situation.fleet,
-    leftOut: { jobs: jobsIn(observed.selected), whyOf: (pod) => whyLeftOut(pod, observed) },
+    fleet: situation.pods,
+    leftOut: { jobs: countJobPods(observed.selected), whyOf: (pod) => whyLeftOut(pod, observed) },
     restless: observed.restless,
     unseen: unseenSecrets(observed, context.sees),
     otherWorkloads: observed.otherWorkloads,
@@ -60,24 +60,26 @@ export async function record(
     now: situation.now,
   };
   const status = statusOf(facts, before);
-  if (isNews(before, status)) return await write(status);
-  const countsOf = (its: ReloadPolicyStatus | undefined) => JSON.stringify([its?.pods, its?.edits]);
-  if (progress.candidate !== null || countsOf(before) === countsOf(status)) return { policy, lookAgainAt: null };
+  if (needsWrite(before, status)) return await write(status);
+  const countsOf = (each: ReloadPolicyStatus | undefined) => JSON.stringify([each?.pods, each?.edits]);
+  if (progress.candidate !== null || countsOf(before) === countsOf(status)) return { policy, requeueAt: null };
   const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_MS;
-  return situation.now >= due ? await write(status) : { policy, lookAgainAt: due };
+  return situation.now >= due ? await write(status) : { policy, requeueAt: due };
 
   async function write(next: ReloadPolicyStatus): Promise<Recorded> {
     const { metadata } = policy;
     const { namespace, name, uid, generation } = metadata;
-    const tests = Object.entries({ '/metadata/uid': uid, '/metadata/generation': generation, ...marksOf(observed.statusRead) }).map(
-      ([path, value]) => ({ op: 'test', path, value }),
-    );
+    const tests = Object.entries({
+      '/metadata/uid': uid,
+      '/metadata/generation': generation,
+      ...statusPreconditions(observed.statusRead),
+    }).map(([path, value]) => ({ op: 'test', path, value }));
     const operations = [...tests, { op: 'add', path: '/status', value: next }];
-    const answer = await context.kube.patch<Answer>(policiesAt(namespace, name, 'status'), operations, 'json');
+    const answer = await context.kube.patch<PatchedPolicy>(policiesAt(namespace, name, 'status'), operations, 'json');
     const { resourceVersion } = answer.metadata;
     const written = { ...policy, metadata: { ...metadata, resourceVersion }, status: ReloadPolicyStatus.parse(answer.status) };
     context.cache.wrote(written, context.now());
-    return { policy: written, lookAgainAt: null };
+    return { policy: written, requeueAt: null };
   }
 }
 
@@ -85,7 +87,7 @@ export async function record(
  * By which a status is known again. Not by resourceVersion: somebody who writes annotations all the time would keep every status from being written. And not as a whole:
  * another version of the operator may have written fields that we do not know.
  */
-function marksOf(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
+function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
   const { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave } = status;
   const marks = { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave };
@@ -93,18 +95,18 @@ function marksOf(status: ReloadPolicyStatus | undefined): Readonly<Record<string
 }
 
 /** A policy that names no sources leaves out Secrets that the operator may not see. */
-function unseenSecrets({ lookedAt, policy }: Observed, { secrets }: Context['sees']): readonly string[] {
-  if (lookedAt === null || secrets(policy.metadata.namespace)) return [];
-  return [...lookedAt].flatMap((ref) => (ref.startsWith('Secret/') ? [ref.slice('Secret/'.length)] : [])).toSorted();
+function unseenSecrets({ references, policy }: Observed, { secrets }: Context['sees']): readonly string[] {
+  if (references === null || secrets(policy.metadata.namespace)) return [];
+  return [...references].flatMap((ref) => (ref.startsWith('Secret/') ? [ref.slice('Secret/'.length)] : [])).toSorted();
 }
 
 /** Counts, times to look again and the epoch are written only along with something else. */
-function isNews(before: ReloadPolicyStatus | undefined, after: ReloadPolicyStatus): boolean {
+function needsWrite(before: ReloadPolicyStatus | undefined, after: ReloadPolicyStatus): boolean {
   // As values: the order of keys is the API server's and ours.
-  return !isDeepStrictEqual(newsOf(before), newsOf(after));
+  return !isDeepStrictEqual(significantFields(before), significantFields(after));
 }
 
-function newsOf(status: ReloadPolicyStatus | undefined) {
+function significantFields(status: ReloadPolicyStatus | undefined) {
   if (status === undefined) return null;
   const { phase, reasons, stableRevision, candidateRevision, rollout, outcome, wave, startedAt, bakeStartedAt, trialStartedAt } = status;
   return [

@@ -6,7 +6,7 @@ import type { Observed } from '../observe/observe.ts';
 import type { Progress } from '../plan/situation.ts';
 import { createLeaderCache } from '../runtime/leader-cache.ts';
 import type { Context } from '../runtime/context.ts';
-import { createDetached, type ReleasedContext, restart } from './restart.ts';
+import { createDetached, type DetachedContext, restart } from './restart.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
@@ -61,7 +61,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
       policy: { metadata: { uid: 'p' } },
       contents: [],
       selected,
-      lookedAt: null,
+      references: null,
       situation: { newest: [] },
       templates: [],
     };
@@ -206,6 +206,6 @@ function open() {
     log: { info: () => {}, warn: () => {} },
     now: clock.time.now,
   };
-  const { touch } = createDetached(context as unknown as ReleasedContext, clock.time);
+  const { touch } = createDetached(context as unknown as DetachedContext, clock.time);
   return { context: state, called, pass: clock.pass, touch };
 }

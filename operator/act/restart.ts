@@ -18,7 +18,7 @@ const GRACE_S = 600;
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
 const TRY_AGAIN_MS: Millis = 5_000;
 
-type Acting = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache'>;
+type RestartContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache'>;
 
 /** A new leader knows after some ms what the one before did. If it does not, new pods do not wait for that. */
 const CATCH_UP_MS: Millis = 1_000;
@@ -29,10 +29,10 @@ function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situat
 
 /** Tells what new pods start with. `room`: so many of them may start on the candidate. */
 export function offer(
-  { policy, contents, selected, lookedAt, situation, templates }: Observed,
+  { policy, contents, selected, references, situation, templates }: Observed,
   { progress }: Pick<Plan, 'progress'>,
-  room: number,
-  context: Pick<Acting, 'slots'>,
+  slots: number,
+  context: Pick<RestartContext, 'slots'>,
 ): void {
   const contentOf = (name: string | null) => {
     const content = contents.find((it) => it.name === name);
@@ -44,10 +44,10 @@ export function offer(
     stable: contentOf(progress.stable),
     candidate: contentOf(progress.candidate),
     ...(situation.renewed !== undefined && { renewed: situation.renewed }),
-    room,
+    room: slots,
     ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
     seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
-    known: lookedAt,
+    known: references,
     templates: new Map(templates.map((template) => [template.name, ruleFor(template)])),
   });
 }
@@ -60,14 +60,14 @@ export async function restart(
   observed: Observed,
   planned: Pick<Plan, 'progress'>,
   { slots, replace, leave }: Restarts,
-  context: Acting,
+  context: RestartContext,
 ): Promise<Millis | null> {
   offer(observed, planned, slots, context);
   const { policy, selected } = observed;
   const podOf = (uid: string) => selected.find((pod) => pod.uid === uid);
   const steps = [
-    ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => replaced(pod, it, context) })),
-    ...leave.map((uid) => ({ uid, what: 'leave', run: (pod: Pod) => left(pod, context) })),
+    ...replace.map((it) => ({ uid: it.uid, what: it.way, run: (pod: Pod) => replacePod(pod, it, context) })),
+    ...leave.map((uid) => ({ uid, what: 'leave', run: (pod: Pod) => endDetachedPod(pod, context) })),
   ];
   const refused = new Map<string, string>();
   let isDone = true;
@@ -83,12 +83,12 @@ export async function restart(
   return isDone ? null : context.now() + TRY_AGAIN_MS;
 }
 
-async function replaced(pod: Pod, { way }: Replacement, { kube }: Acting): Promise<void> {
+async function replacePod(pod: Pod, { way }: Replacement, { kube }: RestartContext): Promise<void> {
   switch (way) {
     case 'release':
-      return await release(pod, kube);
+      return await detachPod(pod, kube);
     case 'evict':
-      return await evicted(pod, kube);
+      return await evictPod(pod, kube);
     case 'delete':
       await kube.remove(pathOf(PODS, { namespace: pod.namespace, name: pod.name }), { preconditions: { uid: pod.uid } });
   }
@@ -100,14 +100,14 @@ async function replaced(pod: Pod, { way }: Replacement, { kube }: Acting): Promi
  * The ReplicaSet removes its owner reference itself. It may be deleting this very pod, and it waits to see a pod of its own go.
  * If the pod had another owner by then, the ReplicaSet would make and delete no pod for at least five minutes.
  */
-export async function release({ namespace, name, uid, templateHash, saysEviction }: Pod, kube: Acting['kube']): Promise<void> {
+export async function detachPod({ namespace, name, uid, templateHash, saysEviction }: Pod, kube: RestartContext['kube']): Promise<void> {
   const labels = { [TEMPLATE_HASH]: `${DETACHED}${templateHash}` };
   const metadata = { uid, labels, ...(!saysEviction && { annotations: { [SAFE_TO_EVICT]: 'true' } }) };
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
 }
 
 /** `kubectl drain` refuses a node with a pod that has no controller, and a cluster autoscaler keeps it. So the Deployment itself controls the pod now. */
-async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUid: string, kube: Acting['kube']): Promise<void> {
+async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUid: string, kube: RestartContext['kube']): Promise<void> {
   const deployment = {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -125,14 +125,14 @@ async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUi
 }
 
 /** Ends a pod whose successor serves. Its activeDeadlineSeconds ends it also if the eviction fails. */
-export async function left(pod: Pod, { kube, now }: Pick<Acting, 'kube' | 'now'>): Promise<void> {
+export async function endDetachedPod(pod: Pod, { kube, now }: Pick<RestartContext, 'kube' | 'now'>): Promise<void> {
   const { namespace, name, uid, bornAt } = pod;
   const activeDeadlineSeconds = Math.ceil((now() - bornAt) / 1000) + GRACE_S;
   if (!pod.endsItself) await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { uid }, spec: { activeDeadlineSeconds } }, 'merge');
-  await evicted(pod, kube);
+  await evictPod(pod, kube);
 }
 
-async function evicted({ namespace, name, uid }: Pod, kube: Acting['kube']): Promise<void> {
+async function evictPod({ namespace, name, uid }: Pod, kube: RestartContext['kube']): Promise<void> {
   const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace }, deleteOptions: { preconditions: { uid } } };
   await kube.create(pathOf(PODS, { namespace, name, subresource: 'eviction' }), body);
 }
@@ -145,7 +145,7 @@ export async function tryTo(
   what: string,
   { namespace, name }: Pod,
   run: () => Promise<void>,
-  { log }: Pick<Acting, 'log'>,
+  { log }: Pick<RestartContext, 'log'>,
 ): Promise<Tried> {
   const fields = { namespace, pod: name, what };
   try {
@@ -161,7 +161,7 @@ export async function tryTo(
   }
 }
 
-export type ReleasedContext = Pick<Context, 'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'>;
+export type DetachedContext = Pick<Context, 'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'>;
 
 export type Detached = {
   /** `namespace/name` of a detached pod. */
@@ -169,13 +169,13 @@ export type Detached = {
   readonly stop: () => Promise<void>;
 };
 
-const EVERY_MS = 10_000;
+const POLL_MS = 10_000;
 
 /**
  * Looks at each detached pod until it is gone, and gives it a controller. Usually the pod's policy ends it.
  * This queue ends it if the policy was deleted, has another handle or selector, or is in conflict with an older policy.
  */
-export function createDetached(context: ReleasedContext, time?: Time): Detached {
+export function createDetached(context: DetachedContext, time?: Time): Detached {
   const { pods, log, lead } = context;
   const queue = createQueue({
     workers: 1,
@@ -185,24 +185,25 @@ export function createDetached(context: ReleasedContext, time?: Time): Detached 
     work: async (key) => {
       const pod = pods.get(key);
       if (pod === undefined || !isWaiting(pod) || !lead.holds()) return;
-      const ownerUid = adopterOf(pod, context);
+      const ownerUid = adopterUid(pod, context);
       const adopted = ownerUid === undefined ? null : await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
       if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, context)) {
-        const next = await nextOf(pod, context);
-        if (next !== 'wait') await tryTo(next, pod, () => (next === 'leave' ? left(pod, context) : givenBack(pod, context)), context);
+        const next = await nextAction(pod, context);
+        if (next !== 'wait')
+          await tryTo(next, pod, () => (next === 'leave' ? endDetachedPod(pod, context) : giveBack(pod, context)), context);
       }
-      queue.addAfter(key, EVERY_MS);
+      queue.addAfter(key, POLL_MS);
     },
     onError: (pod, error, awayMs) =>
       log.warn({ pod, message: String(error), retryInMs: Math.round(awayMs) }, 'a pod without its ReplicaSet could not be ended yet'),
   });
-  const touch = (key: string) => queue.addAfter(key, adopterOf(pods.get(key), context) === undefined ? EVERY_MS : 0);
+  const touch = (key: string) => queue.addAfter(key, adopterUid(pods.get(key), context) === undefined ? POLL_MS : 0);
   for (const pod of pods.list()) if (isWaiting(pod)) touch(`${pod.namespace}/${pod.name}`);
   return { touch, stop: queue.stop };
 }
 
 /** The uid of the Deployment that is yet to become the pod's controller. */
-function adopterOf(pod: Pod | undefined, { workloadOf }: ReleasedContext): string | undefined {
+function adopterUid(pod: Pod | undefined, { workloadOf }: DetachedContext): string | undefined {
   return pod?.isOrphan ? workloadOf(pod.namespace, pod.owner ?? '')?.uid : undefined;
 }
 
@@ -210,7 +211,7 @@ function isWaiting({ isDetached, terminating, phase }: Pod): boolean {
   return isDetached === true && !terminating && phase !== 'ended';
 }
 
-function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: ReleasedContext): boolean {
+function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: DetachedContext): boolean {
   const all = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
   if (all.some((policy) => isLeaving(policy) && matches(policy.spec.targets.selector, labels))) return true;
   const policy = replacingPolicy(labels, all);
@@ -219,9 +220,9 @@ function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: ReleasedCo
 }
 
 /** The pod leaves when its Deployment has enough Ready pods without it, or is gone. */
-async function nextOf(
+async function nextAction(
   { namespace, owner, templateHash }: Pod,
-  { kube, pods, workloadOf, now }: ReleasedContext,
+  { kube, pods, workloadOf, now }: DetachedContext,
 ): Promise<'leave' | 'give back' | 'wait'> {
   const workload = workloadOf(namespace, owner ?? '');
   if (workload === undefined) {
@@ -241,7 +242,7 @@ async function nextOf(
 }
 
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
-async function givenBack({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: ReleasedContext): Promise<void> {
+async function giveBack({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: DetachedContext): Promise<void> {
   await kube.patch(
     pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }),
     {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Reload } from '../../crds/reload.ts';
 import { revisionName } from '../../lib/sources/content.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
-import { requestsOf, sayRequest, stripReload, actionsOf, requestOn } from './actions-and-requests.ts';
+import { openRequests, sayRequest, stripReload, readActions, requestName } from './actions-and-requests.ts';
 import { aPolicy, aReload, madeOf, nameOf } from '../report/history/testing/a-shop.ts';
 
 const [r0, r1, r2] = [nameOf('0'), nameOf('1'), nameOf('2')];
@@ -13,7 +13,7 @@ const history = [
   aReload('web-2', { revision: r2, sources: madeOf('2') }),
 ];
 const at = '2026-01-02T00:00:00Z';
-const asked = (...reloads: readonly Reload[]) => requestsOf(policy, [...history, ...reloads], ({ status }) => status ?? {});
+const asked = (...reloads: readonly Reload[]) => openRequests(policy, [...history, ...reloads], ({ status }) => status ?? {});
 
 test('a Reload that a person made is a request for its revision, with who and why', () => {
   const request = aReload('web-undo-x', { revision: r1, by: 'alice' });
@@ -88,13 +88,13 @@ test('the oldest comes first, and those of one second in the order of their name
 });
 
 test('a request is known by its Reload, and not by the name alone: one that is made again under the name of another is another request', () => {
-  const request = (uid: string) => requestOn(aReload('undo', {}, undefined, { uid }));
+  const request = (uid: string) => requestName(aReload('undo', {}, undefined, { uid }));
   assert.equal(request('5c1b2c3d-0000-4000-8000-000000000000'), 'undo (5c1b2c3d)');
   assert.notEqual(request('5c1b2c3d-0000-4000-8000-000000000000'), request('6c1b2c3d-0000-4000-8000-000000000000'));
 });
 
 test('people are told of a request by its Reload, and of a retry by its reason', () => {
-  const said = (reload: Parameters<typeof requestOn>[0]) => sayRequest(requestOn(reload));
+  const said = (reload: Parameters<typeof requestName>[0]) => sayRequest(requestName(reload));
   assert.equal(said(aReload('web-undo-x')), 'Reload web-undo-x');
   assert.equal(
     said(aReload('web-7', { retry: { reason: 'the disk (sdb): larger' } })),
@@ -105,7 +105,7 @@ test('people are told of a request by its Reload, and of a retry by its reason',
 
 test('what knows a request by is short, and says a reason whole', () => {
   const reason = 'x'.repeat(180);
-  const retried = requestOn(aReload(`${'p'.repeat(251)}-7`, { policy: 'p'.repeat(251), retry: { reason } }));
+  const retried = requestName(aReload(`${'p'.repeat(251)}-7`, { policy: 'p'.repeat(251), retry: { reason } }));
   assert.ok(retried.length <= 253 && retried.endsWith(`: ${reason}`), retried);
 });
 
@@ -123,18 +123,18 @@ const wrote = (manager: string, time: string, ...fields: readonly string[]): Wri
 });
 const ours = wrote('fleet-reload', '2026-01-01T00:00:00Z', 'policy', 'revision', 'rollout');
 
-test('without a Reload nobody says anything, and nothing is taken back', () => assert.equal(actionsOf(undefined, 'web'), null));
+test('without a Reload nobody says anything, and nothing is taken back', () => assert.equal(readActions(undefined, 'web'), null));
 
 test("a request of another policy that has the name of this one's rollout says nothing to it", () =>
-  assert.equal(actionsOf(aReload('web-1-2', { policy: 'web', pause: {} }), 'web-1'), null));
+  assert.equal(readActions(aReload('web-1-2', { policy: 'web', pause: {} }), 'web-1'), null));
 
 test('a Reload on which nothing is said says so', () =>
-  assert.deepEqual(actionsOf(aReload('web-3'), 'web'), { abort: null, pause: null, promote: null, approve: null }));
+  assert.deepEqual(readActions(aReload('web-3'), 'web'), { abort: null, pause: null, promote: null, approve: null }));
 
 test('who is named in the write said it: admission has compared the name with who wrote it', () => {
   const managedFields = [ours, wrote('kubectl-patch', '2026-01-01T00:01:00Z', 'approve')];
   const reload = aReload('web-3', { approve: { wave: 2, by: 'alice', reason: 'looks good' } }, undefined, { managedFields });
-  assert.deepEqual(actionsOf(reload, 'web')?.approve, { by: 'alice', reason: 'looks good', wave: 2 });
+  assert.deepEqual(readActions(reload, 'web')?.approve, { by: 'alice', reason: 'looks good', wave: 2 });
 });
 
 test('who is not named is known by the field manager of that very action, the last one to write it', () => {
@@ -144,16 +144,19 @@ test('who is not named is known by the field manager of that very action, the la
     wrote('kubectl-edit', '2026-01-01T00:01:00Z', 'abort', 'promote'),
     wrote('kubectl-patch', '2026-01-01T00:02:00Z', 'promote'),
   ];
-  const actions = actionsOf(aReload('web-3', { abort: {}, promote: {}, pause: { reason: 'lunch' } }, undefined, { managedFields }), 'web');
+  const actions = readActions(
+    aReload('web-3', { abort: {}, promote: {}, pause: { reason: 'lunch' } }, undefined, { managedFields }),
+    'web',
+  );
   assert.deepEqual(actions?.abort, { by: 'field manager kubectl-edit', reason: null });
   assert.deepEqual(actions?.promote, { by: 'field manager kubectl-patch', reason: null, wave: null });
   assert.deepEqual(actions?.pause, { by: 'field manager argocd', reason: 'lunch' });
 });
 
-test('nobody is made up', () => assert.equal(actionsOf(aReload('web-3', { pause: {} }), 'web')?.pause?.by, 'unknown'));
+test('nobody is made up', () => assert.equal(readActions(aReload('web-3', { pause: {} }), 'web')?.pause?.by, 'unknown'));
 
 test('what a person wrote is one line: it reaches terminals', () => {
-  const said = actionsOf(aReload('web-3', { pause: { by: 'eve\u001b[2J', reason: 'first\nsecond\u2028third ' } }), 'web')?.pause;
+  const said = readActions(aReload('web-3', { pause: { by: 'eve\u001b[2J', reason: 'first\nsecond\u2028third ' } }), 'web')?.pause;
   assert.deepEqual(said, { by: 'eve [2J', reason: 'first second third' });
 });
 
@@ -167,7 +170,7 @@ test('of a Reload is kept who said what, and neither how its waves went nor whos
   const status = { outcome: 'Succeeded', podCounts: { asked: 1, applied: 1, refused: 0 }, waves: [] } as const;
   const reload = aReload('web-3', { revision, approve: { wave: 2 } }, { ...status, waves: [] }, { managedFields });
   const stripped = stripReload(reload);
-  assert.deepEqual(actionsOf(stripped, 'web'), actionsOf(reload, 'web'));
+  assert.deepEqual(readActions(stripped, 'web'), readActions(reload, 'web'));
   assert.deepEqual(stripped.metadata.managedFields, [managedFields[1]]);
   assert.equal(stripped.status?.outcome, 'Succeeded');
   assert.equal(stripped.status?.pods, undefined);

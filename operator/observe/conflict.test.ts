@@ -4,7 +4,7 @@ import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import { createTurns } from '../runtime/leader/loop.ts';
-import { conflictOf, reloadedIn, sourcesOfYounger } from './other-policies.ts';
+import { findConflict, reloadedIn, sourcesOfYounger } from './other-policies.ts';
 
 type Look = { source?: string; handle?: object; born?: string; labels?: Record<string, string>; deleted?: boolean };
 
@@ -35,7 +35,10 @@ const aPolicy = (
 const mine = aPolicy('mine', { born: '2026-01-01T12:00:00Z' });
 const pods = [{ name: 'web-1', labels: { app: 'web', tier: 'front' }, refersTo: ['ConfigMap/web'] } as unknown as Pod];
 const against = (other: PolicyEntry) =>
-  conflictOf(mine, pods, { turns: createTurns, policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: mine }, other] } });
+  findConflict(mine, pods, {
+    turns: createTurns,
+    policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: mine }, other] },
+  });
 const policy = (...look: Parameters<typeof aPolicy>): PolicyEntry => ({ kind: 'policy', policy: aPolicy(...look) });
 
 test('a policy yields to an older one that claims one of its pods, and says so', async () =>
@@ -82,7 +85,7 @@ test('of two policies that replace the same pods, the older one rolls out the so
   const [first, second] = all as [ReloadPolicy, ReloadPolicy];
   assert.deepEqual([await namesFor(first), await namesFor(second)], [['tls'], []]);
   assert.match(
-    (await conflictOf(second, pods, context)) ?? '',
+    (await findConflict(second, pods, context)) ?? '',
     /by the older policy first, which rolls out the sources of both\. This policy/,
   );
 });

@@ -6,7 +6,7 @@ import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import type { Context } from '../runtime/context.ts';
-import { contentsOf, type Wanted } from './contents.ts';
+import { loadContents, type Wanted } from './contents.ts';
 
 const [r1, r2, r3] = [contentOf('one'), contentOf('two'), contentOf('three')];
 const refs = ({ sources }: RevisionContent) => sources.map(({ kind, name, digest }) => ({ kind, name, digest: digest ?? '' }));
@@ -44,7 +44,7 @@ function start({ kept = [], boots = null, pods = [] }: Kept = {}) {
   };
   const context = { cache: createLeaderCache(), revisions, policies: { list: () => [] }, pods: { list: () => pods } } as unknown as Context;
   const look = async (policy: ReloadPolicy, reading: Reading, wanted: Wanted = new Map()) => {
-    const { contents, ...rest } = await contentsOf(policy, reading, wanted, context);
+    const { contents, ...rest } = await loadContents(policy, reading, wanted, context);
     const said = rest.reading.kind === 'present' ? rest.reading.revision.name : null;
     return { ...rest, said, names: contents.map(({ name }) => name), asked: asked.splice(0) };
   };

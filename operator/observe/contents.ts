@@ -10,11 +10,11 @@ import type { Reading } from '../../lib/sources/read.ts';
 import { digestIn, indexReferences, type SourceRef } from '../../lib/sources/revisions.ts';
 import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../lib/sources/source-cache.ts';
 import type { Owner } from '../../lib/sources/stable.ts';
-import { requestsOf } from './actions-and-requests.ts';
-import { grouped } from './derived-revisions.ts';
+import { openRequests } from './actions-and-requests.ts';
+import { withKnownContent } from './derived-revisions.ts';
 import type { Workloads } from './observe-workloads.ts';
 import { addressesIn, isThere, selectedPods } from './selected-pods.ts';
-import type { Request, Revision } from '../plan/situation.ts';
+import type { RevisionRequest, Revision } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
 type Contents = {
@@ -28,14 +28,14 @@ type Contents = {
   /** Of those that are wanted: why one is not to be had. */
   readonly missing: ReadonlyMap<Revision, string>;
   /** Whether the namespace has no memory for a revision that the policy needs. `next`: what would roll out next. */
-  readonly lacksRoom: (next: Reading) => boolean;
+  readonly isOverBudget: (next: Reading) => boolean;
 };
 
 /** Kept revisions that a reconcile may go to besides stable and the candidate, and what they are made of. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
 
 /** What the alive revisions are made of, what the sources say, and what is wanted besides. */
-export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wanted, context: Context): Promise<Contents> {
+export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: Wanted, context: Context): Promise<Contents> {
   const { metadata, status } = policy;
   const present = read.kind === 'present' ? read.revision : undefined;
   const alive = [status?.stableRevision, status?.candidateRevision].filter((name) => name !== undefined);
@@ -56,22 +56,22 @@ export async function contentsOf(policy: ReloadPolicy, read: Reading, wanted: Wa
     }
   }
 
-  const boots = status?.stableRevision === undefined ? await bootableOf(policy, read, context) : null;
-  const others = [...(present ? [present] : []), ...(boots ? [boots] : [])];
-  const contents = others.reduce((all, it) => (sameAs(it, all) ? all : [...all, it]), found);
+  const bootable = status?.stableRevision === undefined ? await loadBootable(policy, read, context) : null;
+  const others = [...(present ? [present] : []), ...(bootable ? [bootable] : [])];
+  const contents = others.reduce((all, it) => (findEqual(it, all) ? all : [...all, it]), found);
   const fitsEdit = (revision: RevisionContent) => fitsBudget(policy, { kind: 'edit', revision, beside: found }, context);
   // This reconcile may look at a revision without room. It is not kept, and no rollout of it begins.
-  const kept = contents.filter((it) => (it === boots ? fitsEarlier(it) : fitsEdit(it)));
+  const kept = contents.filter((it) => (it === bootable ? fitsEarlier(it) : fitsEdit(it)));
   context.cache.keep(metadata.uid, kept);
   return {
-    reading: read.kind === 'present' ? { ...read, revision: sameAs(read.revision, contents) ?? read.revision } : read,
+    reading: read.kind === 'present' ? { ...read, revision: findEqual(read.revision, contents) ?? read.revision } : read,
     contents,
     gone: alive.flatMap((name) => missing.get(name) ?? []).join('; ') || null,
-    bootable: boots === null ? null : (sameAs(boots, contents)?.name ?? boots.name),
+    bootable: bootable === null ? null : (findEqual(bootable, contents)?.name ?? bootable.name),
     missing,
-    lacksRoom: (next) =>
+    isOverBudget: (next) =>
       [...missing.values()].includes(OVER_BUDGET) ||
-      (boots !== null && sameAs(boots, kept) === undefined) ||
+      (bootable !== null && findEqual(bootable, kept) === undefined) ||
       (next.kind === 'present' && !fitsEdit(next.revision)),
   };
 }
@@ -97,17 +97,17 @@ async function loadRevision(
   return content.name === name ? content : { ...content, name };
 }
 
-async function bootableOf(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
+async function loadBootable(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
   const isWritten = ({ kind, name }: Source) => !read.renewed?.some(({ source }) => source === `${kind}/${name}`);
   const written = await context.revisions.loadStable(ownerOf(policy, context), sourcesOf(policy.spec.sources).filter(isWritten));
-  return written ?? (await pinnedEarlier(policy, read, context));
+  return written ?? (await loadPinnedEarlier(policy, read, context));
 }
 
 /**
  * What most pods that serve are pinned to: by an earlier policy, since this one knows no stable. Of two pods, the older one counts: the other one may be the canary of a
  * bad edit. Null where no pod is pinned.
  */
-async function pinnedEarlier(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
+async function loadPinnedEarlier(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
   const { namespace } = policy.metadata;
   if (policy.spec.handle.restart === undefined || read.kind !== 'present') return null;
   const pods = selectedPods(policy, context.pods.list(namespace)).filter(isThere);
@@ -115,38 +115,38 @@ async function pinnedEarlier(policy: ReloadPolicy, read: Reading, context: Conte
   const refs = (serving.length > 0 ? serving : pods).toSorted((a, b) => a.bornAt - b.bornAt).flatMap(({ refersTo = [] }) => refersTo);
   const { pinsOf } = indexReferences(refs);
   const pins = read.revision.sources.flatMap(({ kind, name }): readonly SourceRef[] => {
-    const [max] = [...Map.groupBy(pinsOf({ kind, name }), (ref) => ref).values()].toSorted((a, b) => b.length - a.length);
-    return max?.[0] === undefined ? [] : [{ kind, name, digest: digestIn(max[0]) }];
+    const [mostUsed] = [...Map.groupBy(pinsOf({ kind, name }), (ref) => ref).values()].toSorted((a, b) => b.length - a.length);
+    return mostUsed?.[0] === undefined ? [] : [{ kind, name, digest: digestIn(mostUsed[0]) }];
   });
   if (pins.length === 0) return null;
   const kept = await context.revisions.load(namespace, pins);
   if (typeof kept === 'string') return null;
   // The pods read the other sources live.
-  return revisionOf(grouped(read.revision.sources, kept.sources));
+  return revisionOf(withKnownContent(read.revision.sources, kept.sources));
 }
 
 /** Whose pods start on what is written. */
 export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'policies'>): Owner {
   const { namespace, name } = policy.metadata;
   const others = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-  const isGone = (its: string) => !others.some(({ metadata }) => metadata.name === its);
+  const isGone = (policyName: string) => !others.some(({ metadata }) => metadata.name === policyName);
   let ofOlder: ReadonlySet<string> | undefined;
   const isSecondOn: Owner['isSecondOn'] = (source) => (ofOlder ??= sourcesOfOlder(policy, others)).has(`${source.kind}/${source.name}`);
   return { namespace, policy: name, isSecondOn, isGone };
 }
 
 /** Equal bytes are an equal revision, whatever names them: an optional source may be there and empty, or not there. */
-function sameAs({ content }: RevisionContent, contents: readonly RevisionContent[]): RevisionContent | undefined {
+function findEqual({ content }: RevisionContent, contents: readonly RevisionContent[]): RevisionContent | undefined {
   return contents.find((it) => it.content === content);
 }
 
 /** What people ask for on Reloads and have no answer to, and the kept revision that the first of them needs: one is taken up at a time. */
-export function reloadRequestsOf(
+export function observeRequests(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
   { cache }: Pick<Context, 'cache'>,
-): { readonly requests: readonly Request[]; readonly wanted: Wanted } {
-  const requests = requestsOf(policy, reloads, (reload) => knownStatus(reload, cache.reloads));
+): { readonly requests: readonly RevisionRequest[]; readonly wanted: Wanted } {
+  const requests = openRequests(policy, reloads, (reload) => knownStatus(reload, cache.reloads));
   const [first] = requests;
   const sources = first?.kind === 'goTo' ? keptRevisions(policy, reloads).get(first.revision) : undefined;
   return { requests, wanted: new Map(first && sources ? [[first.revision, sources]] : []) };
@@ -159,7 +159,7 @@ const MAX_RUNNING = 8;
  * Kept revisions that the reconcile may name though they are neither stable nor the candidate: what a template ran on to which a workload goes back, and, with
  * `restartOn`, what pods run. Whether an edit replaces a pod depends on what the pod has.
  */
-export function keptFor(
+export function wantedByWorkloads(
   policy: ReloadPolicy,
   { selected, newest }: Workloads,
   reloads: readonly Reload[],
@@ -183,7 +183,7 @@ const MAX_BYTES = { edit: 3 * MAX_NAMESPACE_BYTES, earlier: 4 * MAX_NAMESPACE_BY
 export const OVER_BUDGET = `the revisions of this namespace need more than ${MAX_BYTES.edit >> 20} MiB of memory: make sources smaller, or remove policies`;
 
 /** `beside`: the other revisions that the policy keeps. Stable and the candidate are never asked about, so that pods can always go back. */
-type ReloadRequest = {
+type BudgetRequest = {
   readonly kind: keyof typeof MAX_BYTES;
   readonly revision: RevisionContent;
   readonly beside: readonly RevisionContent[];
@@ -192,7 +192,7 @@ type ReloadRequest = {
 /** Whether the policy may keep the revision in memory. A revision that it has already takes no room. Bytes that several revisions share count once. */
 export function fitsBudget(
   { metadata }: ReloadPolicy,
-  { kind, revision, beside }: ReloadRequest,
+  { kind, revision, beside }: BudgetRequest,
   { policies, cache }: Pick<Context, 'policies' | 'cache'>,
 ): boolean {
   if ([...beside, ...cache.contentsOf(metadata.uid)].some(({ content }) => content === revision.content)) return true;

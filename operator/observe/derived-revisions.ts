@@ -6,7 +6,7 @@ import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { type RevisionContent, revisionName, revisionOf, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
-import { type Content, nextContent } from '../plan/pods/renewed.ts';
+import { type ContentParts, nextContent } from '../plan/pods/renewed.ts';
 import { isByPerson } from '../plan/reasons.ts';
 
 type Regrouped = {
@@ -30,18 +30,18 @@ export function regroup(policy: ReloadPolicy, reading: Reading, contents: readon
   const { sources } = reading.revision;
   if (sources.length === stable.sources.length && sources.every((source) => find(stable.sources, source))) return null;
 
-  const regrouped = new Map(alive.map((it) => [it.name, revisionOf(grouped(sources, it.sources))]));
+  const regrouped = new Map(alive.map((it) => [it.name, revisionOf(withKnownContent(sources, it.sources))]));
   const revisions = [...new Map([...regrouped.values()].map((it) => [it.content, it])).values()];
   const present = revisions.find(({ content }) => content === reading.revision.content) ?? reading.revision;
   const names = new Map<unknown, string>([
     // What the sources say may be rolling out, or in quarantine.
-    [revisionName(grouped(stable.sources, sources)), present.name],
+    [revisionName(withKnownContent(stable.sources, sources)), present.name],
     ...[...regrouped].map(([name, now]) => [name, revisions.find(({ content }) => content === now.content)?.name ?? now.name] as const),
   ]);
   const renamed = JSON.parse(JSON.stringify(status), (_, value: unknown) => names.get(value) ?? value) as typeof status;
-  const made = revisions.map(({ name, sources: its }) => ({
+  const made = revisions.map(({ name, sources: parts }) => ({
     name,
-    sources: its.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest !== null && { digest }) })),
+    sources: parts.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest !== null && { digest }) })),
   }));
   return {
     policy: { ...policy, status: { ...renamed, revisions: made } },
@@ -52,7 +52,7 @@ export function regroup(policy: ReloadPolicy, reading: Reading, contents: readon
 }
 
 /** These sources, with the content that `known` has of them. */
-export function grouped(sources: readonly SourceContent[], known: readonly SourceContent[]): readonly SourceContent[] {
+export function withKnownContent(sources: readonly SourceContent[], known: readonly SourceContent[]): readonly SourceContent[] {
   return sources.map((source) => find(known, source) ?? source);
 }
 
@@ -75,37 +75,37 @@ export function renewalFirst(
   { reading, contents }: Pick<Next, 'reading' | 'contents'>,
 ): Next {
   const { stableRevision, quarantined = [] } = policy.status ?? {};
-  const as = (revision: Reading, more: readonly RevisionContent[] = []): Next => ({
+  const result = (revision: Reading, more: readonly RevisionContent[] = []): Next => ({
     reading: revision,
     contents: [...contents, ...more.filter(({ name }) => !contents.some((it) => it.name === name))],
     isRenewal: more.length > 0,
   });
   const stable = contents.find(({ name }) => name === stableRevision);
-  if (reading.kind !== 'present' || read.kind !== 'present' || stable === undefined) return as(reading);
+  if (reading.kind !== 'present' || read.kind !== 'present' || stable === undefined) return result(reading);
   const { revision } = reading;
-  const machines = read.revision.sources.filter(({ isRenewed }) => isRenewed);
-  if (machines.length === 0 || revision.name === stable.name) return as(reading);
+  const renewedSources = read.revision.sources.filter(({ isRenewed }) => isRenewed);
+  if (renewedSources.length === 0 || revision.name === stable.name) return result(reading);
 
-  const isWritten = (source: SourceRef) => !machines.some((it) => isSame(it, source));
-  const contentOf = (sources: readonly SourceRef[]): Content => ({
+  const isWritten = (source: SourceRef) => !renewedSources.some((it) => isSame(it, source));
+  const splitContent = (sources: readonly SourceRef[]): ContentParts => ({
     written: revisionName(sources.filter(isWritten)),
     renewed: revisionName(sources.filter((source) => !isWritten(source))),
   });
   const kept = quarantined.length === 0 ? new Map<string, readonly SourceRef[]>() : keptRevisions(policy, reloads);
   const failed = quarantined.flatMap(({ revision: name, reason }) => {
     const sources = kept.get(name);
-    return sources === undefined ? [] : [{ name, isFinal: isByPerson(reason), ...contentOf(sources) }];
+    return sources === undefined ? [] : [{ name, isFinal: isByPerson(reason), ...splitContent(sources) }];
   });
-  const live = contentOf(revision.sources);
-  const next = nextContent(live, contentOf(stable.sources), failed);
-  if (next === live) return as(reading);
+  const live = splitContent(revision.sources);
+  const next = nextContent(live, splitContent(stable.sources), failed);
+  if (next === live) return result(reading);
   if (next === null) {
     // The edit had its second try. It stands as the revision that failed last.
     const last = failed.findLast(({ written }) => written === live.written);
-    return as(last === undefined ? reading : { ...reading, revision: { ...revision, name: last.name } });
+    return result(last === undefined ? reading : { ...reading, revision: { ...revision, name: last.name } });
   }
-  const renewal = revisionOf([...stable.sources.filter(isWritten), ...machines]);
-  return as({ ...reading, revision: renewal }, [renewal]);
+  const renewal = revisionOf([...stable.sources.filter(isWritten), ...renewedSources]);
+  return result({ ...reading, revision: renewal }, [renewal]);
 }
 
 function isSame(a: SourceRef, b: SourceRef): boolean {

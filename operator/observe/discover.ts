@@ -21,9 +21,9 @@ export type Discovery = {
 };
 
 /** `certificate`: a source only if an app reads it as it starts. Else the kubelet brings the next certificate to running pods. */
-type Nature = 'config' | 'certificate' | 'none of it';
+type Category = 'config' | 'certificate' | 'none of it';
 
-type Found = {
+type SourceObject = {
   readonly type?: string;
   readonly metadata: {
     readonly labels?: Readonly<Record<string, string>>;
@@ -33,7 +33,7 @@ type Found = {
 };
 
 /** ConfigMaps that the cluster itself puts into every namespace. */
-const CLUSTERS = new Set(['kube-root-ca.crt', 'openshift-service-ca.crt', 'istio-ca-root-cert', 'fleetreload-ca']);
+const CLUSTER_CONFIG_MAPS = new Set(['kube-root-ca.crt', 'openshift-service-ca.crt', 'istio-ca-root-cert', 'fleetreload-ca']);
 const BUNDLE = 'trust.cert-manager.io/bundle';
 const LOCK = 'control-plane.alpha.kubernetes.io/leader';
 const TLS = 'kubernetes.io/tls';
@@ -47,7 +47,7 @@ const CREDENTIALS = new Set([
 ]);
 
 /** An object keeps its nature until it is made again. Only the nature is remembered, since annotations may have the whole content. */
-const KNOWN = { most: 10_000, forMs: 600_000 };
+const CACHE = { most: 10_000, forMs: 600_000 };
 
 export function createDiscovery(
   kube: Pick<Kube, 'get'>,
@@ -57,9 +57,9 @@ export function createDiscovery(
   now: () => number = Date.now,
 ): Discovery {
   /** By kind, namespace and name. */
-  const known = createExpiring<{ readonly nature: Nature; readonly controller: string | undefined }>(KNOWN.most, now);
+  const known = createExpiring<{ readonly category: Category; readonly controller: string | undefined }>(CACHE.most, now);
   /** The source of each copy; '' for an object that is none. */
-  const copies = createExpiring<string>(KNOWN.most, now);
+  const copies = createExpiring<string>(CACHE.most, now);
 
   return {
     sourcesFor: async (policy, pods, expected, makers = new Set()) => {
@@ -88,14 +88,14 @@ export function createDiscovery(
       for (const ref of [...refs].toSorted()) {
         await turn();
         const [kind, name] = ref.split('/') as [Source['kind'], string];
-        if (CLUSTERS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
+        if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
         const last = before.find((it) => it.kind === kind && it.name === name);
         const isOptional = pods.length > 0 && !required.has(ref);
-        const nature = await find(kind, namespace, name, makers);
+        const category = await findCategory(kind, namespace, name, makers);
         // A machine makes it again.
-        if (nature === null && policy.status?.renewed?.some(({ source }) => source === ref)) continue;
+        if (category === null && policy.status?.renewed?.some(({ source }) => source === ref)) continue;
         const isSource =
-          nature === null ? last !== undefined || isOptional : nature === 'config' || (nature === 'certificate' && once.has(ref));
+          category === null ? last !== undefined || isOptional : category === 'config' || (category === 'certificate' && once.has(ref));
         if (isSource) sources.push({ kind, name, keys: null, optional: isOptional || last?.optional !== false });
       }
       return sources;
@@ -117,37 +117,42 @@ export function createDiscovery(
 
   /** The source of which the object is a copy. Null where it is none. */
   async function copiedIn(kind: Source['kind'], namespace: string, pin: string): Promise<string | null> {
-    const place = `${kind}/${namespace}/${pin}`;
-    const last = copies.get(place);
+    const key = `${kind}/${namespace}/${pin}`;
+    const last = copies.get(key);
     if (last !== undefined) return last || null;
     if (versionOf(kind, namespace, pin) === null) return null;
-    const object = await kube.get<Found>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: pin }));
+    const object = await kube.get<SourceObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: pin }));
     const { labels = {}, annotations = {} } = object?.metadata ?? {};
-    const said = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
-    const name = said.length <= LONGEST_NAME ? said : '';
-    copies.set(place, name, now() + KNOWN.forMs);
+    const annotated = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
+    const name = annotated.length <= LONGEST_NAME ? annotated : '';
+    copies.set(key, name, now() + CACHE.forMs);
     return name || null;
   }
 
   /** Null where there is no such object. */
-  async function find(kind: Source['kind'], namespace: string, name: string, makers: ReadonlySet<string>): Promise<Nature | null> {
-    const place = `${kind}/${namespace}/${name}`;
+  async function findCategory(
+    kind: Source['kind'],
+    namespace: string,
+    name: string,
+    makers: ReadonlySet<string>,
+  ): Promise<Category | null> {
+    const key = `${kind}/${namespace}/${name}`;
     if (versionOf(kind, namespace, name) === null) return null;
     // The maker of the pods has its own way to bring them what it writes.
-    const judge = ({ nature, controller = '' }: { readonly nature: Nature; readonly controller: string | undefined }) =>
-      makers.has(controller) ? 'none of it' : nature;
-    const last = known.get(place);
+    const judge = ({ category, controller = '' }: { readonly category: Category; readonly controller: string | undefined }) =>
+      makers.has(controller) ? 'none of it' : category;
+    const last = known.get(key);
     if (last !== undefined) return judge(last);
-    const object = await kube.get<Found>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
+    const object = await kube.get<SourceObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
     if (object === null) return null;
     const controller = controllerUid(object.metadata.ownerReferences);
-    const found = { nature: natureOf(object), controller };
-    known.set(place, found, now() + KNOWN.forMs);
+    const found = { category: categorize(object), controller };
+    known.set(key, found, now() + CACHE.forMs);
     return judge(found);
   }
 }
 
-function natureOf({ type = '', metadata }: Found): Nature {
+function categorize({ type = '', metadata }: SourceObject): Category {
   const { labels = {}, annotations = {} } = metadata;
   if (CREDENTIALS.has(type) || KEPT_LABEL in labels || BUNDLE in labels || LOCK in annotations) return 'none of it';
   return type === TLS && !isRenewed(metadata) ? 'certificate' : 'config';

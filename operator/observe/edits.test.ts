@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { beginning } from '../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import { type Burst, burstOf, type Changes, changesOf, restlessIn } from './edits.ts';
 
 const progress = {
-  ...beginning,
+  ...INITIAL_PROGRESS,
   stable: 'r1',
   candidate: 'r2',
   undone: 'r4',

@@ -51,21 +51,21 @@ export function restlessSources(
 ): readonly string[] {
   const restless = { digest: null, times: Array<Millis>(MAX_PER_HOUR + 1).fill(now) };
   const before: Changes = known.get(uid) ?? new Map((status?.restless ?? []).map((source) => [source, restless]));
-  const changes = reading.kind === 'present' ? changesOf(before, [...reading.revision.sources, ...machinesIn(reading)], now) : before;
+  const changes = reading.kind === 'present' ? changesOf(before, [...reading.revision.sources, ...renewedSources(reading)], now) : before;
   known.set(uid, changes);
   return restlessIn(changes);
 }
 
-function machinesIn({ renewed = [] }: Reading): readonly Said[] {
+function renewedSources({ renewed = [] }: Reading): readonly SourceDigest[] {
   return renewed.map(({ source, digest }) => {
     const [kind, name] = source.split('/') as [SourceContent['kind'], string];
     return { kind, name, digest };
   });
 }
 
-type Said = Pick<SourceContent, 'kind' | 'name' | 'digest'>;
+type SourceDigest = Pick<SourceContent, 'kind' | 'name' | 'digest'>;
 
-export function changesOf(before: Changes, sources: readonly Said[], now: Millis): Changes {
+export function changesOf(before: Changes, sources: readonly SourceDigest[], now: Millis): Changes {
   return new Map(
     sources.map(({ kind, name, digest }) => {
       const source = `${kind} ${name}`;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
-import { beginning } from '../plan/progress.ts';
-import { newestOf, templatesIn } from './observe-workloads.ts';
+import { INITIAL_PROGRESS } from '../plan/progress.ts';
+import { changedTemplates, createTemplateLookup } from './observe-workloads.ts';
 
 const MINUTE = 60_000;
 const NOW = 100 * MINUTE;
@@ -32,11 +32,11 @@ const template = (hash: string, number: number, { spec = hash, since = 0 } = {})
   since,
 });
 
-const newest = (pods: readonly Pod[], templates: readonly Template[]) => newestOf(pods, templates, null)[0];
+const newest = (pods: readonly Pod[], templates: readonly Template[]) => changedTemplates(pods, templates, null)[0];
 
 test('a workload whose pods always had that spec is not told of', () => {
-  assert.deepEqual(newestOf([pod('a')], [template('a', 1)], null), []);
-  assert.deepEqual(newestOf([pod('a'), pod('b')], [template('a', 1, { spec: 's' }), template('b', 2, { spec: 's' })], null), []);
+  assert.deepEqual(changedTemplates([pod('a')], [template('a', 1)], null), []);
+  assert.deepEqual(changedTemplates([pod('a'), pod('b')], [template('a', 1, { spec: 's' }), template('b', 2, { spec: 's' })], null), []);
 });
 
 test('a new spec is told of before there is a pod with it', () => {
@@ -68,11 +68,11 @@ for (const [pods, forMs, why] of [
 test('what the pods of a template ran on is looked up in what was recorded', () => {
   const templates = [{ owner: 'Deployment web', template: 'web-a', spec: 'a', revision: 'r1' }];
   const back = [template('a', 3), template('b', 2)];
-  assert.equal(newestOf([pod('b')], back, { ...beginning, templates })[0]?.ranOn, 'r1');
+  assert.equal(changedTemplates([pod('b')], back, { ...INITIAL_PROGRESS, templates })[0]?.ranOn, 'r1');
 });
 
 test('a pod without a known template has none', () => {
-  const templateOf = templatesIn([template('a', 1)]);
+  const templateOf = createTemplateLookup([template('a', 1)]);
   assert.deepEqual(templateOf(pod('a')), { owner: 'Deployment web', spec: 'a' });
   assert.equal(templateOf(pod('b')), undefined);
   assert.equal(templateOf({ owner: null, templateHash: null }), undefined);

@@ -7,15 +7,15 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import { pathOfSource, type RevisionContent, type SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { isPin, pinnedName, withoutDigest } from '../../lib/sources/revisions.ts';
-import { newestTemplates, templatesIn, type Workloads } from './observe-workloads.ts';
-import { leavingPod, type Looking, ownersOf, reloadedPod, restartingPod, systemPod } from './restarting-pods.ts';
-import { addressesIn, budgetsOver, isTargetPod, type Naming, spreadsOf, targetPodOf, topologyOf } from './selected-pods.ts';
+import { newestTemplates, createTemplateLookup, type Workloads } from './observe-workloads.ts';
+import { leavingPod, type PodInput, observeOwners, reloadedPod, restartingPod, systemPod } from './restarting-pods.ts';
+import { addressesIn, budgetsOver, isTargetPod, type Naming, spreadLabels, sidecarPod, topologyOf } from './selected-pods.ts';
 import { replacesNow } from '../plan/replace/replace.ts';
 import type { Millis, Policy, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** What a reconcile knows when it looks at the pods. */
-type Known = {
+type ReconcileInput = {
   readonly policy: ReloadPolicy;
   readonly planned: Policy;
   readonly progress: Progress | null;
@@ -27,19 +27,19 @@ type Known = {
   readonly now: Millis;
 };
 
-type Fleet = {
+type ObservedPods = {
   /** By the pod's uid: the address of the policy's sidecar there. */
   readonly addresses: ReadonlyMap<string, string>;
   /** The policy has `restartOn`, and this rollout replaces its pods. */
   readonly isReplacing: boolean;
-  readonly situation: Pick<Situation, 'fleet' | 'budgets' | 'owners' | 'isReplacingNext' | 'isLeaving' | 'isObserving'>;
+  readonly situation: Pick<Situation, 'pods' | 'budgets' | 'owners' | 'isReplacingNext' | 'isLeaving' | 'isObserving'>;
 };
 
 /** Pods get a revision in one of three ways: their sidecar reloads the app, they are replaced, or they leave the policy by being replaced. */
-export function observeFleet(
-  { policy, planned, progress, workloads, reading, contents, hasConflict, now }: Known,
+export function observePods(
+  { policy, planned, progress, workloads, reading, contents, hasConflict, now }: ReconcileInput,
   context: Context,
-): Fleet {
+): ObservedPods {
   const { uid, namespace } = policy.metadata;
   const { restart, restartOn } = policy.spec.handle;
   const { selected, templates, workloadOf } = workloads;
@@ -62,10 +62,10 @@ export function observeFleet(
   const isObserving = policy.spec.mode === 'Observe';
   const isRestarting = isObserving || isLeaving || restart !== undefined || isReplacing;
 
-  const spreads = spreadsOf(planned.waves);
+  const spreads = spreadLabels(planned.waves);
   const topologyIn = (pod: Pod) => topologyOf(pod, spreads, context.nodes.get);
   const newest = newestTemplates(templates);
-  const looking: Looking = {
+  const input: PodInput = {
     contents,
     isLabelled: isRestarting && context.isLabelled(namespace),
     stable: progress?.stable ?? (progress?.candidate == null && reading.kind === 'present' ? reading.revision.name : null),
@@ -78,24 +78,24 @@ export function observeFleet(
     now,
   };
   const signalled = targetOf(policy.spec.handle)?.container;
-  const targetPodIn = (pod: Pod): TargetPod => {
+  const convertPod = (pod: Pod): TargetPod => {
     // Pods need no label to be observed.
-    if (isObserving) return { ...restartingPod(pod, looking), managed: true };
-    if (isRestarting && ['kube-system', context.namespace].includes(namespace)) return systemPod(pod, looking);
-    if (isLeaving) return leavingPod(pod, isOurs(pod), looking);
+    if (isObserving) return { ...restartingPod(pod, input), managed: true };
+    if (isRestarting && ['kube-system', context.namespace].includes(namespace)) return systemPod(pod, input);
+    if (isLeaving) return leavingPod(pod, isOurs(pod), input);
     const hasSidecar = addresses.has(pod.uid);
-    if (isReplacing) return reloadedPod(pod, { hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null }, looking);
-    if (isRestarting) return restartingPod(pod, looking);
-    return targetPodOf(pod, hasSidecar, reportOf(pod), topologyIn(pod), named, signalled);
+    if (isReplacing) return reloadedPod(pod, { hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null }, input);
+    if (isRestarting) return restartingPod(pod, input);
+    return sidecarPod(pod, hasSidecar, reportOf(pod), topologyIn(pod), named, signalled);
   };
-  const templateOf = templatesIn(templates);
+  const templateOf = createTemplateLookup(templates);
   return {
     addresses,
     isReplacing,
     situation: {
-      fleet: pods.map((pod) => ({ ...targetPodIn(pod), template: templateOf(pod) })),
+      pods: pods.map((pod) => ({ ...convertPod(pod), template: templateOf(pod) })),
       budgets: isRestarting ? budgetsOver(pods, context.budgets.list(namespace)) : [],
-      ...(isRestarting && { owners: hasConflict ? [] : ownersOf(selected, looking) }),
+      ...(isRestarting && { owners: hasConflict ? [] : observeOwners(selected, input) }),
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
       ...(isObserving && { isObserving }),
@@ -108,7 +108,7 @@ function mayLeave(reading: Reading, progress: Progress | null): boolean {
   return reading.kind === 'present' && progress?.candidate === null && progress.stable === reading.revision.name;
 }
 
-type About = {
+type RestartInput = {
   readonly contents: readonly RevisionContent[];
   readonly progress: Progress | null;
   readonly selected: readonly Pod[];
@@ -117,7 +117,7 @@ type About = {
 };
 
 /** Whether the pods of a policy with `handle.restartOn` are replaced now. Else they reload. */
-export function isReplacedNow(restartOn: RestartOn, { contents, progress, selected, running }: About): boolean {
+export function isReplacedNow(restartOn: RestartOn, { contents, progress, selected, running }: RestartInput): boolean {
   const startIn = startReader(restartOn, selected);
   const present = selected.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
   return replacesNow({
@@ -127,20 +127,20 @@ export function isReplacedNow(restartOn: RestartOn, { contents, progress, select
     },
     progress,
     running,
-    hasReleased: present.some(({ isDetached }) => isDetached),
+    hasDetached: present.some(({ isDetached }) => isDetached),
   });
 }
 
 /** The keys of a revision that apps read only as they start, as one value to compare. It has digests of Secrets, so it is never shown. */
 export function startReader({ keys = [], variables }: RestartOn, pods: readonly Pod[]): (content: RevisionContent) => string {
-  const patterns = keys.map(testOf);
+  const patterns = keys.map(compilePattern);
   const variablesOf = createVariables(variables ? pods : []);
   return ({ sources, files }) => {
     const filesOf = Map.groupBy(files, ({ source }) => source);
     const starts = sources.flatMap((source) => {
       const isVariable = variablesOf(source);
-      const its = filesOf.get(pathOfSource(source)) ?? [];
-      return its.filter(({ key }) => patterns.some((isLike) => isLike(key)) || isVariable(key));
+      const own = filesOf.get(pathOfSource(source)) ?? [];
+      return own.filter(({ key }) => patterns.some((isLike) => isLike(key)) || isVariable(key));
     });
     return starts
       .map(({ source, key, sha256 }) => `${source}/${key} ${sha256}`)
@@ -163,13 +163,13 @@ function createVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTe
     if (isPin(object)) add(`${kind}/${withoutDigest(object)}`, key);
   }
   return ({ kind, name }) => {
-    const its = [name, withoutDigest(pinnedName(name, null))].flatMap((object) => keysOf.get(`${kind}/${object}`) ?? []);
-    return (key) => its.some((taken) => taken.has('*') || taken.has(key));
+    const own = [name, withoutDigest(pinnedName(name, null))].flatMap((object) => keysOf.get(`${kind}/${object}`) ?? []);
+    return (key) => own.some((taken) => taken.has('*') || taken.has(key));
   };
 }
 
 /** `listen.*`: with one `*` at most. */
-function testOf(pattern: string): KeyTest {
+function compilePattern(pattern: string): KeyTest {
   const [before = '', after] = pattern.split('*');
   if (after === undefined) return (key) => key === pattern;
   return (key) => key.length >= before.length + after.length && key.startsWith(before) && key.endsWith(after);

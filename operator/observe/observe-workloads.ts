@@ -6,9 +6,9 @@ import { isShort } from '../../lib/kube/kube-events.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
-import { type Looking, revisionsOf } from './restarting-pods.ts';
+import { type PodInput, podRevisions } from './restarting-pods.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
-import type { HeldPod, Millis, Newest, Progress, Release, Releases, StartedPod, TargetPod } from '../plan/situation.ts';
+import type { HeldPod, Millis, NewestTemplate, Progress, Release, Releases, StartedPod, TargetPod } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** The pods that a policy selects, and what makes them. */
@@ -21,7 +21,7 @@ export type Workloads = {
   /** From which the workloads make, or made, their pods. */
   readonly templates: readonly Template[];
   /** The newest template of each workload whose pods got another spec. */
-  readonly newest: readonly Newest[];
+  readonly newest: readonly NewestTemplate[];
   /** The controller of one of them has not looked at its last change yet. */
   readonly isChanging: boolean;
 };
@@ -35,16 +35,16 @@ export async function observeWorkloads(policy: ReloadPolicy, progress: Progress 
   const templates = context
     .templatesOf(namespace)
     .filter(({ owner, labels }) => owners.has(owner) || matches(policy.spec.targets.selector, labels));
-  const podsOf = Map.groupBy(found.pods, ({ owner }) => owner);
+  const podsByOwner = Map.groupBy(found.pods, ({ owner }) => owner);
   const stuck = new Map<string, Workload>();
   for (const owner of new Set(templates.map((template) => template.owner))) {
     const workload = context.workloadOf(namespace, owner);
-    const pods = (podsOf.get(owner) ?? []).filter(({ phase }) => phase !== 'ended');
+    const pods = (podsByOwner.get(owner) ?? []).filter(({ phase }) => phase !== 'ended');
     if (workload !== undefined && isShort(workload, pods)) stuck.set(owner, await context.refusals.completed(workload, pods));
   }
   const workloadOf = (owner: string) => found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
   // Where a person brings out a release pod by pod, it is no release that the config came with.
-  const newest = newestOf(found.pods, templates, progress).filter(({ owner }) => workloadOf(owner)?.keepsPods === undefined);
+  const newest = changedTemplates(found.pods, templates, progress).filter(({ owner }) => workloadOf(owner)?.keepsPods === undefined);
   const isChanging = [...owners].some((owner) => owner !== null && workloadOf(owner)?.isChanging === true);
   return { selected: found.pods, others: [...found.workloads.keys()], workloadOf, templates, newest, isChanging };
 }
@@ -54,10 +54,10 @@ const YOUNG_MS: Millis = 30_000;
 /** An owner that makes no new pod for so long is stuck, or was stopped half way. */
 const STUCK_MS: Millis = 600_000;
 
-type TemplateOf = (pod: Pick<Pod, 'owner' | 'templateHash'>) => TargetPod['template'];
+type TemplateLookup = (pod: Pick<Pod, 'owner' | 'templateHash'>) => TargetPod['template'];
 
 /** From which template a pod was made; undefined where that is not known. `templates`: those of the pods' namespace. */
-export function templatesIn(templates: readonly Template[]): TemplateOf {
+export function createTemplateLookup(templates: readonly Template[]): TemplateLookup {
   const specs = new Map(templates.map(({ name, spec }) => [name, spec]));
   return ({ owner, templateHash }) => {
     const spec = owner === null || templateHash === null ? undefined : specs.get(templateName(owner, templateHash));
@@ -74,28 +74,34 @@ export function newestTemplates(templates: readonly Template[]): ReadonlyMap<str
 }
 
 /** The newest template of each owner whose pods got another spec. `pods`: all that the selector selects, also those on their way out. */
-export function newestOf(pods: readonly Pod[], templates: readonly Template[], progress: Progress | null): readonly Newest[] {
-  const templateOf = templatesIn(templates);
-  const podsOf = Map.groupBy(
+export function changedTemplates(
+  pods: readonly Pod[],
+  templates: readonly Template[],
+  progress: Progress | null,
+): readonly NewestTemplate[] {
+  const templateOf = createTemplateLookup(templates);
+  const podsByOwner = Map.groupBy(
     pods.filter(({ phase }) => phase !== 'ended'),
     ({ owner }) => owner ?? '',
   );
   return [...Map.groupBy(templates, ({ owner }) => owner)]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([owner, all]): readonly Newest[] => {
-      const its = podsOf.get(owner) ?? [];
+    .flatMap(([owner, all]): readonly NewestTemplate[] => {
+      const ownPods = podsByOwner.get(owner) ?? [];
       const [newest, ...older] = all.toSorted((a, b) => b.number - a.number);
-      if (owner === '' || newest === undefined || its.length === 0) return [];
+      if (owner === '' || newest === undefined || ownPods.length === 0) return [];
       const { name: template, spec, isBack } = newest;
       const changed = older.findIndex((it) => it.spec !== spec);
       if (changed === -1) return [];
       const changedAt = (older[changed - 1] ?? newest).since;
-      const present = new Set(its.map((pod) => templateOf(pod)?.spec));
+      const present = new Set(ownPods.map((pod) => templateOf(pod)?.spec));
       present.delete(spec);
       // A spec leaves the set when it is found, so only its newest template is named.
       const before = older.filter((it) => present.delete(it.spec)).map((it) => ({ template: it.name, spec: it.spec }));
       const ranOn = progress?.templates.find((it) => it.owner === owner && it.spec === spec)?.revision ?? null;
-      return [{ owner, template, spec, isBack, changedAt, before, ranOn, until: before.length === 0 ? 0 : replacesUntil(its, changedAt) }];
+      return [
+        { owner, template, spec, isBack, changedAt, before, ranOn, until: before.length === 0 ? 0 : replacesUntil(ownPods, changedAt) },
+      ];
     });
 }
 
@@ -113,18 +119,18 @@ function isMoving({ terminating, containers }: Pod): boolean {
 export function releasesUnderWay(
   policy: ReloadPolicy,
   { selected, newest, templates, workloadOf }: Workloads,
-  looking: Pick<Looking, 'contents' | 'stable'>,
+  input: Pick<PodInput, 'contents' | 'stable'>,
 ): Releases | undefined {
   if (!provesReleases(policy)) return undefined;
-  const templateOf = templatesIn(templates);
+  const templateOf = createTemplateLookup(templates);
   const present = selected.filter(({ phase, terminating, isJob }) => phase !== 'ended' && !terminating && isJob !== true);
   const unproved = (policy.status?.releases ?? []).filter(({ state }) => state !== 'Passed');
   const isUnproved = (pod: Pod) => unproved.some((it) => it.owner === pod.owner && it.spec === templateOf(pod)?.spec);
   const unfitBy = new Map([...new Set(present.map(({ owner }) => owner))].flatMap((owner) => unfitness(owner, workloadOf)));
-  const podsOf = Map.groupBy(present, ({ owner }) => owner);
+  const podsByOwner = Map.groupBy(present, ({ owner }) => owner);
   const underWay = newest.map(({ owner, template, spec, changedAt, isBack }): Release => {
     const isNew = (pod: Pod) => templateOf(pod)?.spec === spec;
-    const pods = podsOf.get(owner) ?? [];
+    const pods = podsByOwner.get(owner) ?? [];
     const own = pods.filter(isNew);
     const others = pods.filter((pod) => !isNew(pod) && pod.isHeld !== true);
     const proved = others.filter((pod) => !isUnproved(pod));
@@ -137,7 +143,7 @@ export function releasesUnderWay(
       changedAt,
       isBack,
       isFit: !unfitBy.has(owner),
-      held: own.filter(({ isHeld }) => isHeld).map((pod) => heldPod(pod, looking)),
+      held: own.filter(({ isHeld }) => isHeld).map((pod) => heldPod(pod, input)),
       started: own.filter(({ isHeld, isDetached }) => isHeld !== true && isDetached !== true).map(startedPod),
       older: { pods: older.length, ready: older.filter(({ readySince }) => readySince !== undefined).length },
       wanted: workloadOf(owner)?.wanted ?? 0,
@@ -156,9 +162,9 @@ function unfitness(owner: string | null, workloadOf: Workloads['workloadOf']): r
   return workload.unavailable === 0 ? [] : [[owner, `${owner} needs strategy.rollingUpdate.maxUnavailable: 0`]];
 }
 
-function heldPod(pod: Pod, looking: Pick<Looking, 'contents' | 'stable'>): HeldPod {
+function heldPod(pod: Pod, input: Pick<PodInput, 'contents' | 'stable'>): HeldPod {
   const { uid, bornAt, slot } = pod;
-  return { uid, bornAt, on: slot === undefined ? null : revisionsOf(pod, looking) };
+  return { uid, bornAt, on: slot === undefined ? null : podRevisions(pod, input) };
 }
 
 function startedPod({ uid, name, bornAt, readySince, firstReadyAt, unreadySince, containers }: Pod): StartedPod {

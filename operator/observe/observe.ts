@@ -9,14 +9,14 @@ import type { Context } from '../runtime/context.ts';
 import { isNewTemplate, unknownTemplates } from '../plan/new-templates.ts';
 import type { Situation } from '../plan/situation.ts';
 import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
-import { actionsOf } from './actions-and-requests.ts';
+import { readActions } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
 import type { Observed as ObservedSource, Reading } from '../../lib/sources/read.ts';
-import { lackingOf } from './rights.ts';
-import { conflictOf, waitForTurn } from './other-policies.ts';
-import { contentsOf, keptFor, reloadRequestsOf, OVER_BUDGET } from './contents.ts';
+import { missingRight } from './rights.ts';
+import { findConflict, waitForTurn } from './other-policies.ts';
+import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
 import { editedSince, restlessSources } from './edits.ts';
-import { observeFleet } from './observe-pods.ts';
+import { observePods } from './observe-pods.ts';
 import { observeWorkloads, releasesUnderWay } from './observe-workloads.ts';
 import { planned } from '../../lib/policy/planned-policy.ts';
 import { renewalFirst, regroup } from './derived-revisions.ts';
@@ -45,7 +45,7 @@ export type Observed = {
   readonly templates: readonly Template[];
   readonly workloadOf: (owner: string) => Workload | undefined;
   /** Of a policy that names no sources: what was looked at to find them. */
-  readonly lookedAt: ReadonlySet<string> | null;
+  readonly references: ReadonlySet<string> | null;
   /** Of stable, candidate, what the sources say, what pods start on, and what a person wants. */
   readonly contents: readonly RevisionContent[];
 };
@@ -61,17 +61,17 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const unserved =
     heldBy('PolicyTooLarge', entry.refused ?? null) ??
     heldBy('SourceTooLarge', crowded) ??
-    heldBy('RightMissing', lackingOf(policy, context.sees));
+    heldBy('RightMissing', missingRight(policy, context.sees));
   const before = progressOf(policy.status);
   const workloads = await observeWorkloads(policy, before, context);
   // Their config was applied before them. The watch of the sources may be later than that of the templates.
   const isFresh = before !== null && unknownTemplates({ newest: workloads.newest, progress: before, now: context.now() }).length > 0;
-  const how = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh };
-  const read = unserved === null ? await context.sources.read(key, sourcesOf(policy.spec.sources), how) : unread(unserved, policy);
+  const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh };
+  const read = unserved === null ? await context.sources.read(key, sourcesOf(policy.spec.sources), readOptions) : unread(unserved, policy);
   const reloads = context.reloads.list(namespace);
-  const { requests, wanted } = reloadRequestsOf(policy, reloads, context);
-  const kept = keptFor(policy, workloads, reloads, context);
-  const loaded = await contentsOf(policy, read, new Map([...wanted, ...kept]), context);
+  const { requests, wanted } = observeRequests(policy, reloads, context);
+  const kept = wantedByWorkloads(policy, workloads, reloads, context);
+  const loaded = await loadContents(policy, read, new Map([...wanted, ...kept]), context);
   const regrouped = regroup(policy, read, loaded.contents);
   const { reading, contents, isRenewal } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
   const { gone, bootable, missing } = loaded;
@@ -81,7 +81,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const isObserving = policy.spec.mode === 'Observe';
   const conflict = isObserving
     ? null
-    : await conflictOf(policy, selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod), context);
+    : await findConflict(policy, selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod), context);
 
   const now = context.now();
   // Of a policy that was just made again, or whose namespace has just let us in, as little is known as after a change of the leader.
@@ -93,7 +93,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('PolicyConflict', conflict) ??
     unserved ??
     heldBy('RevisionGone', gone) ??
-    heldBy('RevisionsTooLarge', loaded.lacksRoom(reading) ? OVER_BUDGET : null);
+    heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
   const isChecked = heldEarlier === null && !isObserving;
   const edit = { policy: present, reading, contents, pods, isReleasing: isReleasing || isRenewal };
   // Preflight keeps the edit that it checks, until it is told that there is none.
@@ -104,7 +104,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
   const hasConflict = conflict !== null;
   const known = { policy, planned: spec, progress, workloads, reading, contents, hasConflict, now };
-  const { addresses, isReplacing, situation } = context.cache.cpuCosts.count(uid, () => observeFleet(known, context));
+  const { addresses, isReplacing, situation } = context.cache.cpuCosts.count(uid, () => observePods(known, context));
   const { restart, restartOn } = policy.spec.handle;
   const releases = hasConflict
     ? undefined
@@ -117,7 +117,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
     otherWorkloads: workloads.others,
     templates: workloads.templates,
     workloadOf: workloads.workloadOf,
-    lookedAt: found,
+    references: found,
     reading,
     contents,
     observedSources: reading.kind === 'unknown' ? (policy.status?.observedSources ?? []) : reading.observed,
@@ -137,7 +137,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
       leaderSince,
       ...(leaderSince === context.lead.since && context.lead.hasCaughtUp() && { isCaughtUp: true }),
       now,
-      actions: actionsOf(context.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`), name),
+      actions: readActions(context.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`), name),
       requests: requests.map((request) => ({ ...request, missing: request.missing ?? missing.get(request.revision) ?? null })),
       freeze: freezeOf(namespace, context.namespace, context.freezes.get),
       window: windowNow(context.cache.windows, policy, now),
@@ -157,11 +157,11 @@ export async function observe(key: string, context: Context): Promise<Observed |
 /** Without a status that says nothing about the revisions that are kept now: then the policy begins anew. */
 function withOwnStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context, 'revisions' | 'log'>): ReloadPolicy {
   const { status, spec, metadata } = policy;
-  const isOthers = status !== undefined && isNamedByOther(status, revisions.digestKey);
+  const hasOtherKey = status !== undefined && isNamedByOther(status, revisions.digestKey);
   // When a policy has left, what was kept for it is deleted.
   const isBack = spec.leave !== true && (status?.reasons ?? []).some(({ reason }) => reason === 'Left');
-  if (!isOthers && !isBack) return policy;
-  const why = isOthers ? 'the revisions of the policy were named with another digest key' : 'the policy had left and is active again';
+  if (!hasOtherKey && !isBack) return policy;
+  const why = hasOtherKey ? 'the revisions of the policy were named with another digest key' : 'the policy had left and is active again';
   log.warn({ namespace: metadata.namespace, policy: metadata.name }, `${why}: the operator resets the status of the policy`);
   return { ...policy, status: { epoch: status?.epoch } };
 }

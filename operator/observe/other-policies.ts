@@ -15,7 +15,7 @@ import type { Turns } from '../runtime/leader-cache.ts';
 /**
  * Several policies may select one pod, each with its own volumes. Where two claim the same, the older one has it, and the other one sends nothing at all.
  */
-export async function conflictOf(
+export async function findConflict(
   policy: ReloadPolicy,
   pods: readonly Pod[],
   { policies, turns }: Pick<Context, 'policies' | 'turns'>,
@@ -97,7 +97,7 @@ export function waitForTurn(
     .list(namespace)
     .flatMap((entry) => (entry.kind === 'policy' && entry.policy.metadata.uid !== uid ? [context.cache.newest(entry.policy)] : []));
   const has = (sources: readonly SourceRef[] = []) => edited.some((source) => sources.some((it) => isSame(it, source)));
-  const readers = others.map((other) => ({ other, standing: standingOf(other, has, () => keptRevisions(other, reloads), now) }));
+  const readers = others.map((other) => ({ other, standing: editStanding(other, has, () => keptRevisions(other, reloads), now) }));
   if (readers.some(({ standing }) => standing === 'passed')) return null;
   const refused = readers.find(({ standing }) => standing === 'refused');
   if (refused !== undefined) return { kind: 'refused', policy: refused.other.metadata.name };
@@ -107,7 +107,7 @@ export function waitForTurn(
 }
 
 /** How the policy stands to the edit. `begun`: its first wave has not passed. `away`: it has not begun, or is held for long, or has no pods. */
-function standingOf(
+function editStanding(
   { status }: ReloadPolicy,
   has: (sources: readonly SourceRef[] | undefined) => boolean,
   kept: () => ReadonlyMap<string, readonly SourceRef[]>,

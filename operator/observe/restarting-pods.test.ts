@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { type Looking, restartingPod } from './restarting-pods.ts';
+import { type PodInput, restartingPod } from './restarting-pods.ts';
 
-const LOOKING: Looking = {
+const LOOKING: PodInput = {
   contents: [],
   stable: null,
   editedAt: new Map(),

@@ -10,7 +10,7 @@ import type { Renewed } from '../../lib/sources/read.ts';
 import { digestIn, indexReferences, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
 import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 
-export type Looking = {
+export type PodInput = {
   readonly contents: readonly RevisionContent[];
   /** Before there is a stable revision: what the sources say. */
   readonly stable: Revision | null;
@@ -30,22 +30,22 @@ export type Looking = {
 };
 
 /** A pod that is given another revision by being replaced. */
-export function restartingPod(pod: Pod, looking: Looking): TargetPod {
+export function restartingPod(pod: Pod, input: PodInput): TargetPod {
   const { owner, containers, slot, unpinnable, readySince, trouble, begunAt, startupMs = 0, firstReadyAt = null } = pod;
-  const workload = owner === null ? undefined : looking.workloadOf(owner);
+  const workload = owner === null ? undefined : input.workloadOf(owner);
   const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
   return {
     uid: pod.uid,
     name: pod.name,
     bornAt: pod.bornAt,
-    managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && takesPart(pod, looking))),
+    managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && takesPart(pod, input))),
     // It holds a slot from its birth on.
     phase: 'running',
-    ready: readyAt !== null && readyAt <= looking.now,
+    ready: readyAt !== null && readyAt <= input.now,
     unreadySince: pod.unreadySince,
     startedAt: containers.flatMap(({ starts }) => starts.slice(1)),
     endedAt: [],
-    topology: looking.topologyOf(pod),
+    topology: input.topologyOf(pod),
     link: { kind: 'connected' },
     running: null,
     asked: null,
@@ -54,18 +54,18 @@ export function restartingPod(pod: Pod, looking: Looking): TargetPod {
       owner: owner ?? '',
       ordinal: owner?.startsWith('StatefulSet ') ? ordinalIn(pod.name) : null,
       isPinned: slot !== undefined,
-      ...renewedIn(pod, looking),
+      ...renewedIn(pod, input),
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
-      on: revisionsOf(pod, looking),
-      ...(isOlderThanEdit(pod, looking) && { mayBeOlder: true }),
+      on: podRevisions(pod, input),
+      ...(isOlderThanEdit(pod, input) && { mayBeOlder: true }),
       // The clock of its node may be behind: no container starts before its pod is made.
       begunAt: begunAt === undefined ? null : Math.max(begunAt, pod.bornAt),
       startupMs,
       firstReadyAt,
       readyAt,
-      pendingRelease: workload === undefined ? null : pendingReleaseOf(pod, workload, looking.newestTemplateOf),
-      unreplaced: looking.unreplaced.get(pod.uid) ?? null,
-      trouble: trouble === undefined ? null : { cause: trouble.cause, message: wordsOf(trouble, pod) },
+      pendingRelease: workload === undefined ? null : findPendingRelease(pod, workload, input.newestTemplateOf),
+      unreplaced: input.unreplaced.get(pod.uid) ?? null,
+      trouble: trouble === undefined ? null : { cause: trouble.cause, message: sayTrouble(trouble, pod) },
     },
   };
 }
@@ -74,38 +74,38 @@ export function restartingPod(pod: Pod, looking: Looking): TargetPod {
 type Reloaded = { readonly hasSidecar: boolean; readonly running: Revision | undefined; readonly startedAt: Millis | null };
 
 /** Of a policy with `handle.restartOn`, while its pods are replaced. */
-export function reloadedPod(pod: Pod, { hasSidecar, running, startedAt }: Reloaded, looking: Looking): TargetPod {
-  const targetPod = restartingPod(pod, looking);
-  const { pin } = targetPod;
-  if (pin === undefined) return targetPod;
+export function reloadedPod(pod: Pod, { hasSidecar, running, startedAt }: Reloaded, input: PodInput): TargetPod {
+  const converted = restartingPod(pod, input);
+  const { pin } = converted;
+  if (pin === undefined) return converted;
   // A successor without a sidecar came past the webhook. One that the webhook left out, or that was there before, takes no part, as in a reload.
   const isLeftOut = pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
-  if (!hasSidecar) return { ...targetPod, managed: targetPod.managed && !isLeftOut };
+  if (!hasSidecar) return { ...converted, managed: converted.managed && !isLeftOut };
   const isStarting = pod.phase !== 'Running';
   const madeOn = pod.slot === undefined ? null : pin.on;
   // One that runs, and has not reported to this leader, may have been told of other files since it was made: nobody replaces it for that.
-  const unsaid = isStarting || madeOn?.length ? madeOn : null;
-  const isManaged = pod.owner !== null && looking.workloadOf(pod.owner) !== undefined;
-  return { ...targetPod, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? unsaid : [running] } };
+  const assumed = isStarting || madeOn?.length ? madeOn : null;
+  const isManaged = pod.owner !== null && input.workloadOf(pod.owner) !== undefined;
+  return { ...converted, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? assumed : [running] } };
 }
 
 /** Of a policy that leaves: `managed` as long as the pod has something of it. */
-export function leavingPod(pod: Pod, managed: boolean, looking: Looking): TargetPod {
-  return { ...restartingPod(pod, looking), managed };
+export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
+  return { ...restartingPod(pod, input), managed };
 }
 
 /** Of kube-system, or of the operator's own namespace: the webhook is not asked there, and the operator's account may replace no pod there. */
-export function systemPod(pod: Pod, looking: Looking): TargetPod {
+export function systemPod(pod: Pod, input: PodInput): TargetPod {
   const unpinnable = `pods of namespace ${pod.namespace} are never replaced: use a handle that reloads, or mode: Observe`;
-  return { ...restartingPod({ ...pod, unpinnable }, looking), managed: false };
+  return { ...restartingPod({ ...pod, unpinnable }, input), managed: false };
 }
 
-function takesPart({ labels }: Pod, { isLabelled }: Looking): boolean {
+function takesPart({ labels }: Pod, { isLabelled }: PodInput): boolean {
   return labels[INJECT_LABEL] === 'true' || (isLabelled && labels[INJECT_LABEL] !== 'false');
 }
 
 /** What an app says as it ends may quote its Secrets: then nothing of it is repeated. Where no node or no image is there for it, it has said nothing. */
-function wordsOf({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
+function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
   return words === null || (cause !== 'outside' && hasSecret(pod)) ? message : `${message}: ${words}`;
 }
 
@@ -113,7 +113,7 @@ function wordsOf({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Po
  * What machines renew and the pod reads, with the digest that it started with: the webhook wrote it down. A pod may also be pinned to a copy, from before a machine took
  * the object over.
  */
-function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = [] }: Looking): Partial<Pick<Pin, 'renewed'>> {
+function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = [] }: PodInput): Partial<Pick<Pin, 'renewed'>> {
   if (renewed.length === 0) return {};
   const digests = new Map(written.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]));
   const { isLive, pinsOf } = indexReferences(refersTo);
@@ -128,9 +128,9 @@ function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = []
 }
 
 /** The revisions whose objects the pod refers to. What it reads live, it read as stable said it. Null where neither is known. */
-export function revisionsOf(
+export function podRevisions(
   { refersTo = [], slot }: Pod,
-  { contents, stable }: Pick<Looking, 'contents' | 'stable'>,
+  { contents, stable }: Pick<PodInput, 'contents' | 'stable'>,
 ): readonly Revision[] | null {
   const live = contents.find(({ name }) => name === stable)?.sources ?? [];
   if (slot === undefined && live.length === 0) return null;
@@ -145,24 +145,24 @@ export function revisionsOf(
 }
 
 /** It reads an object live that was edited since. A pinned pod does, too, where its policy has named the object later. */
-function isOlderThanEdit({ refersTo = [], begunAt, slot }: Pod, { editedAt, renewed = [] }: Looking): boolean {
+function isOlderThanEdit({ refersTo = [], begunAt, slot }: Pod, { editedAt, renewed = [] }: PodInput): boolean {
   // Of what machines renew, a pinned pod has a record.
   const isRecorded = (ref: string) => slot !== undefined && renewed.some(({ source }) => source === ref);
   return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref));
 }
 
 /** Who makes the pods. `selected`: also those on their way out, and those that were let go. */
-export function ownersOf(selected: readonly Pod[], { workloadOf, now }: Pick<Looking, 'workloadOf' | 'now'>): readonly Owner[] {
+export function observeOwners(selected: readonly Pod[], { workloadOf, now }: Pick<PodInput, 'workloadOf' | 'now'>): readonly Owner[] {
   return [...Map.groupBy(selected, ({ owner }) => owner)].flatMap(([name, pods]): readonly Owner[] => {
     if (name === null) return [];
-    const its = pods.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
-    const detached = its.filter(({ isDetached }) => isDetached).toSorted((a, b) => a.bornAt - b.bornAt);
+    const present = pods.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
+    const detached = present.filter(({ isDetached }) => isDetached).toSorted((a, b) => a.bornAt - b.bornAt);
     const { wanted, surge, unavailable, firstOrdinal, stuck, hasSidecar } = workloadOf(name) ?? GONE;
     return [
       {
         name,
         wanted,
-        missing: Math.max(0, wanted - (its.length - detached.length)),
+        missing: Math.max(0, wanted - (present.length - detached.length)),
         surge,
         unavailable,
         firstOrdinal: name.startsWith('StatefulSet ') ? firstOrdinal : null,
@@ -194,10 +194,10 @@ const GONE: Pick<Workload, 'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' |
 };
 
 /** Its controller replaces no pod of an older template by itself, and a pod that we replace would come back on the newest one. */
-function pendingReleaseOf(
+function findPendingRelease(
   { name, owner, templateHash }: Pod,
   { keepsPods }: Workload,
-  newestTemplateOf: Looking['newestTemplateOf'],
+  newestTemplateOf: PodInput['newestTemplateOf'],
 ): string | null {
   if (keepsPods === undefined || owner === null || templateHash === null) return null;
   const { updateRevision, currentRevision, partition } = keepsPods;

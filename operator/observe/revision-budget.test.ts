@@ -5,7 +5,7 @@ import type { Context } from '../runtime/context.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
-import { contentsOf, OVER_BUDGET } from './contents.ts';
+import { loadContents, OVER_BUDGET } from './contents.ts';
 
 const FOUR_MB = Buffer.alloc(4_000_000);
 const SMALL = Buffer.from('small');
@@ -44,21 +44,21 @@ for (const [others, bytes, edit, kind, message] of [
 ] as const)
   test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${message}`, async () => {
     const { policy, context, kept } = aNamespace(others, bytes);
-    const { reading, lacksRoom } = await contentsOf(policy, saying(edit), new Map(), context);
-    assert.equal(lacksRoom(reading) ? 'held' : 'present', kind);
+    const { reading, isOverBudget } = await loadContents(policy, saying(edit), new Map(), context);
+    assert.equal(isOverBudget(reading) ? 'held' : 'present', kind);
     assert.equal(kept().includes('new'), kind === 'present' && edit.name === 'new');
   });
 
 test('an edit takes the room of the edit before it', async () => {
   const { policy, context, kept } = aNamespace(49);
-  for (const name of ['first', 'second']) await contentsOf(policy, saying(aRevision(name)), new Map(), context);
+  for (const name of ['first', 'second']) await loadContents(policy, saying(aRevision(name)), new Map(), context);
   assert.deepEqual(kept(), ['stable', 'second']);
 });
 
 test('a small renewal has room while a large edit waits', async () => {
   const { policy, context } = aNamespace(50);
-  const { reading, lacksRoom } = await contentsOf(policy, saying(aRevision('new')), new Map(), context);
-  assert.deepEqual([lacksRoom(reading), lacksRoom(saying(aRevision('renewal', SMALL)))], [true, false]);
+  const { reading, isOverBudget } = await loadContents(policy, saying(aRevision('new')), new Map(), context);
+  assert.deepEqual([isOverBudget(reading), isOverBudget(saying(aRevision('renewal', SMALL)))], [true, false]);
 });
 
 for (const [others, isHeld, what] of [
@@ -67,14 +67,14 @@ for (const [others, isHeld, what] of [
 ] as const) {
   test(`a revision to go back to ${what}`, async () => {
     const { policy, context } = aNamespace(others);
-    const { reading, lacksRoom, missing } = await contentsOf(policy, saying(STABLE), new Map([['earlier', []]]), context);
-    assert.deepEqual([lacksRoom(reading), missing.get('earlier')], [isHeld, isHeld ? OVER_BUDGET : undefined]);
+    const { reading, isOverBudget, missing } = await loadContents(policy, saying(STABLE), new Map([['earlier', []]]), context);
+    assert.deepEqual([isOverBudget(reading), missing.get('earlier')], [isHeld, isHeld ? OVER_BUDGET : undefined]);
   });
 
   test(`the revision that pods of a new policy start on ${what}`, async () => {
     const { policy, context, kept } = aNamespace(others);
-    const { reading, lacksRoom } = await contentsOf({ ...policy, status: {} }, saying(STABLE), new Map(), context);
-    assert.deepEqual([lacksRoom(reading), kept().includes('earlier')], [isHeld, !isHeld]);
+    const { reading, isOverBudget } = await loadContents({ ...policy, status: {} }, saying(STABLE), new Map(), context);
+    assert.deepEqual([isOverBudget(reading), kept().includes('earlier')], [isHeld, !isHeld]);
   });
 }
 
@@ -85,7 +85,7 @@ test('earlier revisions that are wanted at once share the room, and none is load
   const wanted = new Map(Array.from({ length: 200 }, (_, i) => [`earlier-${i}`, []]));
   for (const expected of [8, 1]) {
     loads = 0;
-    const { missing } = await contentsOf(policy, saying(STABLE), wanted, { ...context, revisions } as unknown as Context);
+    const { missing } = await loadContents(policy, saying(STABLE), wanted, { ...context, revisions } as unknown as Context);
     assert.deepEqual([loads, kept().length, missing.size], [expected, 8, 193]);
   }
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SEES_ALL, type Sees } from './rights.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
-import { lackingOf } from './rights.ts';
+import { missingRight } from './rights.ts';
 
 const BY_SECRET = { sources: [{ configMap: { name: 'web', optional: false } }, { secret: { name: 'tls', optional: true } }] };
 const noSecrets = { ...SEES_ALL, secrets: (namespace: string) => namespace === 'elsewhere' };
@@ -31,7 +31,7 @@ const cases: readonly (readonly [why: string, spec: object, sees: Sees, says: Re
 for (const [why, spec, sees, says] of cases)
   test(why, () => {
     const { metadata, spec: plain } = aPolicy({});
-    const message = lackingOf({ metadata, spec: { ...plain, waves: [{ upTo: '100%' }], ...spec } as unknown as typeof plain }, sees);
+    const message = missingRight({ metadata, spec: { ...plain, waves: [{ upTo: '100%' }], ...spec } as unknown as typeof plain }, sees);
     if (says === null) assert.equal(message, null);
     else assert.match(message ?? '', says);
   });

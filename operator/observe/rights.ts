@@ -23,12 +23,12 @@ export const ALL_RIGHTS: Rights = Object.freeze({ namespaces: null, secretsIn: n
 export const SEES_ALL: Sees = Object.freeze({ policiesSince: () => 0, secrets: () => true, nodes: true });
 
 /** Where to list what it watches: in each of these namespaces, or (null) in all of them at once. */
-export function placesOf({ namespaces, secretsIn }: Rights, kind?: Source['kind']): readonly (string | null)[] {
+export function watchedNamespaces({ namespaces, secretsIn }: Rights, kind?: Source['kind']): readonly (string | null)[] {
   return (kind === 'Secret' ? (secretsIn ?? namespaces) : namespaces) ?? [null];
 }
 
 /** What the policy asks for and the operator has no right to, and what to do about it; null where it lacks nothing. */
-export function lackingOf({ metadata: { namespace }, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>, sees: Sees): string | null {
+export function missingRight({ metadata: { namespace }, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>, sees: Sees): string | null {
   const secrets = sourcesOf(spec.sources).flatMap(({ kind, name }) => (kind === 'Secret' ? [name] : []));
   if (secrets.length > 0 && !sees.secrets(namespace))
     return `the operator has no right to Secrets in ${namespace}, such as the source ${secrets[0]}: grant it by the chart's value secrets`;

@@ -4,7 +4,7 @@ import type { Container } from '../../lib/kube/containers.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import type { TargetPod } from '../plan/situation.ts';
-import { budgetsOver, isTargetPod, jobsIn, targetPodOf, topologyOf, whyLeftOut } from './selected-pods.ts';
+import { budgetsOver, isTargetPod, countJobPods, sidecarPod, topologyOf, whyLeftOut } from './selected-pods.ts';
 
 const runs = (name: string, ...starts: number[]): Container => ({ name, ready: true, id: `${name}-id`, starts, endedAt: null });
 const app = runs('app', 10);
@@ -13,7 +13,7 @@ const dying: Container = { name: 'proxy', ready: false, id: null, starts: [5, 20
 /** How a pod stands whose policy signals that container. */
 const targetPodIn = (nativeSidecars: readonly Container[], signalled?: string) => {
   const pod = { uid: 'u', name: 'web-1', phase: 'Running', containers: [app], nativeSidecars } as unknown as Pod;
-  const { ready, startedAt, endedAt } = targetPodOf(pod, true, undefined, {}, () => undefined, signalled);
+  const { ready, startedAt, endedAt } = sidecarPod(pod, true, undefined, {}, () => undefined, signalled);
   return { ready, startedAt, endedAt };
 };
 const appAlone = { ready: true, startedAt: [10], endedAt: [] };
@@ -41,7 +41,7 @@ for (const [restartPolicy, isOfFleet, why] of [
   test(`a pod with restartPolicy ${restartPolicy} is ${isOfFleet ? 'a pod' : 'none'}: ${why}`, () => {
     const pod = aPod({ restartPolicy });
     assert.equal(isTargetPod(pod), isOfFleet);
-    assert.equal(jobsIn([pod]), isOfFleet ? 0 : 1);
+    assert.equal(countJobPods([pod]), isOfFleet ? 0 : 1);
   });
 
 for (const [annotation, expected, why] of [

@@ -42,7 +42,7 @@ export function isTargetPod(pod: Pod): boolean {
 }
 
 /** Pods of Jobs that run now: they are counted, and left alone. */
-export function jobsIn(pods: readonly Pod[]): number {
+export function countJobPods(pods: readonly Pod[]): number {
   return pods.filter((pod) => isThere(pod) && pod.isJob).length;
 }
 
@@ -70,7 +70,7 @@ export function isThere({ terminating, phase }: Pod): boolean {
 export type Naming = (content: string) => Revision | undefined;
 
 /** There are as many as pods, in every reconcile: what is the same is shared. `managed`: it has the policy's sidecar. `signalled`: the container that the policy names in its handle. */
-export function targetPodOf(
+export function sidecarPod(
   pod: Pod,
   managed: boolean,
   report: Report | undefined,
@@ -92,7 +92,9 @@ export function targetPodOf(
     endedAt: containers.some(hasEnded) ? containers.flatMap(({ endedAt }) => endedAt ?? []) : NONE,
     topology,
     link: report?.link ?? UNREPORTED,
-    running: report ? { revision: runningOf(report, named), at: report.running?.at ?? 0, proof: report.running?.proof ?? 'Booted' } : null,
+    running: report
+      ? { revision: runningRevision(report, named), at: report.running?.at ?? 0, proof: report.running?.proof ?? 'Booted' }
+      : null,
     asked: report?.asked
       ? { revision: named(report.asked.content) ?? report.asked.revision, attempt: report.asked.attempt, at: report.asked.at }
       : null,
@@ -117,7 +119,7 @@ function hasEnded({ endedAt }: Container): boolean {
   return endedAt !== null;
 }
 
-function runningOf({ running }: Report, named: Naming): Revision | null {
+function runningRevision({ running }: Report, named: Naming): Revision | null {
   return running === null ? null : (named(running.content) ?? 'other');
 }
 
@@ -126,45 +128,45 @@ type Labels = Readonly<Record<string, string>>;
 export const HOSTNAME = 'kubernetes.io/hostname';
 
 /** The labels of nodes that the policy's waves are spread over. */
-export function spreadsOf(waves: Policy['waves']): readonly string[] {
+export function spreadLabels(waves: Policy['waves']): readonly string[] {
   return [...new Set(waves.flatMap(({ spread }) => spread ?? []))];
 }
 
 /** Their values for a pod; '' where its node has no such label, or it has no node yet. */
 export function topologyOf({ node }: Pod, spreads: readonly string[], labelsOf: (node: string) => Labels | undefined): Labels {
-  if (spreads.length === 0) return NOWHERE;
+  if (spreads.length === 0) return NO_TOPOLOGY;
   const valueOf = (key: string) => (node === null ? undefined : key === HOSTNAME ? node : labelsOf(node)?.[key]);
   return Object.fromEntries(spreads.map((key) => [key, valueOf(key) ?? '']));
 }
 
 /** Of a policy that spreads nothing: one for all its pods. */
-const NOWHERE: Labels = {};
+const NO_TOPOLOGY: Labels = {};
 
 /** The API server evicts no pod that two of them cover, so that a namespace has a few. */
 const MAX_BUDGETS = 200;
 
 /** Those of the namespace that cover a pod of the fleet. Of too many, none is compared with it, and nobody may be disrupted. */
-export function budgetsOver(fleet: readonly Pod[], budgets: readonly DisruptionBudget[]): readonly Budget[] {
-  if (budgets.length > MAX_BUDGETS && fleet.length > 0)
+export function budgetsOver(pods: readonly Pod[], budgets: readonly DisruptionBudget[]): readonly Budget[] {
+  if (budgets.length > MAX_BUDGETS && pods.length > 0)
     return [
       {
         name: `(not checked: the namespace has ${budgets.length} budgets, and the limit is ${MAX_BUDGETS})`,
         left: 0,
-        uids: new Set(fleet.map(({ uid }) => uid)),
+        uids: new Set(pods.map(({ uid }) => uid)),
       },
     ];
   return budgets.flatMap((budget) => {
-    const uids = new Set(fleet.filter((pod) => covers(budget, pod.labels)).map(({ uid }) => uid));
+    const uids = new Set(pods.filter((pod) => covers(budget, pod.labels)).map(({ uid }) => uid));
     return uids.size === 0 ? [] : [{ name: budget.name, left: budget.left, uids }];
   });
 }
 
 /** By the pod's uid: where the link finds the policy's sidecar. Pods without one are left out. */
 export function addressesIn(pods: readonly Pod[], policy: ReloadPolicy): ReadonlyMap<string, string> {
-  const its = sidecarOf(policy);
+  const findSidecar = sidecarOf(policy);
   const addresses = new Map<string, string>();
   for (const pod of pods) {
-    const container = its(pod);
+    const container = findSidecar(pod);
     if (container !== null) addresses.set(pod.uid, addressIn(pod, container));
   }
   return addresses;

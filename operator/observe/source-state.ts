@@ -23,7 +23,7 @@ type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<
 /** A policy that names no sources has those that its pods refer to. One that replaces pods has those of younger policies, too, which would replace the same pods. */
 export async function withSources(policy: ReloadPolicy, context: Context): Promise<WithSources> {
   const { metadata, spec } = policy;
-  const having = (of: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(of) } });
+  const withSourceList = (of: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(of) } });
   if (spec.handle.restart === undefined) return { policy, found: null, crowded: null };
   if (spec.sources.length > 0) {
     const own = sourcesOf(spec.sources);
@@ -33,7 +33,7 @@ export async function withSources(policy: ReloadPolicy, context: Context): Promi
     const all = new Map([...seen.map((it) => ({ ...it, optional: true })), ...own].map((it) => [`${it.kind}/${it.name}`, it]));
     const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(({ live }) => live !== true);
     return {
-      policy: followed.every((it) => own.includes(it)) && followed.length === own.length ? policy : having(followed),
+      policy: followed.every((it) => own.includes(it)) && followed.length === own.length ? policy : withSourceList(followed),
       found: null,
       crowded: null,
     };
@@ -41,10 +41,10 @@ export async function withSources(policy: ReloadPolicy, context: Context): Promi
   const { pods: selected } = await withOtherWorkloads(selectedPods(policy, context.pods.list(metadata.namespace)), context.scales);
   const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
   const expected = new Set(context.slots.expected(metadata.uid));
-  const found = referencesOf(pods, expected);
+  const found = collectReferences(pods, expected);
   const crowdedBy = (count: string): WithSources => ({
     // The policy keeps the sources that it had: the API server refuses a status with more.
-    policy: having(sourcesOfPolicy(policy)),
+    policy: withSourceList(sourcesOfPolicy(policy)),
     found,
     crowded: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
   });
@@ -56,14 +56,14 @@ export async function withSources(policy: ReloadPolicy, context: Context): Promi
   const referred = await context.discovery.sourcesFor(policy, pods, expected, makers);
   const reloaded = await reloadedIn(pods, metadata.namespace, context);
   const sources = referred.filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`));
-  return sources.length <= SOURCES_MAX ? { policy: having(sources), found, crowded: null } : crowdedBy(`${sources.length}`);
+  return sources.length <= SOURCES_MAX ? { policy: withSourceList(sources), found, crowded: null } : crowdedBy(`${sources.length}`);
 }
 
 /** Above this limit, the operator does not look for sources. The limit is high because each of 10,000 pods may have its own certificate. */
 const MAX_REFERENCES = 20_000;
 
 /** What the pods refer to. The search stops soon after MAX_REFERENCES. */
-function referencesOf(pods: readonly Pod[], expected: ReadonlySet<string>): ReadonlySet<string> {
+function collectReferences(pods: readonly Pod[], expected: ReadonlySet<string>): ReadonlySet<string> {
   const references = new Set(expected);
   for (const { refersTo = [] } of pods) {
     if (references.size > MAX_REFERENCES) break;

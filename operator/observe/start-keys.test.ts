@@ -70,6 +70,6 @@ test('a hundred thousand variables are not compared with each of ten thousand ke
 
 test('the keys of a revision are looked at once, however many pods run it', () => {
   let looks = 0;
-  replacesNow({ startOf: () => `${++looks}`, progress: null, running: Array(300).fill('r1'), hasReleased: false });
+  replacesNow({ startOf: () => `${++looks}`, progress: null, running: Array(300).fill('r1'), hasDetached: false });
   assert.equal(looks, 1);
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decideExemptions, type Exemption, type Starter } from './exemptions.ts';
-import { beginning, type Progress } from './progress.ts';
+import { decideExemptions, type Exemption, type StartingPod } from './exemptions.ts';
+import { INITIAL_PROGRESS, type Progress } from './progress.ts';
 
 const AT = 1_000_000;
-const aPod = (changes: Partial<Starter> = {}): Starter => ({
+const aPod = (changes: Partial<StartingPod> = {}): StartingPod => ({
   uid: 'web-1',
   name: 'web-1',
   bornAt: AT - 60_000,
@@ -32,10 +32,10 @@ const exemption: Exemption = {
   cause: 'NotStarted',
   message: 'the pod did not start',
 };
-const without = (changes: Partial<Starter>) => aPod({ uid: 'web-2', name: 'web-2', isManaged: false, bornAt: AT + 3_000, ...changes });
+const without = (changes: Partial<StartingPod>) => aPod({ uid: 'web-2', name: 'web-2', isManaged: false, bornAt: AT + 3_000, ...changes });
 
 type Given = {
-  readonly pods?: readonly Starter[];
+  readonly pods?: readonly StartingPod[];
   readonly refused?: string;
   readonly before?: readonly Exemption[];
   readonly now?: number;
@@ -46,7 +46,7 @@ type Given = {
   /** What the live objects say. */
   readonly live?: string;
 };
-const atRest: Progress = { ...beginning, stable: 'r1', outcome: 'Succeeded' };
+const atRest: Progress = { ...INITIAL_PROGRESS, stable: 'r1', outcome: 'Succeeded' };
 const decide = ({ pods = [], refused, before = [], now = AT, template = 'web-1a', handle = 'h1', isPinning = false, ...given }: Given) => {
   const workloads = [{ template, pods, refused: refused === undefined ? null : { since: AT - 10_000, message: refused } }];
   const progress = { ...atRest, ...given.progress };

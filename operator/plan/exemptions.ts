@@ -22,7 +22,7 @@ export type Exemption = {
 };
 
 /** A pod, as far as it tells whether the sidecar or the pin keeps it from its start. */
-export type Starter = {
+export type StartingPod = {
   readonly uid: string;
   readonly name: string;
   readonly bornAt: Millis;
@@ -43,14 +43,14 @@ export type Starter = {
 };
 
 /** A workload, its newest template, and the pods that tell about new ones. */
-export type Starting = {
+export type StartingWorkload = {
   readonly template: string;
-  readonly pods: readonly Starter[];
+  readonly pods: readonly StartingPod[];
   /** Why the API server takes no pod of the workload, and since when. Null where it does, or where neither the sidecar nor the pin can be the cause. */
   readonly refused: { readonly since: Millis; readonly message: string } | null;
 };
 
-export type Exempting = {
+export type ExemptionPlan = {
   readonly exemptions: readonly Exemption[];
   /** Pods to delete. They do not serve, and their successors are managed or not, as the exemptions say. */
   readonly remove: readonly { readonly uid: string; readonly name: string }[];
@@ -58,24 +58,24 @@ export type Exempting = {
 };
 
 /** An app may start twice in vain, until its proxy or its database is there. */
-const STARTS = 3;
+const FAILED_STARTS = 3;
 /** A pod whose third start comes later than this has run before. */
 const EARLY_MS: Millis = 120_000;
 /** A pod without a readiness probe is Ready for a moment at each start. */
 const SETTLED_MS: Millis = 10_000;
 /** By then the webhook knows what the status says. */
-const HEARD_MS: Millis = 2_000;
+const WEBHOOK_LAG_MS: Millis = 2_000;
 /** A ReplicaSet tries again after a growing time. If no pod came by then, the unmanaged pod was refused as well. */
-const REFUSED_MS: Millis = 300_000;
+const TRIAL_TIMEOUT_MS: Millis = 300_000;
 /** A registry, or what the pod needs, may be away for a moment. */
-const IMAGE_MS: Millis = 60_000;
-const IMAGE_AGAIN_MS: Millis = 3_600_000;
-const REFUSAL_MS: Millis = 10_000;
+const IMAGE_TIMEOUT_MS: Millis = 60_000;
+const IMAGE_RETRY_MS: Millis = 3_600_000;
+const REFUSAL_GRACE_MS: Millis = 10_000;
 
-type Known = {
+type ExemptionInput = {
   readonly before: readonly Exemption[];
   readonly handle: string;
-  readonly workloads: readonly Starting[];
+  readonly workloads: readonly StartingWorkload[];
   /** The policy replaces pods for each edit: they have a pin, and no sidecar. */
   readonly isPinning: boolean;
   readonly progress: Progress;
@@ -83,45 +83,45 @@ type Known = {
   readonly now: Millis;
 };
 
-export function decideExemptions({ before, handle, workloads, now, ...known }: Known): Exempting {
-  const each = workloads.map((workload) => {
+export function decideExemptions({ before, handle, workloads, now, ...input }: ExemptionInput): ExemptionPlan {
+  const plans = workloads.map((workload) => {
     const exemption = before.find((it) => it.template === workload.template && it.handle === handle && !isOver(it, now));
-    const imageless = workload.pods.find(({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_MS);
+    const imageless = workload.pods.find(({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS);
     if (exemption?.verdict !== 'Proved' && imageless !== undefined) {
       const message = `the pod did not start: ${imageless.noImage}`;
-      return keep({ template: workload.template, handle, at: now, verdict: 'Proved', cause: 'NoImage', message }, now + HEARD_MS);
+      return keep({ template: workload.template, handle, at: now, verdict: 'Proved', cause: 'NoImage', message }, now + WEBHOOK_LAG_MS);
     }
-    if (exemption !== undefined) return judge(exemption, workload, now);
-    const suspicion = suspicionOf(workload, known, now);
+    if (exemption !== undefined) return judgeExemption(exemption, workload, now);
+    const suspicion = findSuspicion(workload, input, now);
     const sureAt = earliest([
-      workload.refused === null ? null : workload.refused.since + REFUSAL_MS,
-      ...workload.pods.map(({ noImage, bornAt }) => (noImage === null ? null : bornAt + IMAGE_MS)),
+      workload.refused === null ? null : workload.refused.since + REFUSAL_GRACE_MS,
+      ...workload.pods.map(({ noImage, bornAt }) => (noImage === null ? null : bornAt + IMAGE_TIMEOUT_MS)),
     ]);
     if (suspicion === null) return { ...NOTHING, wakeAt: sureAt !== null && sureAt > now ? sureAt : null };
-    return keep({ template: workload.template, handle, at: now, verdict: 'Trying', ...suspicion }, now + HEARD_MS);
+    return keep({ template: workload.template, handle, at: now, verdict: 'Trying', ...suspicion }, now + WEBHOOK_LAG_MS);
   });
   return {
-    exemptions: each.flatMap(({ exemptions }) => exemptions),
-    remove: each.flatMap(({ remove }) => remove),
-    wakeAt: earliest(each.map(({ wakeAt }) => wakeAt)),
+    exemptions: plans.flatMap(({ exemptions }) => exemptions),
+    remove: plans.flatMap(({ remove }) => remove),
+    wakeAt: earliest(plans.map(({ wakeAt }) => wakeAt)),
   };
 }
 
-const NOTHING: Exempting = { exemptions: [], remove: [], wakeAt: null };
+const NOTHING: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
 /** A registry comes back: then new pods have the sidecar again. */
 function isOver({ cause, at }: Exemption, now: Millis): boolean {
-  return cause === 'NoImage' && now >= at + IMAGE_AGAIN_MS;
+  return cause === 'NoImage' && now >= at + IMAGE_RETRY_MS;
 }
 
-function keep(exemption: Exemption, wakeAt: Millis | null = null, remove: Exempting['remove'] = []): Exempting {
+function keep(exemption: Exemption, wakeAt: Millis | null = null, remove: ExemptionPlan['remove'] = []): ExemptionPlan {
   return { exemptions: [exemption], remove, wakeAt };
 }
 
 /** Why the sidecar or the pin may keep the workload from its start. Null while there is no such sign: one managed pod that started speaks for all. */
-function suspicionOf(
-  { pods, refused }: Starting,
-  { isPinning, progress, source }: Pick<Known, 'isPinning' | 'progress' | 'source'>,
+function findSuspicion(
+  { pods, refused }: StartingWorkload,
+  { isPinning, progress, source }: Pick<ExemptionInput, 'isPinning' | 'progress' | 'source'>,
   now: Millis,
 ): Pick<Exemption, 'cause' | 'message'> | null {
   const managed = pods.filter(({ isManaged }) => isManaged);
@@ -130,7 +130,7 @@ function suspicionOf(
   const isLiveRefused = isPinning && live !== null && isQuarantined(progress, live) && pods.some(({ readySince }) => readySince !== null);
   // The API server may have learnt to refuse pins since others were made. Of the sidecar this is less likely than a quota that is full.
   const mayBeRefused = !isLiveRefused && (isPinning || managed.length === 0);
-  if (refused !== null && now >= refused.since + REFUSAL_MS && mayBeRefused)
+  if (refused !== null && now >= refused.since + REFUSAL_GRACE_MS && mayBeRefused)
     return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // The revision may be why a pod does not start.
@@ -139,19 +139,19 @@ function suspicionOf(
   return failed === undefined ? null : { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
 }
 
-function judge(exemption: Exemption, { pods }: Starting, now: Millis): Exempting {
+function judgeExemption(exemption: Exemption, { pods }: StartingWorkload, now: Millis): ExemptionPlan {
   const { at, verdict, cause } = exemption;
   const failed = pods.filter((pod) => pod.isManaged && (hasFailed(pod) || pod.noImage !== null));
   if (verdict === 'Cleared') return keep(exemption);
-  const isHeard = now >= at + HEARD_MS;
-  if (verdict === 'Proved') return isHeard ? keep(exemption, null, failed) : keep(exemption, at + HEARD_MS);
+  const isWebhookInformed = now >= at + WEBHOOK_LAG_MS;
+  if (verdict === 'Proved') return isWebhookInformed ? keep(exemption, null, failed) : keep(exemption, at + WEBHOOK_LAG_MS);
   const cleared = { ...exemption, verdict: 'Cleared' } as const;
   const proved = { ...exemption, verdict: 'Proved' } as const;
   const unmanaged = pods.filter(({ isManaged, bornAt }) => !isManaged && bornAt >= at - 1000);
   if (cause === 'Refused') {
     if (unmanaged.length > 0) return keep(proved);
-    const isOver = now >= at + REFUSED_MS || pods.some(({ isManaged, bornAt }) => isManaged && bornAt >= at);
-    return isOver ? keep(cleared) : keep(exemption, at + REFUSED_MS);
+    const isOver = now >= at + TRIAL_TIMEOUT_MS || pods.some(({ isManaged, bornAt }) => isManaged && bornAt >= at);
+    return isOver ? keep(cleared) : keep(exemption, at + TRIAL_TIMEOUT_MS);
   }
   // A managed pod started after all, or an unmanaged one needed several starts, too: the cause was something else.
   const started = pods.filter((pod) => hasStarted(pod, now));
@@ -162,24 +162,24 @@ function judge(exemption: Exemption, { pods }: Starting, now: Millis): Exempting
   // The successor of an unmanaged pod that failed is managed again.
   const failedToo = unmanaged.filter(hasFailed);
   if (failedToo.length > 0) return keep(cleared, null, failedToo);
-  if (pods.length === 0 && now >= at + REFUSED_MS) return keep(cleared);
-  if (!isHeard) return keep(exemption, at + HEARD_MS);
+  if (pods.length === 0 && now >= at + TRIAL_TIMEOUT_MS) return keep(cleared);
+  if (!isWebhookInformed) return keep(exemption, at + WEBHOOK_LAG_MS);
   // One pod is enough to find out.
   const settled = pods.flatMap(({ readySince }) => (readySince === null ? [] : [readySince + SETTLED_MS])).filter((time) => time > now);
   return keep(
     exemption,
-    earliest([pods.length === 0 ? at + REFUSED_MS : null, ...settled]),
+    earliest([pods.length === 0 ? at + TRIAL_TIMEOUT_MS : null, ...settled]),
     unmanaged.length === 0 ? failed.slice(0, 1) : [],
   );
 }
 
-function hasFailed({ readySince, begunAt, starts, trouble }: Starter): boolean {
-  const third = starts[STARTS - 1];
+function hasFailed({ readySince, begunAt, starts, trouble }: StartingPod): boolean {
+  const third = starts[FAILED_STARTS - 1];
   return readySince === null && trouble !== null && third !== undefined && third <= (begunAt ?? third) + EARLY_MS;
 }
 
 /** It is Ready for a while, or was so before it stopped being Ready. */
-function hasStarted(pod: Starter, now: Millis): boolean {
+function hasStarted(pod: StartingPod, now: Millis): boolean {
   const { readySince, unreadySince, begunAt } = pod;
   if (readySince !== null) return now >= readySince + SETTLED_MS;
   return !hasFailed(pod) && unreadySince !== null && begunAt !== null && unreadySince > begunAt + EARLY_MS;

@@ -1,9 +1,9 @@
 import { testRenewals } from '../../test/support/renewal-stories.ts';
-import { type Content, nextContent } from './pods/renewed.ts';
+import { type ContentParts, nextContent } from './pods/renewed.ts';
 
 testRenewals('what sidecars bring next', (fits) => {
-  let stable: Content = { written: 'A0 B0', renewed: 'P0' };
-  const failed: Content[] = [];
+  let stable: ContentParts = { written: 'A0 B0', renewed: 'P0' };
+  const failed: ContentParts[] = [];
   return (written, renewed) => {
     const got: string[] = [];
     for (

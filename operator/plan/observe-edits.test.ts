@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../test/fleet/index.ts';
 import { observeEdits } from './observe-edits.ts';
-import { beginning, type Progress } from './progress.ts';
+import { INITIAL_PROGRESS, type Progress } from './progress.ts';
 import type { TargetPod, Pin, Situation } from './situation.ts';
 
 const MINUTE = 60_000;
@@ -65,7 +65,7 @@ function look(before: Progress, revision: string, minute: number, fleet: readonl
   const situation = {
     policy: POLICY,
     source: { kind: 'present', revision },
-    fleet,
+    pods: fleet,
     owners: [owner],
     now: minute * MINUTE,
     requests: [],
@@ -79,7 +79,7 @@ function look(before: Progress, revision: string, minute: number, fleet: readonl
 
 /** What became of an edit at minute 10. */
 function editSeenBy(fleet: readonly TargetPod[], minute: number) {
-  const edited = look(look(beginning, 'r1', 0), 'r2', EDITED / MINUTE);
+  const edited = look(look(INITIAL_PROGRESS, 'r1', 0), 'r2', EDITED / MINUTE);
   const edit = look(edited, 'r2', minute, fleet).edits.at(-1);
   return [edit?.pods, edit?.ready, edit?.wave, edit?.message];
 }
@@ -118,7 +118,7 @@ test('where pods on the content before are unhealthy, too, the edit is not blame
 
 test('records last for 30 days, and the present content for longer', () => {
   const days = (n: number) => n * 24 * 60;
-  const two = look(look(beginning, 'r1', 0), 'r2', days(1));
+  const two = look(look(INITIAL_PROGRESS, 'r1', 0), 'r2', days(1));
   assert.deepEqual(
     look(two, 'r3', days(30.5)).edits.map(({ revision }) => revision),
     ['r2', 'r3'],

@@ -1,14 +1,14 @@
 /** `mode: Observe`. Nothing is pinned, replaced or told: the pods that start on an edit say what it did, and where a wave would have stopped it. */
 
-import { type Answered, answerOf } from './pods/answer.ts';
+import { type AnsweredPod, readAnswer } from './pods/answer.ts';
 import { weighFailures } from './pods/evidence.ts';
-import { reach } from './pods/limits.ts';
+import { countReached } from './pods/limits.ts';
 import { isSince } from './pods/state.ts';
-import { beginning, type ObservedEdit } from './progress.ts';
+import { INITIAL_PROGRESS, type ObservedEdit } from './progress.ts';
 import type { TargetPod, Millis, Plan, Policy, Progress, Situation, Snapshot } from './situation.ts';
-import { earliest, inWords } from './words.ts';
+import { earliest, formatDuration } from './words.ts';
 
-const KEPT_MS: Millis = 30 * 24 * 3_600_000;
+const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 export const MAX_EDITS = 30;
 
 /** What pods had before the edit, whatever that was. */
@@ -17,8 +17,8 @@ const BEFORE = 'before';
 export function observeEdits(situation: Situation, before: Progress): Plan {
   const { source, now, requests } = situation;
   const present = before.edits.at(-1);
-  const isNews = source.kind === 'present' && source.revision !== present?.revision;
-  const edits = isNews
+  const isNewEdit = source.kind === 'present' && source.revision !== present?.revision;
+  const edits = isNewEdit
     ? [
         ...before.edits,
         { revision: source.revision, at: now, isFirst: present === undefined, pods: 0, ready: 0, wave: null, message: null },
@@ -30,7 +30,9 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
   return {
     progress: {
       ...before,
-      edits: [...edits.slice(0, -1).filter(({ at }) => at > now - KEPT_MS), ...(judged === null ? [] : [judged.edit])].slice(-MAX_EDITS),
+      edits: [...edits.slice(0, -1).filter(({ at }) => at > now - RETENTION_MS), ...(judged === null ? [] : [judged.edit])].slice(
+        -MAX_EDITS,
+      ),
       phase: 'Healthy',
       reasons: [{ reason: 'Observing' }],
     },
@@ -47,20 +49,20 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
 function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: ObservedEdit; readonly wakeAt: Millis | null } {
   const { revision, at } = edit;
   const isOn = ({ pin }: TargetPod) => pin?.begunAt != null && isSince(pin.begunAt, at);
-  const fleet = situation.fleet.map(
+  const pods = situation.pods.map(
     (pod): TargetPod => ({
       ...pod,
       managed: true,
       running: { revision: isOn(pod) ? revision : BEFORE, at: pod.bornAt, proof: 'Booted' },
     }),
   );
-  const progress: Progress = { ...beginning, rollout: 1, stable: BEFORE, candidate: revision, startedAt: at };
-  const snapshot: Snapshot = { ...situation, fleet, progress };
-  const answers = fleet
+  const progress: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: BEFORE, candidate: revision, startedAt: at };
+  const snapshot: Snapshot = { ...situation, pods, progress };
+  const answers = pods
     .filter(isOn)
     .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))
-    .map((pod) => ({ pod, answer: answerOf(snapshot, pod, revision) }));
-  const isReady = ({ answer }: Answered) => answer.kind === 'applied';
+    .map((pod) => ({ pod, answer: readAnswer(snapshot, pod, revision) }));
+  const isReady = ({ answer }: AnsweredPod) => answer.kind === 'applied';
   const counted = {
     ...edit,
     pods: Math.max(edit.pods, answers.length),
@@ -77,16 +79,20 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
     case 'alone':
       return { edit: { ...counted, message: 'pods failed on it, and none on the content before is left to compare them with' }, wakeAt };
     case 'refuse': {
-      const lastedMs = lastedFor(failed.pod, situation.now);
-      const wave = waveThatStops(situation.policy, { size: fleet.length, well: answers.slice(0, first).filter(isReady).length, lastedMs });
-      const late = wave === null ? `; it failed after ${inWords(lastedMs)}, when all waves had passed` : '';
+      const lastedMs = readyDurationMs(failed.pod, situation.now);
+      const wave = waveThatStops(situation.policy, {
+        size: pods.length,
+        healthy: answers.slice(0, first).filter(isReady).length,
+        lastedMs,
+      });
+      const late = wave === null ? `; it failed after ${formatDuration(lastedMs)}, when all waves had passed` : '';
       return { edit: { ...counted, wave, message: `${evidence.failure.message}${late}` }, wakeAt };
     }
   }
 }
 
 /** For how long the pod was Ready before it failed. */
-function lastedFor({ pin, unreadySince }: TargetPod, now: Millis): Millis {
+function readyDurationMs({ pin, unreadySince }: TargetPod, now: Millis): Millis {
   const readyAt = pin?.firstReadyAt ?? null;
   return readyAt === null ? 0 : Math.max(0, (unreadySince ?? now) - readyAt);
 }
@@ -94,12 +100,12 @@ function lastedFor({ pin, unreadySince }: TargetPod, now: Millis): Millis {
 /** The first wave, from 1, that reaches beyond the pods that are healthy and bakes until the failure; null where all would have passed. */
 function waveThatStops(
   { waves }: Policy,
-  seen: { readonly size: number; readonly well: number; readonly lastedMs: Millis },
+  seen: { readonly size: number; readonly healthy: number; readonly lastedMs: Millis },
 ): number | null {
   let bakedMs = 0;
   const at = waves.findIndex(({ upTo, bakeMs }) => {
     bakedMs += bakeMs;
-    return reach(upTo, seen.size) > seen.well && seen.lastedMs <= bakedMs;
+    return countReached(upTo, seen.size) > seen.healthy && seen.lastedMs <= bakedMs;
   });
   return at === -1 ? null : at + 1;
 }

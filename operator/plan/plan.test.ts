@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { aFleet, aPolicy, apply, askedPods, change, type Fleet, join, refuse } from '../../test/fleet/index.ts';
-import { isNews } from './pods/state.ts';
+import { needsSending } from './pods/state.ts';
 import { plan } from './plan.ts';
-import { allowedUnavailable, reach } from './pods/limits.ts';
+import { allowedUnavailable, countReached } from './pods/limits.ts';
 import type { Policy, Share, Situation } from './situation.ts';
 
 const share: fc.Arbitrary<Share> = fc.oneof(
@@ -42,12 +42,12 @@ const situation: fc.Arbitrary<Situation> = fc
 test('the same situation gives the same plan, in whatever order its pods are listed', () => {
   fc.assert(
     fc.property(situation, fc.infiniteStream(fc.nat()), (given, luck) => {
-      const shuffled = given.fleet
+      const shuffled = given.pods
         .map((pod) => ({ pod, rank: luck.next().value ?? 0 }))
         .toSorted((a, b) => a.rank - b.rank)
         .map(({ pod }) => pod);
-      assert.deepEqual(plan({ ...given, fleet: shuffled }), plan(given));
-      assert.deepEqual(plan({ ...given, fleet: given.fleet.toReversed() }), plan(structuredClone(given)));
+      assert.deepEqual(plan({ ...given, pods: shuffled }), plan(given));
+      assert.deepEqual(plan({ ...given, pods: given.pods.toReversed() }), plan(structuredClone(given)));
     }),
   );
 });
@@ -72,14 +72,14 @@ test('nobody is newly asked beyond the open wave, nor while more than maxUnavail
       const { progress, assignments } = plan(given);
       const asked = newlyAsked(given);
       if (asked.length === 0) return;
-      const live = given.fleet.filter(({ phase }) => phase === 'running').length;
+      const live = given.pods.filter(({ phase }) => phase === 'running').length;
       const upTo = given.policy.waves[progress.wave]?.upTo ?? 0;
       const holders = assignments.filter(({ revision }) => revision === progress.candidate).length;
-      assert.ok(holders <= reach(upTo, live), `${holders} of ${live} in a wave of ${upTo}`);
+      assert.ok(holders <= countReached(upTo, live), `${holders} of ${live} in a wave of ${upTo}`);
       // Where nobody is Ready, to ask makes nobody unavailable (docs/decisions/0010).
-      const isBroken = given.fleet.every(({ ready }) => !ready);
+      const isBroken = given.pods.every(({ ready }) => !ready);
       const since = progress.startedAt ?? 0;
-      const lost = given.fleet.filter(
+      const lost = given.pods.filter(
         ({ uid, startedAt, unreadySince }) => !asked.includes(uid) && (unreadySince ?? 0) > Math.max(since, ...startedAt),
       );
       assert.ok((isBroken ? 0 : lost.length) + asked.length <= allowedUnavailable(given.policy.maxUnavailable, live));
@@ -111,7 +111,7 @@ test('a revision that every pod refuses reaches only the canary', () => {
       answer(fleet, () => true);
       fleet.source = { kind: 'present', revision: 'r2' };
       const touched = answer(fleet, (revision) => revision !== 'r2');
-      assert.ok(touched.size <= reach(given.waves[0]?.upTo ?? 0, size), `${touched.size} of ${size}`);
+      assert.ok(touched.size <= countReached(given.waves[0]?.upTo ?? 0, size), `${touched.size} of ${size}`);
     }),
   );
 });
@@ -119,11 +119,11 @@ test('a revision that every pod refuses reaches only the canary', () => {
 /** Pods to which the candidate is news, by uid. */
 function newlyAsked(given: Situation): readonly string[] {
   const { progress, assignments } = plan(given);
-  const pods = new Map(given.fleet.map((pod) => [pod.uid, pod]));
+  const pods = new Map(given.pods.map((pod) => [pod.uid, pod]));
   return assignments.flatMap((assignment) => {
     const pod = pods.get(assignment.uid);
     const holds = [pod?.running?.revision, pod?.asked?.revision, pod?.refused?.revision].includes(assignment.revision);
-    return pod && assignment.revision === progress.candidate && !holds && isNews(pod, assignment) ? [pod.uid] : [];
+    return pod && assignment.revision === progress.candidate && !holds && needsSending(pod, assignment) ? [pod.uid] : [];
   });
 }
 

@@ -1,25 +1,25 @@
 import { observeEdits } from './observe-edits.ts';
-import { assign } from './pods/assign.ts';
+import { assignRevisions } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
-import { isNews, nextTryAt, timeoutMs } from './pods/state.ts';
+import { needsSending, nextTryAt, timeoutMs } from './pods/state.ts';
 import { isQuarantined, isReturning } from './progress.ts';
 import { followRenewals, replaceAllLeaving, replaceAllUnpinned, replaceForRenewal } from './replace/all-pods.ts';
 import { nextReplacementAt, replacePods } from './replace/replace.ts';
-import type { Assignment, Millis, Plan, Progress, Situation, Step } from './situation.ts';
+import type { Assignment, Millis, Plan, Progress, Situation, StepResult } from './situation.ts';
 import { acknowledgeAction } from './steps/actions.ts';
 import { awaitReturn, reconsider, rest } from './steps/between-rollouts.ts';
-import { judgeGates, measureOf } from './steps/measured-gates.ts';
+import { judgeGates, planMeasurement } from './steps/measured-gates.ts';
 import { proveReleases } from './steps/prove-release.ts';
 import { followTemplates } from './steps/release.ts';
 import { takeRequest } from './steps/requests.ts';
 import { followSources } from './steps/start.ts';
 import { rollForward } from './steps/wave.ts';
-import { type View, viewOf } from './view.ts';
+import { type View, createView } from './view.ts';
 import { earliest } from './words.ts';
 
 const READ_AGAIN_MS: Millis = 5_000;
 /** A quota may be raised, or an object restored, without an event that we see. */
-const LOOK_AGAIN_MS: Millis = 30_000;
+const HELD_POLL_MS: Millis = 30_000;
 
 /**
  * Decides what every pod should run, and when to look again. Pure: the same situation always gives the same plan.
@@ -33,17 +33,17 @@ function planRollout(situation: Situation): Plan {
   const before = followRenewals(situation);
   if (situation.isObserving) return observeEdits(situation, before);
   if (situation.isLeaving) return replaceAllLeaving({ ...situation, progress: before });
-  const first = viewOf(situation, before);
+  const first = createView(situation, before);
   const { progress, wakeAt, answer } = advance(situation, first);
-  const view = viewOf(situation, progress, first);
-  const assignments = assign(view);
+  const view = createView(situation, progress, first);
+  const assignments = assignRevisions(view);
   const restarts = replacePods(view, assignments);
   const planned: Plan = {
     progress,
     assignments,
     answer,
     restarts,
-    measure: measureOf(view, assignments),
+    measure: planMeasurement(view, assignments),
     gates: progress.bakeStartedAt === null ? [] : judgeGates(view),
     wakeAt: earliest([
       wakeAt,
@@ -63,7 +63,7 @@ function planRollout(situation: Situation): Plan {
 }
 
 /** Moves the rollout by at most one step: first what a person asked for, then what the sources and templates say, then what the pods answered. */
-function advance(situation: Situation, view: View): Step & Pick<Plan, 'answer'> {
+function advance(situation: Situation, view: View): StepResult & Pick<Plan, 'answer'> {
   const { now, progress: before } = view;
   const acknowledged = acknowledgeAction(view);
   if (acknowledged !== before) return { progress: acknowledged, wakeAt: now, answer: null };
@@ -76,10 +76,10 @@ function advance(situation: Situation, view: View): Step & Pick<Plan, 'answer'> 
   const owesAnswer = answer !== null && answer.refused === null && followed.rollout !== before.rollout;
   const progress = owesAnswer ? before : followed;
   if (isStep(before, progress)) return { progress, wakeAt: now, answer };
-  return { ...move(progress === before ? view : viewOf(situation, progress, view)), answer };
+  return { ...followPods(progress === before ? view : createView(situation, progress, view)), answer };
 }
 
-function move(view: View): Step {
+function followPods(view: View): StepResult {
   const { progress } = view;
   const { candidate, stable } = progress;
   if (candidate !== null) return rollForward(view, candidate);
@@ -102,22 +102,22 @@ function readAgainAt({ source, now }: View): Millis | null {
     case 'unknown':
       return now + READ_AGAIN_MS;
     case 'held':
-      return now + LOOK_AGAIN_MS;
+      return now + HELD_POLL_MS;
   }
 }
 
 /** When a pod that refused stable may be asked again. */
-function nextRetryAt({ fleet, now, progress }: View): Millis | null {
-  const times = fleet.map((pod) => (pod.refused?.revision === progress.stable ? nextTryAt(progress, pod) : null));
+function nextRetryAt({ pods, now, progress }: View): Millis | null {
+  const times = pods.map((pod) => (pod.refused?.revision === progress.stable ? nextTryAt(progress, pod) : null));
   return earliest(times.filter((time) => time !== null && time > now));
 }
 
 /** When a pod that was asked has been silent for too long. Nothing else would tell us. */
-function nextSilenceAt({ fleet, policy, now }: View, assignments: readonly Assignment[]): Millis | null {
+function nextSilenceAt({ pods, policy, now }: View, assignments: readonly Assignment[]): Millis | null {
   const assigned = new Map(assignments.map((assignment) => [assignment.uid, assignment]));
-  const times = fleet.flatMap((pod) => {
+  const times = pods.flatMap((pod) => {
     const assignment = assigned.get(pod.uid);
-    if (assignment !== undefined && pod.link.kind === 'connected' && isNews(pod, assignment)) return [now + timeoutMs(policy)];
+    if (assignment !== undefined && pod.link.kind === 'connected' && needsSending(pod, assignment)) return [now + timeoutMs(policy)];
     return pod.asked === null ? [] : [pod.asked.at + timeoutMs(policy)];
   });
   return earliest(times.filter((time) => time > now));

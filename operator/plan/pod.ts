@@ -87,4 +87,4 @@ export type Refused = {
 };
 
 /** A pod that is replaced, where others reload. */
-export type Pod = TargetPod & { readonly pin: Pin };
+export type ReplaceablePod = TargetPod & { readonly pin: Pin };

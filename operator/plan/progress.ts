@@ -20,7 +20,7 @@ export type Progress = {
   readonly waves: readonly WaveRecord[];
   readonly quarantined: readonly Quarantined[];
   /** What began the rollout; null before the first one. */
-  readonly startedBy: Start | null;
+  readonly startedBy: StartCause | null;
   /** The last step forward, or the end of the last hold. The deadline counts from here. */
   readonly progressedAt: Millis | null;
   /** When pods began to be compared by replacing two of them, since none was left on stable. Null where none are. See pods/evidence.ts. */
@@ -34,7 +34,7 @@ export type Progress = {
   /** The sources' revision when a person went to another one. It is passed over until the sources change. */
   readonly undone: Revision | null;
   /** Which revision each template's pods run, the newest template first. A template with the candidate came together with it: a release. */
-  readonly templates: readonly Belonging[];
+  readonly templates: readonly TemplateRevision[];
   /** With `releases: Canary`, releases that are under way, and those that failed. */
   readonly releases: readonly ProvenRelease[];
   /** What machines renew, with the content that pods are to have. */
@@ -63,7 +63,7 @@ export type ObservedEdit = {
 };
 
 /** The revision belongs to that template. */
-export type Belonging = {
+export type TemplateRevision = {
   readonly owner: string;
   readonly template: string;
   readonly spec: string;
@@ -91,7 +91,7 @@ export type ProvenRelease = {
 export type Renewed = { readonly source: string; readonly digest: string; readonly at: Millis | null };
 
 /** `by`: the user where admission knows it, else the field manager of the write. */
-export type Said = { readonly by: string; readonly reason: string | null };
+export type Attribution = { readonly by: string; readonly reason: string | null };
 
 /**
  * `Renewal`: a machine renewed a source, such as a certificate. It needs no window and no approval.
@@ -99,7 +99,9 @@ export type Said = { readonly by: string; readonly reason: string | null };
  * `Retry` and `Undo`: a person asked for the rollout, so that it needs no window.
  * `Rollback`: a workload went back to an older template; `by` is the workload, `reason` the template.
  */
-export type Start = { readonly kind: 'Edit' | 'Renewal' | 'SecondTry' } | ({ readonly kind: 'Retry' | 'Undo' | 'Rollback' } & Said);
+export type StartCause =
+  | { readonly kind: 'Edit' | 'Renewal' | 'SecondTry' }
+  | ({ readonly kind: 'Retry' | 'Undo' | 'Rollback' } & Attribution);
 
 export type Outcome = 'Succeeded' | 'RolledBack' | 'RollbackFailed' | 'Superseded' | 'Aborted';
 
@@ -113,7 +115,7 @@ export type WaveRecord = {
 };
 
 /** An action, and what came of it. */
-export type Acknowledged = Said & {
+export type Acknowledged = Attribution & {
   readonly verb: 'abort' | 'pause' | 'promote' | 'approve';
   /** Of promote and approve. */
   readonly wave: number | null;
@@ -132,7 +134,7 @@ export type Quarantined = Failure & {
 };
 
 /** The progress of a policy that was never planned. */
-export const beginning: Progress = {
+export const INITIAL_PROGRESS: Progress = {
   rollout: 0,
   stable: null,
   stableSince: null,

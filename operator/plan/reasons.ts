@@ -213,11 +213,11 @@ const REASONS = {
 
 export type ReasonCode = keyof typeof REASONS;
 
-type FieldOf<Code extends ReasonCode> = (typeof REASONS)[Code]['fields'][number];
+type ReasonField<Code extends ReasonCode> = (typeof REASONS)[Code]['fields'][number];
 
 /** A code, and the fields that it needs. */
 export type Reason<Code extends ReasonCode = ReasonCode> = {
-  [Each in Code]: { readonly reason: Each } & Pick<Details, FieldOf<Each>>;
+  [Each in Code]: { readonly reason: Each } & Pick<Details, ReasonField<Each>>;
 }[Code];
 
 /** Why a revision failed. */

@@ -1,19 +1,19 @@
 import type { TargetPod } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';
-import type { Progress, Said } from './progress.ts';
+import type { Progress, Attribution } from './progress.ts';
 import type { SourceFault } from './reasons.ts';
 export type * from './policy.ts';
 export type * from './pod.ts';
 export type {
-  Belonging,
+  TemplateRevision,
   Acknowledged,
   Outcome,
   Progress,
   ProvenRelease,
   Quarantined,
   Renewed,
-  Said,
-  Start,
+  Attribution,
+  StartCause,
   WaveRecord,
 } from './progress.ts';
 export type { Failure, Reason } from './reasons.ts';
@@ -27,7 +27,7 @@ export type Situation = {
    */
   readonly edited: { readonly first: Millis; readonly last: Millis } | null;
   /** Every pod of the selector that has not ended and is not on its way out. */
-  readonly fleet: readonly TargetPod[];
+  readonly pods: readonly TargetPod[];
   /** What the last reconcile recorded in status. Null for a policy that was never planned. */
   readonly progress: Progress | null;
   /** The number of the newest Reload `<policy>-<n>` that exists, also of a deleted policy of the same name. */
@@ -40,14 +40,14 @@ export type Situation = {
   /** The actions on the Reload of the present rollout. Null where that Reload was not seen yet: then no action is new, and none was taken back. */
   readonly actions: Actions | null;
   /** Requests for a revision that have no answer yet, oldest first. */
-  readonly requests: readonly Request[];
+  readonly requests: readonly RevisionRequest[];
   /** Why no pod may be signalled, in this namespace or in the cluster. Null where nothing is frozen. */
   readonly freeze: string | null;
   readonly window: Window;
   /** Another policy that reads the same source has the edit first, or refused it. Null where this policy may begin. */
   readonly turn: { readonly kind: 'begun' | 'refused'; readonly policy: string } | null;
   /** The newest template of each workload whose pods got another spec. */
-  readonly newest: readonly Newest[];
+  readonly newest: readonly NewestTemplate[];
   /** A workload was changed, and its controller has not looked at that yet: another template may come. */
   readonly isChanging?: boolean;
   /** Releases whose first pod has to prove itself. Absent for a policy without `releases: Canary`. */
@@ -78,7 +78,7 @@ export type Situation = {
 export type Snapshot = Omit<Situation, 'progress'> & { readonly progress: Progress };
 
 /** What a step answers: the next progress, and when the clock alone could change it. */
-export type Step = { readonly progress: Progress; readonly wakeAt: Millis | null };
+export type StepResult = { readonly progress: Progress; readonly wakeAt: Millis | null };
 
 /** A Deployment, StatefulSet or DaemonSet. */
 export type Owner = {
@@ -104,7 +104,7 @@ export type Owner = {
 };
 
 /** The template from which a workload makes its pods now. */
-export type Newest = {
+export type NewestTemplate = {
   /** `Deployment web`. */
   readonly owner: string;
   /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
@@ -130,7 +130,7 @@ export type Releases = {
 };
 
 /** A Deployment whose pods get another spec. */
-export type Release = Pick<Newest, 'owner' | 'template' | 'spec' | 'changedAt' | 'isBack'> & {
+export type Release = Pick<NewestTemplate, 'owner' | 'template' | 'spec' | 'changedAt' | 'isBack'> & {
   /** The Deployment keeps all older pods until new ones are Ready. */
   readonly isFit: boolean;
   /** New pods that wait, unscheduled. */
@@ -171,16 +171,16 @@ export type Budget = { readonly name: string; readonly left: number; readonly ui
 
 /** What people write on the Reload of the present rollout. An action stands until it is taken back, and is taken up once. */
 export type Actions = {
-  readonly abort: Said | null;
-  readonly pause: Said | null;
+  readonly abort: Attribution | null;
+  readonly pause: Attribution | null;
   /** Opens the waves up to `wave` (the first is 1) without waiting for bakes, gates or approvals. Without `wave`: all waves. */
-  readonly promote: (Said & { readonly wave: number | null }) | null;
+  readonly promote: (Attribution & { readonly wave: number | null }) | null;
   /** Lets `wave` open (the first is 1). */
-  readonly approve: (Said & { readonly wave: number }) | null;
+  readonly approve: (Attribution & { readonly wave: number }) | null;
 };
 
 /** A person's request for a revision, written on a Reload. */
-export type Request = {
+export type RevisionRequest = {
   /** The name of the request: that of the Reload. A retry's name has its reason, too, since another reason is another request. */
   readonly reload: string;
   /** `retry`: try the revision that failed in that Reload's rollout. `goTo`: a Reload that a person made. */
@@ -209,11 +209,11 @@ export type Plan = {
   /** Null where sidecars bring the config. */
   readonly restarts: Restarts | null;
   /** Absent for a policy without `releases: Canary`. */
-  readonly holding?: Holding;
+  readonly holding?: PodHolds;
 };
 
 /** What becomes of the new pods of a release. */
-export type Holding = {
+export type PodHolds = {
   /** The templates, such as `web-5d9c7b`, whose new pods wait. */
   readonly templates: readonly string[];
   /** Pods that waited, and start now. */

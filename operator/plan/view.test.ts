@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aRestartingFleet } from '../../test/fleet/index.ts';
-import { beginning } from './progress.ts';
-import { fleetInRollout, MAX_MISSING, viewOf } from './view.ts';
+import { INITIAL_PROGRESS } from './progress.ts';
+import { podsInRollout, MAX_MISSING, createView } from './view.ts';
 
 test('a Deployment may want millions of pods that its quota forbids: a bounded number stands for them', async () => {
   const fleet = await aRestartingFleet(2);
@@ -11,7 +11,7 @@ test('a Deployment may want millions of pods that its quota forbids: a bounded n
   const [owner] = situation.owners ?? [];
   assert.ok(owner);
   const owners = [owner, { ...owner, name: 'Deployment api' }];
-  assert.equal(fleetInRollout({ ...situation, owners }, fleet.progress ?? beginning).length, 2 + MAX_MISSING);
+  assert.equal(podsInRollout({ ...situation, owners }, fleet.progress ?? INITIAL_PROGRESS).length, 2 + MAX_MISSING);
 });
 
 test('the fleet is ordered once in a pass, and again for another candidate', () => {
@@ -20,13 +20,13 @@ test('the fleet is ordered once in a pass, and again for another candidate', () 
   fleet.source = { kind: 'present', revision: 'r2' };
   const { progress } = fleet.reconcile();
   const situation = fleet.situation();
-  const first = viewOf(situation, progress);
+  const first = createView(situation, progress);
   assert.equal(first.order.length, 20);
-  assert.equal(viewOf(situation, { ...progress, bakeStartedAt: 1 }, first).order, first.order, 'it is not made again');
+  assert.equal(createView(situation, { ...progress, bakeStartedAt: 1 }, first).order, first.order, 'it is not made again');
   const other = { ...progress, candidate: 'r3' };
-  const next = viewOf(situation, other, first);
+  const next = createView(situation, other, first);
   assert.notDeepEqual(next.order, first.order);
-  assert.deepEqual(next.order, viewOf(situation, other).order);
-  const half = { ...situation, fleet: situation.fleet.slice(0, 10) };
-  assert.equal(viewOf(half, progress, first).order.length, 10);
+  assert.deepEqual(next.order, createView(situation, other).order);
+  const half = { ...situation, pods: situation.pods.slice(0, 10) };
+  assert.equal(createView(half, progress, first).order.length, 10);
 });

@@ -1,6 +1,6 @@
-import { type Answered, answerOf } from './pods/answer.ts';
+import { type AnsweredPod, readAnswer } from './pods/answer.ts';
 import { orderPods, reachedPods, type TemplateRule, templateRule } from './pods/order.ts';
-import { type Trial, trialOf } from './pods/evidence.ts';
+import { type Trial, judgeTrial } from './pods/evidence.ts';
 import type { TargetPod, Owner, Progress, Situation, Snapshot } from './situation.ts';
 
 /** What a step looks at: the situation, one progress, and what follows from both. Each of these values is worked out once, here. */
@@ -12,47 +12,47 @@ export type View = Snapshot & {
   /** The pods that the open wave reaches, in that order. */
   readonly reached: readonly TargetPod[];
   /** What each of the reached pods says of the candidate. */
-  readonly answers: readonly Answered[];
+  readonly answers: readonly AnsweredPod[];
   /** Two pods are being compared, since none was left on stable. */
   readonly trial: Trial | null;
 };
 
 /** `before`: an earlier view of the same reconcile. Its order is used again where nothing can have changed it, since a large fleet takes long to order. */
-export function viewOf(situation: Situation, progress: Progress, before?: View): View {
-  const snapshot: Snapshot = { ...situation, fleet: fleetInRollout(situation, progress), progress };
+export function createView(situation: Situation, progress: Progress, before?: View): View {
+  const snapshot: Snapshot = { ...situation, pods: podsInRollout(situation, progress), progress };
   const { candidate } = progress;
   const ruleFor = templateRule(snapshot);
   if (candidate === null) return { ...snapshot, ruleFor, order: [], reached: [], answers: [], trial: null };
-  const order = before !== undefined && hasSameOrder(snapshot, before) ? before.order : orderPods(snapshot.fleet, progress);
+  const order = before !== undefined && hasSameOrder(snapshot, before) ? before.order : orderPods(snapshot.pods, progress);
   const reached = reachedPods(snapshot, order, ruleFor);
-  const answers = reached.map((pod) => ({ pod, answer: answerOf(snapshot, pod, candidate, ruleFor) }));
-  return { ...snapshot, ruleFor, order, reached, answers, trial: trialOf(snapshot, answers) };
+  const answers = reached.map((pod) => ({ pod, answer: readAnswer(snapshot, pod, candidate, ruleFor) }));
+  return { ...snapshot, ruleFor, order, reached, answers, trial: judgeTrial(snapshot, answers) };
 }
 
-function hasSameOrder({ fleet, progress }: Snapshot, before: View): boolean {
+function hasSameOrder({ pods, progress }: Snapshot, before: View): boolean {
   const { candidate, stable, startedAt } = before.progress;
-  return fleet === before.fleet && candidate === progress.candidate && stable === progress.stable && startedAt === progress.startedAt;
+  return pods === before.pods && candidate === progress.candidate && stable === progress.stable && startedAt === progress.startedAt;
 }
 
 /**
  * The fleet as the rollout sees it, where pods are replaced. A pod runs the revision whose objects it refers to. A pod for which the candidate changes nothing is not
  * part of the rollout. A pod that its owner has yet to make is, because shares are of the wanted pods.
  */
-export function fleetInRollout({ owners, fleet, now }: Situation, progress: Progress): readonly TargetPod[] {
-  if (owners === undefined) return fleet;
-  const pods = fleet.map((pod) => withRevision(pod, progress));
-  const affected = pods.filter((pod) => !isUnaffected(pod, progress));
+export function podsInRollout({ owners, pods, now }: Situation, progress: Progress): readonly TargetPod[] {
+  if (owners === undefined) return pods;
+  const withRevisions = pods.map((pod) => withRevision(pod, progress));
+  const affected = withRevisions.filter((pod) => !isUnaffected(pod, progress));
   // If the candidate changes nothing for any pod, all pods are on it already.
-  const taking = affected.length > 0 ? affected : pods;
-  const ownersOf = (pods: readonly TargetPod[]) => new Set(pods.map(({ pin }) => pin?.owner));
-  const [withTaking, withPods] = [ownersOf(taking), ownersOf(pods)];
-  const takesPart = ({ name }: Owner) => withTaking.has(name) || !withPods.has(name);
-  return [...taking, ...missingPods(owners.filter(takesPart), now)];
+  const participants = affected.length > 0 ? affected : withRevisions;
+  const ownerNames = (withRevisions: readonly TargetPod[]) => new Set(withRevisions.map(({ pin }) => pin?.owner));
+  const [participatingOwners, ownersWithPods] = [ownerNames(participants), ownerNames(withRevisions)];
+  const takesPart = ({ name }: Owner) => participatingOwners.has(name) || !ownersWithPods.has(name);
+  return [...participants, ...missingPods(owners.filter(takesPart), now)];
 }
 
 /** How many pods of the rollout are yet to be made, such as successors of detached pods. */
-export function countMissing({ owners, fleet }: Situation | Snapshot): number {
-  return owners === undefined ? 0 : fleet.filter(({ pin }) => pin === undefined).length;
+export function countMissing({ owners, pods }: Situation | Snapshot): number {
+  return owners === undefined ? 0 : pods.filter(({ pin }) => pin === undefined).length;
 }
 
 function withRevision(pod: TargetPod, { candidate, stable }: Progress): TargetPod {

@@ -1,4 +1,4 @@
-import type { Failure, GateVerdict, Millis, Policy, Reason, Revision, Said, Start } from './situation.ts';
+import type { Failure, GateVerdict, Millis, Policy, Reason, Revision, Attribution, StartCause } from './situation.ts';
 
 /** The reason between the opening of a wave and its bake. It has no times and no counts of pods: these would change status on every reconcile. */
 export function awaitingPods(revision: Revision, wave: number, policy: Policy): Reason {
@@ -27,7 +27,7 @@ export function sayVerdict({ gate, message }: GateVerdict): string {
 }
 
 /** Why the rollout was begun, and by whom. */
-export function sayStart(startedBy: Start | null): string {
+export function sayStart(startedBy: StartCause | null): string {
   switch (startedBy?.kind) {
     case undefined:
     case 'Edit':
@@ -37,16 +37,16 @@ export function sayStart(startedBy: Start | null): string {
     case 'SecondTry':
       return 'the edit is tried once more';
     case 'Retry':
-      return saidBy('retried', startedBy);
+      return sayAction('retried', startedBy);
     case 'Undo':
-      return saidBy('undone', startedBy);
+      return sayAction('undone', startedBy);
     case 'Rollback':
       return `${startedBy.by} went back to its template ${startedBy.reason}`;
   }
 }
 
 /** `aborted by alice: too late at night`. */
-export function saidBy(what: string, { by, reason }: Said): string {
+export function sayAction(what: string, { by, reason }: Attribution): string {
   return `${what} by ${by}${reason ? `: ${reason}` : ''}`;
 }
 
@@ -63,12 +63,12 @@ export function firstNames(all: readonly string[]): readonly string[] {
 }
 
 /** `2026-11-02T10:44:00Z`. */
-export function timeOf(at: Millis): string {
+export function formatTime(at: Millis): string {
   return new Date(at).toISOString().replace('.000Z', 'Z');
 }
 
 /** A duration as policies write it: `90s`, `1h`. */
-export function inWords(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms >= 3_600_000 && ms % 3_600_000 === 0) return `${ms / 3_600_000}h`;
   if (ms >= 60_000 && ms % 60_000 === 0) return `${ms / 60_000}m`;
   return `${ms / 1000}s`;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { beginning } from '../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import type { Acknowledged, Progress } from '../plan/situation.ts';
 import { tellLeftOut, transitionsOf } from './events.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 
-const rolling: Progress = { ...beginning, rollout: 1, stable: 'r1', candidate: 'r2' };
+const rolling: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: 'r1', candidate: 'r2' };
 const failed: Progress = {
   ...rolling,
   candidate: null,
@@ -34,8 +34,8 @@ const opened = (waves: number): Progress => ({
 const held: Progress = { ...rolling, phase: 'Paused', reasons: [{ reason: 'RolloutPaused', by: 'alice', text: '' }] };
 
 const cases: [before: Progress | null, after: Progress, reason: string | null, why: string][] = [
-  [null, { ...beginning, stable: 'r1' }, 'Adopted', 'the first content is stable at once'],
-  [{ ...beginning, stable: 'r1' }, rolling, 'RolloutStarted', 'a candidate came'],
+  [null, { ...INITIAL_PROGRESS, stable: 'r1' }, 'Adopted', 'the first content is stable at once'],
+  [{ ...INITIAL_PROGRESS, stable: 'r1' }, rolling, 'RolloutStarted', 'a candidate came'],
   [opened(1), opened(2), 'WaveOpened', 'the next wave opened'],
   [held, opened(1), 'WaveOpened', 'the first wave was waited for, and opened'],
   [rolling, { ...rolling, rollout: 2, candidate: 'r3' }, 'RolloutStarted', 'another candidate superseded it'],
@@ -89,7 +89,7 @@ test('who said it, and why, is in the words', () => {
 });
 
 test('the first Event of a rollout says who changed the source, and in which version', () => {
-  const [started] = transitionsOf({ ...beginning, stable: 'r1' }, rolling, null, 'alice (4f1c)');
+  const [started] = transitionsOf({ ...INITIAL_PROGRESS, stable: 'r1' }, rolling, null, 'alice (4f1c)');
   assert.equal(started?.message, 'rollout 1: r2 is new (stable is r1); edited by alice (4f1c)');
 });
 

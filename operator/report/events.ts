@@ -1,8 +1,8 @@
-import { beginning } from '../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import { emit, type Event } from '../../lib/kube/kube-events.ts';
 import type { Acknowledged, Millis, Plan, Progress } from '../plan/situation.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
-import { saidBy, sayStart } from '../plan/words.ts';
+import { sayAction, sayStart } from '../plan/words.ts';
 import { sayRequest } from '../observe/actions-and-requests.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -20,7 +20,7 @@ export function transitionsOf(
   answer: Plan['answer'] = null,
   changedBy: string | null = null,
 ): readonly Event[] {
-  const last = before ?? beginning;
+  const last = before ?? INITIAL_PROGRESS;
   const event =
     rolloutEvent(last, after, changedBy) ?? spokenEvent(last, after, answer) ?? failedEvent(last, after) ?? holdEvent(last, after);
   return event === null ? [] : [event];
@@ -63,7 +63,7 @@ function spokenEvent(before: Progress, after: Progress, answer: Plan['answer']):
   if (gone !== undefined && gone.refused === null)
     return normal(
       'TakenBack',
-      `rollout ${after.rollout}: ${saidBy(gone.wave === null ? gone.verb : `${gone.verb} wave ${gone.wave}`, gone)} is taken back`,
+      `rollout ${after.rollout}: ${sayAction(gone.wave === null ? gone.verb : `${gone.verb} wave ${gone.wave}`, gone)} is taken back`,
     );
   if (answer === null || before.request === answer.reload) return null;
   return normal('RequestTaken', `${sayRequest(answer.reload)} is taken up: ${sayWhat(before, after)}`);
@@ -72,19 +72,19 @@ function spokenEvent(before: Progress, after: Progress, answer: Plan['answer']):
 function heardEvent({ rollout, phase }: Progress, acknowledged: Acknowledged): Event | null {
   const { verb, wave, refused } = acknowledged;
   const what = wave === null ? verb : `${verb} wave ${wave}`;
-  if (refused !== null) return warning('VerbRefused', `rollout ${rollout}: ${saidBy(what, acknowledged)} is refused: ${refused}`);
+  if (refused !== null) return warning('VerbRefused', `rollout ${rollout}: ${sayAction(what, acknowledged)} is refused: ${refused}`);
   switch (verb) {
     case 'abort':
-      return warning('Aborted', `rollout ${rollout}: ${saidBy('aborted', acknowledged)}`);
+      return warning('Aborted', `rollout ${rollout}: ${sayAction('aborted', acknowledged)}`);
     case 'approve':
-      return normal('Approved', `rollout ${rollout}: ${saidBy(`wave ${wave} approved`, acknowledged)}`);
+      return normal('Approved', `rollout ${rollout}: ${sayAction(`wave ${wave} approved`, acknowledged)}`);
     case 'promote':
       return normal(
         'Promoted',
-        `rollout ${rollout}: ${saidBy(wave === null ? 'promoted fully' : `promoted to wave ${wave}`, acknowledged)}`,
+        `rollout ${rollout}: ${sayAction(wave === null ? 'promoted fully' : `promoted to wave ${wave}`, acknowledged)}`,
       );
     case 'pause':
-      return phase === 'Paused' ? normal('Paused', `rollout ${rollout}: ${saidBy('paused', acknowledged)}`) : null;
+      return phase === 'Paused' ? normal('Paused', `rollout ${rollout}: ${sayAction('paused', acknowledged)}`) : null;
   }
 }
 

@@ -113,7 +113,7 @@ function aCluster(
   const policy = { metadata: { uid: 'p', namespace: 'shop', name: 'web' }, spec: { targets: WEB, ...spec } };
   const asked: Query[] = [];
   let comparisons = 0;
-  let seen = { policy, pods, situation: { fleet } } as unknown as Observed;
+  let seen = { policy, pods, situation: { pods: fleet } } as unknown as Observed;
   const observed = seen;
   const context = {
     kube: {
@@ -133,7 +133,7 @@ function aCluster(
   } as unknown as Context;
   return {
     looks: async () => void (seen = await withAppLogs(observed, context)),
-    becauses: () => seen.situation.fleet.map(({ refused }) => refused?.message),
+    becauses: () => seen.situation.pods.map(({ refused }) => refused?.message),
     asked,
     compared: () => comparisons,
   };

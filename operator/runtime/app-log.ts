@@ -33,7 +33,7 @@ const TIME = /^[-\d/:.,+TZ ]+ /;
 export async function withAppLogs(observed: Observed, context: Pick<Context, 'kube' | 'policies' | 'cache' | 'now'>): Promise<Observed> {
   const { policy, situation } = observed;
   const { uid } = policy.metadata;
-  const refusing = handleKindIn(policy.spec.handle)?.kind.answers ? [] : situation.fleet.filter(({ refused }) => refused !== null);
+  const refusing = handleKindIn(policy.spec.handle)?.kind.answers ? [] : situation.pods.filter(({ refused }) => refused !== null);
   if (refusing.length === 0) {
     context.cache.appLogs.delete(uid);
     return observed;
@@ -49,11 +49,11 @@ export async function withAppLogs(observed: Observed, context: Pick<Context, 'ku
   const known = new Map(words);
   // Read once for each try: the reason stays the same from pass to pass.
   context.cache.appLogs.set(uid, known);
-  const fleet = situation.fleet.map((pod) => {
+  const pods = situation.pods.map((pod) => {
     const more = pod.refused && known.get(keyOf(pod));
     return more ? { ...pod, refused: { ...pod.refused, message: `${pod.refused.message}; ${more}` } } : pod;
   });
-  return { ...observed, situation: { ...situation, fleet } };
+  return { ...observed, situation: { ...situation, pods } };
 }
 
 function keyOf({ uid, refused }: TargetPod): string {

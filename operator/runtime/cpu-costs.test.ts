@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { beginning } from '../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import type { Progress } from '../plan/situation.ts';
 import { createCpuCosts } from './cpu-costs.ts';
 
-const AT_REST: Progress = { ...beginning, rollout: 1, stable: 'r1', outcome: 'Succeeded' };
+const AT_REST: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: 'r1', outcome: 'Succeeded' };
 
 /** Passes over one policy, which take so much CPU each: for how long the policy waits after each. */
 function waitsAfter(passes: readonly (readonly [cpuMs: number, progress: Progress])[]): readonly number[] {

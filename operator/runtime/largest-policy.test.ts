@@ -17,7 +17,7 @@ import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { stripWorkload } from '../../lib/kube/workloads.ts';
 import type { Selector } from '../../lib/kube/selector.ts';
 import { budgetsOver } from '../observe/selected-pods.ts';
-import { conflictOf } from '../observe/other-policies.ts';
+import { findConflict } from '../observe/other-policies.ts';
 import { MAX_CONDITIONS, MAX_SPEC_BYTES, type PolicyEntry, readPolicy } from '../../lib/policy/read-policy.ts';
 import { lastReloadOf, MAX_RELOADS, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
@@ -213,6 +213,6 @@ test('a policy is compared with a thousand others in turns: whoever else waits g
     () => clock++,
     async () => void turns++,
   );
-  await conflictOf(mine, [], { policies: { get: () => undefined, list: () => policies }, turns: () => turn });
+  await findConflict(mine, [], { policies: { get: () => undefined, list: () => policies }, turns: () => turn });
   assert.ok(turns >= 80, `${turns} turns`);
 });

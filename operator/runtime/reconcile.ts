@@ -14,7 +14,7 @@ import { plan } from '../plan/plan.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
 import { newlyAcknowledged, tellLeftOut, transitionsOf } from '../report/events.ts';
-import { exemptionsOf, removeFailed } from '../act/exempt.ts';
+import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
 import { holdPods } from '../act/hold-pods.ts';
@@ -35,7 +35,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const observed = await withAppLogs(seen, context);
   const planned = withCpuCost(observed, await planAndKeep(observed, context), context);
   const hasLeft = isLeft(planned);
-  const exempting = context.cache.cpuCosts.count(observed.policy.metadata.uid, () => exemptionsOf(observed, planned, context));
+  const exempting = context.cache.cpuCosts.count(observed.policy.metadata.uid, () => planExemptions(observed, planned, context));
 
   // This process may have been frozen since the reconcile began. If another replica took the Lease, the next step is for that one.
   if (!context.lead.holds()) return null;
@@ -45,7 +45,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const isObserving = observed.situation.isObserving === true;
   if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace);
   // Record comes before publish: a crash between them repeats an assignment, and never forgets a wave.
-  const { policy, lookAgainAt } = await record(observed, planned, exempting.exemptions, context);
+  const { policy, requeueAt } = await record(observed, planned, exempting.exemptions, context);
   if (!context.lead.holds()) return null;
   // Before pods get slots: a new pod waits for this answer, too.
   const holdAgainAt = await holdPods(observed, planned.holding, context);
@@ -64,7 +64,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   await keepHistory(observed, policy, planned, context);
   if (!isObserving) await makeBootable(observed, planned.progress, context);
   await tellLeftOut(observed.policy, observed.selected, context);
-  return earliest([planned.wakeAt, lookAgainAt, holdAgainAt, tryAgainAt, exempting.wakeAt]);
+  return earliest([planned.wakeAt, requeueAt, holdAgainAt, tryAgainAt, exempting.wakeAt]);
 }
 
 function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, cache }: Context): void {

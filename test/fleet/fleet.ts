@@ -11,7 +11,7 @@ import { App, aTemplate, Cluster } from './settings.ts';
 /** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
 export type Driver = {
   /** What the planner sees of pods and workloads. */
-  readonly observe: (fleet: Fleet) => Pick<Situation, 'fleet' | 'newest' | 'budgets'> & Partial<Situation>;
+  readonly observe: (fleet: Fleet) => Pick<Situation, 'pods' | 'newest' | 'budgets'> & Partial<Situation>;
   /** Carries the plan out. Returns the assignments that were sent to a sidecar. */
   readonly act: (fleet: Fleet, situation: Situation, plan: Plan) => readonly Assignment[];
   /** All that happens in one second of `Fleet.runs`. */

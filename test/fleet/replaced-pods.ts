@@ -4,13 +4,13 @@
  */
 
 import type { Pod } from '../../lib/kube/pods.ts';
-import { newestOf, templatesIn, releasesUnderWay } from '../../operator/observe/observe-workloads.ts';
-import { budgetsOver, isTargetPod, targetPodOf } from '../../operator/observe/selected-pods.ts';
+import { changedTemplates, createTemplateLookup, releasesUnderWay } from '../../operator/observe/observe-workloads.ts';
+import { budgetsOver, isTargetPod, sidecarPod } from '../../operator/observe/selected-pods.ts';
 import { storeRelease } from '../../lib/policy/stored-progress.ts';
 import { templateRule } from '../../operator/plan/pods/order.ts';
 import { bootAssignments } from '../../operator/plan/replace/replace.ts';
-import type { Assignment, Holding, TargetPod, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
-import { leavingPod, type Looking, ownersOf, reloadedPod, restartingPod } from '../../operator/observe/restarting-pods.ts';
+import type { Assignment, PodHolds, TargetPod, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
+import { leavingPod, type PodInput, observeOwners, reloadedPod, restartingPod } from '../../operator/observe/restarting-pods.ts';
 import { isReplacedNow } from '../../operator/observe/observe-pods.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Driver, Fleet } from './fleet.ts';
@@ -50,7 +50,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   // The operator keeps only the revisions that are in use.
   const inUse = [progress?.stable, progress?.candidate, fleet.edited?.revision, ...pods.map(({ uid }) => fleet.files.get(uid)?.revision)];
   const contents = [...fleet.contents.values()].filter(({ name }) => inUse.includes(name));
-  const looking: Looking = {
+  const looking: PodInput = {
     renewed,
     contents,
     isLabelled: false,
@@ -65,12 +65,12 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const targetPods = pods.filter(isTargetPod);
   const running = () => targetPods.flatMap((pod) => reportedFiles(fleet, pod)?.revision ?? []);
   const isReplacing = !fleet.hasRestartOn || isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
-  const templateOf = templatesIn(templates);
-  const newest = newestOf(pods, templates, progress);
+  const templateOf = createTemplateLookup(templates);
+  const newest = changedTemplates(pods, templates, progress);
   const left = Math.max(0, fleet.serving.length - (cluster.minAvailable ?? 0));
   const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
   return {
-    fleet: targetPods.map((pod) => ({
+    pods: targetPods.map((pod) => ({
       ...(isReplacing ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod)),
       template: templateOf(pod),
     })),
@@ -78,12 +78,12 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     newest,
     budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
     isChanging: fleet.workload.isChanging === true,
-    ...(isReplacing && { owners: ownersOf(pods, looking) }),
+    ...(isReplacing && { owners: observeOwners(pods, looking) }),
     ...(fleet.isProving && { releases: findReleases(fleet, newest, looking) }),
   };
 }
 
-function asReplaced(fleet: Fleet, pod: Pod, looking: Looking): TargetPod {
+function asReplaced(fleet: Fleet, pod: Pod, looking: PodInput): TargetPod {
   if (fleet.isLeaving) return leavingPod(pod, pod.slot !== undefined, looking);
   if (!fleet.hasRestartOn) return restartingPod(pod, looking);
   const startedAt = fleet.progress?.startedAt ?? null;
@@ -94,13 +94,13 @@ function asReloading(fleet: Fleet, pod: Pod): TargetPod {
   const files = reportedFiles(fleet, pod);
   const running = files === undefined ? null : { ...files, content: fleet.contents.get(files.revision)?.content ?? '' };
   const report = { link: { kind: 'connected' }, booted: pod.begunAt !== undefined, running, asked: null, refused: null } as const;
-  return targetPodOf(pod, true, hasReports(fleet) ? report : undefined, {}, () => files?.revision, undefined);
+  return sidecarPod(pod, true, hasReports(fleet) ? report : undefined, {}, () => files?.revision, undefined);
 }
 
 const hasReports = ({ now, leaderSince }: Fleet) => now >= leaderSince + REPORT_MS;
 const reportedFiles = (fleet: Fleet, { uid }: Pod) => (hasReports(fleet) ? fleet.files.get(uid) : undefined);
 
-function findReleases({ pods, templates, progress }: Fleet, newest: Situation['newest'], looking: Looking) {
+function findReleases({ pods, templates, progress }: Fleet, newest: Situation['newest'], looking: PodInput) {
   const policy = { spec: { releases: 'Canary' }, status: { releases: (progress?.releases ?? []).map(storeRelease) } } as ReloadPolicy;
   const found = { selected: pods, others: [], workloadOf: looking.workloadOf, templates, newest, isChanging: false };
   return releasesUnderWay(policy, found, looking) ?? { unfit: [], underWay: [] };
@@ -127,7 +127,7 @@ function takePod(fleet: Fleet, way: string, uid: string): void {
   fleet.change(uid, way === 'release' ? { isDetached: true } : { terminating: true });
 }
 
-function holdPods(fleet: Fleet, { templates, start, remove }: Holding): void {
+function holdPods(fleet: Fleet, { templates, start, remove }: PodHolds): void {
   fleet.slots.hold('web', { known: new Set(fleet.templates.map(({ name }) => name)), held: new Set(templates) });
   for (const uid of start) {
     fleet.tell(`start ${uid}`);
@@ -142,7 +142,7 @@ function offerPlaces({ slots, contents, templates, pods }: Fleet, snapshot: Situ
     const content = contents.get(revision ?? '');
     return content && { revision: content.name, sources: content.sources };
   });
-  const [ruleFor, templateOf] = [templateRule(snapshot), templatesIn(templates)];
+  const [ruleFor, templateOf] = [templateRule(snapshot), createTemplateLookup(templates)];
   const rules = new Map(templates.map(({ name, owner, spec }) => [name, ruleFor(templateOf({ owner, templateHash: spec }))]));
   const seen = new Set(pods.flatMap(({ slot }) => slot ?? []));
   slots.offer('web', { stable, candidate, renewed: snapshot.renewed ?? [], room, known: null, templates: rules, seen });

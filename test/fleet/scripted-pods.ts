@@ -1,8 +1,8 @@
 /** Pods with sidecars that do only what a test tells them. The scenarios run on these. */
 
-import { isNews } from '../../operator/plan/pods/state.ts';
+import { needsSending } from '../../operator/plan/pods/state.ts';
 import { replacesNow } from '../../operator/plan/replace/replace.ts';
-import type { Assignment, TargetPod, Newest, Owner, Plan, Policy, Release, Situation } from '../../operator/plan/situation.ts';
+import type { Assignment, TargetPod, NewestTemplate, Owner, Plan, Policy, Release, Situation } from '../../operator/plan/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 
@@ -63,7 +63,7 @@ function act(fleet: Fleet, { now }: Situation, { restarts, assignments }: Plan):
   const news = (restarts === null ? assignments : []).filter((assignment) => {
     const pod = fleet.scriptedPods.get(assignment.pod);
     // The link keeps an assignment for a sidecar that has not reported yet, and sends it after the hello.
-    return pod !== undefined && pod.link.kind !== 'away' && isNews(pod, assignment);
+    return pod !== undefined && pod.link.kind !== 'away' && needsSending(pod, assignment);
   });
   for (const { pod, revision, attempt } of news)
     if (fleet.scriptedPods.get(pod)?.link.kind === 'connected') change(fleet, pod, { asked: { revision, attempt, at: now } });
@@ -78,19 +78,19 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   );
   const newest = findNewest(fleet, pods);
   const releases = { unfit: [], underWay: newest.map((it) => asRelease(it, pods, fleet.waiting)) };
-  const observed = { fleet: pods, newest, budgets: [], ...(fleet.isProving && { releases }) };
+  const observed = { pods, newest, budgets: [], ...(fleet.isProving && { releases }) };
   if (!fleet.hasRestartOn) return observed;
   const replacesFor = (running: readonly string[]) =>
-    replacesNow({ startOf: (it) => starts.get(it), progress, running, hasReleased: false });
+    replacesNow({ startOf: (it) => starts.get(it), progress, running, hasDetached: false });
   const running = pods.flatMap((pod) => pod.running?.revision ?? []);
-  if (replacesFor(running)) return { ...observed, fleet: pods.map(asPinned), owners: [anOwner(pods.length)] };
+  if (replacesFor(running)) return { ...observed, pods: pods.map(asPinned), owners: [anOwner(pods.length)] };
   return { ...observed, isReplacingNext: source.kind === 'present' && replacesFor([...running, source.revision]) };
 }
 
 /** The newest template, if there was a release. */
 const releasedTemplates = ({ templates }: Fleet) => templates.slice(-1).filter(({ since }) => since > 0);
 
-function findNewest(fleet: Fleet, pods: readonly TargetPod[]): readonly Newest[] {
+function findNewest(fleet: Fleet, pods: readonly TargetPod[]): readonly NewestTemplate[] {
   return releasedTemplates(fleet).map(({ spec, since: changedAt, isBack }) => {
     const specs = new Set(pods.flatMap(({ template }) => template?.spec ?? []));
     const before = [...specs].filter((it) => it !== spec).map((it) => ({ template: `web-${it}`, spec: it }));
@@ -100,7 +100,7 @@ function findNewest(fleet: Fleet, pods: readonly TargetPod[]): readonly Newest[]
   });
 }
 
-function asRelease(newest: Newest, pods: readonly TargetPod[], waiting: ReadonlySet<string>): Release {
+function asRelease(newest: NewestTemplate, pods: readonly TargetPod[], waiting: ReadonlySet<string>): Release {
   const isNew = ({ template }: TargetPod) => template?.spec === newest.spec;
   const old = pods.filter((pod) => !isNew(pod));
   const older = { pods: old.length, ready: old.filter(({ ready }) => ready).length };

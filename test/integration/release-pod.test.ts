@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { release } from '../../operator/act/restart.ts';
+import { detachPod } from '../../operator/act/restart.ts';
 import { testCa } from '../../sidecar/testing/certificate.ts';
 import { createCluster } from '../support/cluster.ts';
 import { kubectl } from '../support/kubectl.ts';
@@ -40,7 +40,7 @@ test('a ReplicaSet whose pod is released while it deletes that pod goes on makin
 
   let isDetached = false;
   await beforeEachDeletion(pod.name, async () => {
-    await release(pod, kube);
+    await detachPod(pod, kube);
     isDetached = true;
   });
   await scale(0);

@@ -1,4 +1,4 @@
-import type { Gate, Measurement, Policy, Request, Share } from '../../operator/plan/situation.ts';
+import type { Gate, Measurement, Policy, RevisionRequest, Share } from '../../operator/plan/situation.ts';
 
 /** Such as `waves=1,50%,100% bake=30s retries=1 maxUnavailable=2 paused=true`. */
 export function policyOf(settings: readonly string[], before: Policy): Policy {
@@ -100,7 +100,7 @@ export function measurementOf(kind: string, words: readonly string[], at: number
 }
 
 /** Such as `retry web-1 rollout=1 by=alice the upstream is back`, `goTo web-undo-x r1 by=bob r2 is slow`; `missing`: nobody keeps it. */
-export function requestOf([kind = '', reload = '', what = '', ...words]: readonly string[]): Request {
+export function requestOf([kind = '', reload = '', what = '', ...words]: readonly string[]): RevisionRequest {
   const by = words.find((word) => word.startsWith('by='))?.slice(3) ?? 'alice';
   const reason = words.filter((word) => !word.startsWith('by=') && word !== 'missing').join(' ');
   const missing = words.includes('missing') ? `${what} is not kept` : null;

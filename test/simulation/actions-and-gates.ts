@@ -1,7 +1,7 @@
 /** Random actions and gate results for the simulations on test/fleet, and the promises about them. These are checked after each reconcile. */
 
 import assert from 'node:assert/strict';
-import type { Gate, Plan, Progress, Request, Revision, Situation } from '../../operator/plan/situation.ts';
+import type { Gate, Plan, Progress, RevisionRequest, Revision, Situation } from '../../operator/plan/situation.ts';
 import { type Fleet, measureGates } from '../fleet/index.ts';
 import type { Random } from './random.ts';
 
@@ -43,7 +43,7 @@ export function playActionsAndGates(fleet: Fleet, random: Random, promise: Asser
   function act(action: Action): void {
     const { rollout = 0, waves = [], quarantined = [] } = fleet.progress ?? {};
     const said = { by: 'alice', reason: `at ${fleet.now}` };
-    const ask = (kind: Request['kind'], revision: Revision, of: number | null) => {
+    const ask = (kind: RevisionRequest['kind'], revision: Revision, of: number | null) => {
       fleet.requests = [...fleet.requests, { ...said, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null }];
     };
     fleet.tell(`alice: ${action}`);

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { allowedUnavailable, reach } from '../../operator/plan/pods/limits.ts';
+import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { seeded } from './random.ts';
@@ -119,7 +119,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     for (const pod of pods) given.set(pod.uid, fleet.textOf(pod));
     if (candidate !== undefined && fresh.some((pod) => fleet.textOf(pod) === candidate))
       promise(
-        fleet.with(candidate) <= (upTo === undefined ? 0 : reach(upTo, workload.wanted)),
+        fleet.with(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         `${candidate} is beyond the open wave (I1)`,
       );
     const bad = [...fleet.contents.values()].filter(({ text }) => text.startsWith('bad')).map(({ text }) => fleet.with(text));

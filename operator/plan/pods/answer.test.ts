@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
 import type { TargetPod } from '../situation.ts';
-import type { Answer } from './answer.ts';
-import { answerOf } from './answer.ts';
+import type { PodAnswer } from './answer.ts';
+import { readAnswer } from './answer.ts';
 
 const T = 1_000_000;
 
 /** Of a pod that runs r2 since T, in a bake that began a second later, where the policy allows two restarts. */
-function answerAt(now: number, changes: Partial<TargetPod>): Answer {
+function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
   const { progress } = fleet.reconcile();
   change(fleet, 'pod-1', { running: { revision: 'r2', at: T, proof: 'Confirmed' }, asked: null, ready: false, startedAt: [], ...changes });
   const situation = { ...fleet.situation(), now };
-  const [pod] = situation.fleet;
+  const [pod] = situation.pods;
   assert.ok(pod);
-  return answerOf({ ...situation, progress: { ...progress, bakeStartedAt: T + 1_000 } }, pod, 'r2');
+  return readAnswer({ ...situation, progress: { ...progress, bakeStartedAt: T + 1_000 } }, pod, 'r2');
 }
 
 test('of two restarts that are allowed, the last one gives the app its time anew', () => {

@@ -5,14 +5,14 @@ import { type TemplateRule, templateRule } from './order.ts';
 import { awaySince, hasStopped, isExhausted, nextTryAt, timeoutMs, UNREADY_MS } from './state.ts';
 
 /** `until`: when silence alone becomes a failure. */
-export type Answer =
+export type PodAnswer =
   | { readonly kind: 'applied' }
   /** `isOutside`: the pod waits for something that the revision cannot have caused, and that only a person mends. */
   | { readonly kind: 'awaited'; readonly until: Millis | null; readonly message: string; readonly isOutside?: true }
   | { readonly kind: 'failed'; readonly failure: Failure };
 
 /** A pod that was given the revision, and what it says. */
-export type Answered = { readonly pod: TargetPod; readonly answer: Answer };
+export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer };
 
 /** Many apps need another start until their proxy or database is there. So many failed starts before the first Ready are forgiven. */
 const FORGIVEN_STARTS = 3;
@@ -20,14 +20,19 @@ const FORGIVEN_STARTS = 3;
 /** Kubernetes tells of starts to the second: one in the second of the ack may have been before it, or after. */
 const SECOND_MS: Millis = 1_000;
 /** A readiness probe fails sooner than the kubelet sees that the container has ended. */
-const SEEN_MS: Millis = 4_000;
+const KUBELET_LAG_MS: Millis = 4_000;
 
-export function answerOf(snapshot: Snapshot, pod: TargetPod, revision: Revision, ruleFor: TemplateRule = templateRule(snapshot)): Answer {
+export function readAnswer(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  revision: Revision,
+  ruleFor: TemplateRule = templateRule(snapshot),
+): PodAnswer {
   const { pin } = pod;
-  return pin === undefined ? answerOfSidecar(snapshot, pod, revision, ruleFor) : answerOfPod(snapshot, { ...pod, pin }, revision);
+  return pin === undefined ? readSidecarAnswer(snapshot, pod, revision, ruleFor) : readPodState(snapshot, { ...pod, pin }, revision);
 }
 
-function answerOfSidecar(snapshot: Snapshot, pod: TargetPod, revision: Revision, ruleFor: TemplateRule): Answer {
+function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision, ruleFor: TemplateRule): PodAnswer {
   const { policy, leaderSince, now, progress } = snapshot;
   const { name, asked, refused, running } = pod;
   if (isExhausted(snapshot, pod, revision)) return failed('MemberRefused', `${name} refused ${revision}: ${refused?.message}`);
@@ -53,21 +58,21 @@ function answerOfSidecar(snapshot: Snapshot, pod: TargetPod, revision: Revision,
   const allowed = [...restartsSince(pod, { ...running, at: running.at - SECOND_MS }), ...pod.endedAt];
   if (allowed.length > 0 && allowed.length <= policy.restarts)
     return awaited('MemberNotReady', Math.max(...allowed), `${name} restarted after it applied ${revision}, and is not Ready since`);
-  const seenAt = (pod.unreadySince ?? 0) + SEEN_MS;
+  const seenAt = (pod.unreadySince ?? 0) + KUBELET_LAG_MS;
   const gone = `${name} applied ${revision}, and is not Ready any more`;
   if (allowed.length < policy.restarts && now < seenAt) return { kind: 'awaited', until: seenAt, message: gone };
   // A reload may cost a moment of readiness. A pod that applied before the bake began was Ready after that, and is not any more.
   if (progress.bakeStartedAt !== null && running.at <= progress.bakeStartedAt) return failed('MemberNotReady', gone);
   return awaited('MemberNotReady', running.at, `${name} applied ${revision}, and is not Ready`);
 
-  function awaited(reason: Failure['reason'], since: Millis, message: string): Answer {
+  function awaited(reason: Failure['reason'], since: Millis, message: string): PodAnswer {
     const until = since + timeoutMs(policy);
     return now < until ? { kind: 'awaited', until, message } : failed(reason, message);
   }
 }
 
 /** Of a pod that was made with the revision. Only what its config can have caused is a failure. */
-function answerOfPod({ policy, now }: Snapshot, pod: TargetPod & { readonly pin: Pin }, revision: Revision): Answer {
+function readPodState({ policy, now }: Snapshot, pod: TargetPod & { readonly pin: Pin }, revision: Revision): PodAnswer {
   const { name, pin, running, ready, bornAt, unreadySince, startedAt: restarts } = pod;
   const { trouble, begunAt, firstReadyAt, readyAt } = pin;
   if (running?.revision !== revision) return { kind: 'awaited', until: null, message: `${name} is yet to be replaced` };
@@ -96,7 +101,7 @@ function answerOfPod({ policy, now }: Snapshot, pod: TargetPod & { readonly pin:
     return within(UNREADY_MS, unreadySince ?? begunAt, failed('MemberNotReady', `${name} runs ${revision}, and is not Ready any more`));
   return within(timeoutMs(policy, pin), Math.max(begunAt, ...restarts), failed('MemberNotReady', unready));
 
-  function within(ms: Millis, since: Millis, afterwards: Answer): Answer {
+  function within(ms: Millis, since: Millis, afterwards: PodAnswer): PodAnswer {
     const until = since + ms;
     const message = hasStopped(pod) ? `${name} is not Ready for a moment` : `${name} is starting`;
     return now < until ? { kind: 'awaited', until, message } : afterwards;
@@ -108,10 +113,10 @@ function restartsSince({ startedAt }: TargetPod, { at, proof }: Running): readon
   return proof === 'Booted' || proof === 'Adopted' ? [] : startedAt.filter((start) => start > at);
 }
 
-function waitsOutside(message: string): Answer {
+function waitsOutside(message: string): PodAnswer {
   return { kind: 'awaited', until: null, message, isOutside: true };
 }
 
-function failed(reason: Failure['reason'], message: string): Answer {
+function failed(reason: Failure['reason'], message: string): PodAnswer {
   return { kind: 'failed', failure: { reason, message } };
 }

@@ -2,53 +2,53 @@ import { isQuarantined } from '../progress.ts';
 import type { Assignment, Attempt, TargetPod, Revision, Uid } from '../situation.ts';
 import { currentHold, currentStop } from '../steps/holds.ts';
 import type { View } from '../view.ts';
-import { createBudget, type AskBudget } from './limits.ts';
-import { hasPlace } from './order.ts';
-import { hasRefused, isCalledBack, isExhausted, isNews, isOnSuperseded, startedPods, nextAttempt } from './state.ts';
+import { createBudget, type ReloadBudget } from './limits.ts';
+import { hasSlot } from './order.ts';
+import { hasRefused, isCalledBack, isExhausted, needsSending, isOnSuperseded, startedPods, nextAttempt } from './state.ts';
 
 /**
  * The revision that every pod should run. Rollback is no case of its own: without a candidate no pod is reached, so every pod is assigned stable. Pods
  * that have to go back get it at once. Pods that were passed over in an earlier rollout get it as far as there is budget.
  */
-export function assign(view: View): readonly Assignment[] {
-  const { progress, fleet, ruleFor, trial } = view;
+export function assignRevisions(view: View): readonly Assignment[] {
+  const { progress, pods, ruleFor, trial } = view;
   const { candidate, stable } = progress;
-  const { admitted, waiting, room } = candidate === null ? admitNobody(view) : admit(view, candidate);
-  return fleet
+  const { admitted, waiting, budget } = candidate === null ? admitNobody(view) : admit(view, candidate);
+  return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((pod): Assignment[] => {
       const { uid, name, managed, link, phase, template } = pod;
       const attempt = admitted.get(uid);
       // A pod that has not reported keeps its slot, and is assigned nothing: it would get the assignment before we know what it runs.
       if (!managed || link.kind === 'unreported' || ruleFor(template) === 'keeps') return [];
-      if (stable !== null && trial?.onStable.has(uid)) return [assignmentOf(view, pod, stable)];
+      if (stable !== null && trial?.onStable.has(uid)) return [createAssignment(view, pod, stable)];
       if (candidate !== null && attempt !== undefined) return [{ uid, pod: name, revision: candidate, attempt }];
       // The app starts on the revision that came with its template.
-      if (candidate !== null && phase === 'booting' && ruleFor(template) === 'candidate') return [assignmentOf(view, pod, candidate)];
+      if (candidate !== null && phase === 'booting' && ruleFor(template) === 'candidate') return [createAssignment(view, pod, candidate)];
       if (stable === null || waiting.has(uid)) return [];
-      const assignment = assignmentOf(view, pod, stable);
-      return isCalledBack(pod, progress) || !hasToWait(pod, assignment, room) ? [assignment] : [];
+      const assignment = createAssignment(view, pod, stable);
+      return isCalledBack(pod, progress) || !hasToWait(pod, assignment, budget) ? [assignment] : [];
     });
 }
 
 /** A booting pod, or one without files, starts on stable and is not asked. A pod that is away is asked when it is back. */
-function hasToWait(pod: TargetPod, assignment: Assignment, budget: AskBudget): boolean {
+function hasToWait(pod: TargetPod, assignment: Assignment, budget: ReloadBudget): boolean {
   const { phase, link, running } = pod;
-  if (phase === 'booting' || !running?.revision || !isNews(pod, assignment)) return false;
+  if (phase === 'booting' || !running?.revision || !needsSending(pod, assignment)) return false;
   return link.kind !== 'connected' || !budget.take(pod);
 }
 
-function assignmentOf(view: View, pod: TargetPod, revision: Revision): Assignment {
+function createAssignment(view: View, pod: TargetPod, revision: Revision): Assignment {
   return { uid: pod.uid, pod: pod.name, revision, attempt: nextAttempt(view, pod, revision) };
 }
 
 /** `waiting`: pods that are assigned nothing until there is budget. */
-type Admission = { readonly admitted: ReadonlyMap<Uid, Attempt>; readonly waiting: ReadonlySet<Uid>; readonly room: AskBudget };
+type Admission = { readonly admitted: ReadonlyMap<Uid, Attempt>; readonly waiting: ReadonlySet<Uid>; readonly budget: ReloadBudget };
 
 /** Between rollouts. Stable is nothing new: pods catch up with it also while a source is gone. */
 function admitNobody(view: View): Admission {
-  const returning = calledBack(view, () => false);
-  return { admitted: new Map(), waiting: new Set(), room: createBudget(view, currentStop(view) !== null, returning) };
+  const returning = returningPods(view, () => false);
+  return { admitted: new Map(), waiting: new Set(), budget: createBudget(view, currentStop(view) !== null, returning) };
 }
 
 /**
@@ -61,34 +61,35 @@ function admit(view: View, candidate: Revision, leaving: ReadonlySet<TargetPod> 
   const waiting = new Set<Uid>();
   const reached = view.reached.filter((pod) => !leaving.has(pod));
   const staying = new Set(reached);
-  const returning = calledBack(view, (pod) => staying.has(pod) || hasPlace(view, pod));
-  const room = createBudget(view, currentHold(view) !== null, returning);
+  const returning = returningPods(view, (pod) => staying.has(pod) || hasSlot(view, pod));
+  const budget = createBudget(view, currentHold(view) !== null, returning);
   for (const pod of reached) {
     const next = nextAttempt(view, pod, candidate);
     const { uid, asked, refused } = pod;
     const mayRetry = asked === null && hasRefused(pod, candidate, progress) && !isExhausted(view, pod, candidate);
-    if (hasPlace(view, pod) && !mayRetry) admitted.set(uid, next);
-    else if (room.take(pod)) admitted.set(uid, next);
+    if (hasSlot(view, pod) && !mayRetry) admitted.set(uid, next);
+    else if (budget.take(pod)) admitted.set(uid, next);
     else if (mayRetry && refused !== null) admitted.set(uid, refused.attempt);
     // Assign nothing until there is budget. Sent to stable first, the pod would reload twice and lose its slot. On a failed revision it does not wait.
-    else if (isOnSuperseded(pod, progress) && !isQuarantined(progress, pod.running?.revision ?? '') && room.isFreedSoon()) waiting.add(uid);
+    else if (isOnSuperseded(pod, progress) && !isQuarantined(progress, pod.running?.revision ?? '') && budget.isFreedSoon())
+      waiting.add(uid);
   }
-  const refused = calledBack(view, (pod) => !staying.has(pod) || admitted.has(pod.uid) || waiting.has(pod.uid));
+  const refused = returningPods(view, (pod) => !staying.has(pod) || admitted.has(pod.uid) || waiting.has(pod.uid));
   if (refused.length > 0) return admit(view, candidate, new Set([...leaving, ...refused]));
-  return { admitted, waiting, room };
+  return { admitted, waiting, budget };
 }
 
 /** Pods that are told to go back in this reconcile, whatever budget there is. */
-function calledBack(view: View, stays: (pod: TargetPod) => boolean): readonly TargetPod[] {
-  const { progress, fleet, ruleFor } = view;
+function returningPods(view: View, stays: (pod: TargetPod) => boolean): readonly TargetPod[] {
+  const { progress, pods, ruleFor } = view;
   const { stable } = progress;
   if (stable === null) return [];
-  return startedPods(fleet).filter(
+  return startedPods(pods).filter(
     (pod) =>
       pod.link.kind === 'connected' &&
       ruleFor(pod.template) !== 'keeps' &&
       isCalledBack(pod, progress) &&
       !stays(pod) &&
-      isNews(pod, assignmentOf(view, pod, stable)),
+      needsSending(pod, createAssignment(view, pod, stable)),
   );
 }

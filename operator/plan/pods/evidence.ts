@@ -2,7 +2,7 @@
 
 import type { Failure, TargetPod, Millis, Owner, Revision, Snapshot, Uid } from '../situation.ts';
 import { earliest, joinFailures } from '../words.ts';
-import type { Answered } from './answer.ts';
+import type { AnsweredPod } from './answer.ts';
 import { hasStopped, isServing, isSince, startedPods, timeoutMs, UNREADY_MS } from './state.ts';
 
 /** `refuse`: the edit failed. `undecided`: pods on stable are unhealthy, too. `alone`: no pod is left on stable to compare with. */
@@ -12,29 +12,29 @@ export type Evidence =
   | { readonly kind: 'alone' };
 
 /** Compares the pods that failed on the candidate with the pods of the same workloads that run stable. Where sidecars bring the config nothing is compared: a failure fails the rollout. */
-export function weighFailures(snapshot: Snapshot, answers: readonly Answered[]): Evidence {
-  const { owners, progress, fleet } = snapshot;
+export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
+  const { owners, progress, pods } = snapshot;
   const failures = answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : []));
   const failure = joinFailures(failures);
   if (owners === undefined) return { kind: 'refuse', failure };
   const isSecondTry = progress.startedBy?.kind === 'SecondTry';
   const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? [pod.pin?.owner] : []));
-  const onStable = startedPods(fleet).filter(
+  const onStable = startedPods(pods).filter(
     ({ pin, running }) => pin !== undefined && running?.revision === progress.stable && failed.includes(pin.owner),
   );
   // A pod that was unhealthy before the rollout says nothing.
   const comparable = onStable.filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
   const concerned = owners.filter(({ name }) => failed.includes(name));
-  const sumOf = (count: (owner: Owner) => number) => concerned.reduce((sum, owner) => sum + count(owner), 0);
+  const sumOverOwners = (count: (owner: Owner) => number) => concerned.reduce((sum, owner) => sum + count(owner), 0);
   // Pods that were released for this rollout run stable, too.
-  const others = comparable.length + sumOf(({ detached }) => detached.length);
-  const wanted = sumOf((owner) => owner.wanted);
+  const others = comparable.length + sumOverOwners(({ detached }) => detached.length);
+  const wanted = sumOverOwners((owner) => owner.wanted);
   if (others === 0 && wanted > 1 && answers.length > 1) return { kind: 'alone' };
   if (others === 0)
     return { kind: isSecondTry ? 'refuse' : 'undecided', failure: withText(failure, 'there is no other pod to compare it with') };
   const unhealthy =
     comparable.filter((pod) => isUnhealthySince(snapshot, pod, progress.startedAt ?? 0)).length +
-    sumOf(({ detached, detachedReady }) => detached.length - detachedReady);
+    sumOverOwners(({ detached, detachedReady }) => detached.length - detachedReady);
   const counts = `${others - unhealthy} of ${others}`;
   const areBothUnhealthy = unhealthy / others >= failures.length / answers.length / 2;
   if (!areBothUnhealthy) return { kind: 'refuse', failure: withText(failure, `${counts} pods on stable are healthy`) };
@@ -48,12 +48,12 @@ const RECOVERY_MS: Millis = 10_000;
  * Pods that reload go back at once when one fails, since nobody is away for it. Whether pods on stable are unhealthy, too, is seen a moment later: each pod has its own
  * probe. Answers why the last failure proves nothing, or null.
  */
-export function excuseFor(snapshot: Snapshot): Failure | null {
-  const { progress, fleet, now } = snapshot;
+export function findOtherCause(snapshot: Snapshot): Failure | null {
+  const { progress, pods, now } = snapshot;
   const { startedAt, waves, stable } = progress;
-  const last = freshFailure(snapshot);
+  const last = recentHealthFailure(snapshot);
   if (last === null) return null;
-  const started = startedPods(fleet).filter((pod) => !wasUnhealthyBefore(pod, startedAt ?? 0));
+  const started = startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, startedAt ?? 0));
   const untouched = started.filter(({ running }) => running?.revision === stable && running.at < (startedAt ?? 0));
   // The last wave reached all. If most of them stay unhealthy on stable, too, there is another cause.
   const isProved = waves.some(({ passedAt }) => passedAt !== null) && started.every((pod) => recoversUntil(pod, stable) <= now);
@@ -69,18 +69,18 @@ export function excuseFor(snapshot: Snapshot): Failure | null {
 
 /** When it can be told whether pods got well on stable. Null where nothing is awaited. */
 export function recoveredAt(snapshot: Snapshot): Millis | null {
-  const { fleet, progress, now } = snapshot;
+  const { pods, progress, now } = snapshot;
   const { candidate, stable } = progress;
-  if (candidate !== null || freshFailure(snapshot) === null) return null;
-  const times = startedPods(fleet).flatMap((pod) => (pod.ready ? [] : [recoversUntil(pod, stable)]));
+  if (candidate !== null || recentHealthFailure(snapshot) === null) return null;
+  const times = startedPods(pods).flatMap((pod) => (pod.ready ? [] : [recoversUntil(pod, stable)]));
   return earliest(times.filter((time) => time > now && Number.isFinite(time)));
 }
 
 /** The rollout has just failed since pods were unhealthy, and that may have another cause. */
-function freshFailure({ progress, owners, now }: Snapshot): Failure | null {
+function recentHealthFailure({ progress, owners, now }: Snapshot): Failure | null {
   const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
-  const isOfHealth = last?.reason === 'MemberNotReady' || last?.reason === 'MemberRestarted';
-  return owners !== undefined || !isOfHealth || progress.startedBy?.kind === 'SecondTry' || now >= last.at + UNREADY_MS ? null : last;
+  const isHealthFailure = last?.reason === 'MemberNotReady' || last?.reason === 'MemberRestarted';
+  return owners !== undefined || !isHealthFailure || progress.startedBy?.kind === 'SecondTry' || now >= last.at + UNREADY_MS ? null : last;
 }
 
 function recoversUntil({ running }: TargetPod, stable: Revision | null): Millis {
@@ -116,8 +116,8 @@ const OWN_REASON_MS: Millis = 600_000;
  * When the pods have been Ready for so long: then an undecided edit is tried once more. Null where half of them are not Ready. Pods that were unhealthy before the rollout, such
  * as standbys, are not waited for.
  */
-export function healthyAt({ fleet, progress }: Pick<Snapshot, 'fleet' | 'progress'>, bakeMs: Millis): Millis | null {
-  const pods = startedPods(fleet).filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
+export function healthyAt({ pods: allPods, progress }: Pick<Snapshot, 'pods' | 'progress'>, bakeMs: Millis): Millis | null {
+  const pods = startedPods(allPods).filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
   const unhealthy = pods.filter((pod) => !isServing(pod));
   if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
   const times = pods.map((pod) => {
@@ -145,11 +145,11 @@ export type Trial = {
 };
 
 /** Null where there is no trial. It needs nothing but when it began: pods that were made since are those that were replaced for it. */
-export function trialOf(snapshot: Snapshot, answers: readonly Answered[]): Trial | null {
-  const { progress, fleet, owners = [], policy, now } = snapshot;
+export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
+  const { progress, pods: allPods, owners = [], policy, now } = snapshot;
   const { trialStartedAt: since, candidate, stable } = progress;
   if (since === null || candidate === null || stable === null) return null;
-  const pods = startedPods(fleet).filter(({ pin }) => pin !== undefined);
+  const pods = startedPods(allPods).filter(({ pin }) => pin !== undefined);
   const isNew = ({ bornAt }: TargetPod) => isSince(bornAt, since);
   const onStable = pods.filter(({ running }) => running?.revision === stable);
   const onCandidate = pods.filter(({ running }) => running?.revision === candidate);

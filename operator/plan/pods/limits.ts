@@ -1,34 +1,46 @@
 /** Turns the policy's shares into counts, and says how many pods may reload or be replaced now. The budget for new pods is `slotsLeft` in replace/replace.ts. */
 
 import { isQuarantined } from '../progress.ts';
-import type { Budget, TargetPod, Millis, Owner, Pod, Reason, Replacement, Share, Situation, Snapshot, Uid } from '../situation.ts';
+import type {
+  Budget,
+  TargetPod,
+  Millis,
+  Owner,
+  ReplaceablePod,
+  Reason,
+  Replacement,
+  Share,
+  Situation,
+  Snapshot,
+  Uid,
+} from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import { firstNames, sentence } from '../words.ts';
 import { hasFailed, hasStopped, isOnSuperseded, isServing, isSince, startedPods, timeoutMs } from './state.ts';
 
 /** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
-export function reach(share: Share, fleetSize: number): number {
-  return Math.min(typeof share === 'number' ? share : Math.ceil(portion(share, fleetSize)), fleetSize);
+export function countReached(share: Share, podCount: number): number {
+  return Math.min(typeof share === 'number' ? share : Math.ceil(portion(share, podCount)), podCount);
 }
 
 /** 25% of 10 pods is 2: what may be unavailable rounds down, and is at least 1, or nothing would ever move. */
-export function allowedUnavailable(share: Share, fleetSize: number): number {
-  return Math.max(1, typeof share === 'number' ? share : Math.floor(portion(share, fleetSize)));
+export function allowedUnavailable(share: Share, podCount: number): number {
+  return Math.max(1, typeof share === 'number' ? share : Math.floor(portion(share, podCount)));
 }
 
 /** 5% of 10 pods is 0: what may fail rounds down. */
-export function allowedFailures(share: Share, fleetSize: number): number {
-  return typeof share === 'number' ? share : Math.floor(portion(share, fleetSize));
+export function allowedFailures(share: Share, podCount: number): number {
+  return typeof share === 'number' ? share : Math.floor(portion(share, podCount));
 }
 
-function portion(share: `${number}%`, fleetSize: number): number {
-  return (fleetSize * Number.parseFloat(share)) / 100;
+function portion(share: `${number}%`, podCount: number): number {
+  return (podCount * Number.parseFloat(share)) / 100;
 }
 
 // ── Pods that reload
 
 /** What is left of `maxUnavailable`, taken pod by pod. Pods that get the candidate or catch up with stable need budget. Pods that are called back never wait. */
-export type AskBudget = {
+export type ReloadBudget = {
   /** False where there is no budget for the pod. */
   readonly take: (pod: TargetPod) => boolean;
   /** Only pods that are in the middle of a reload, or on their way back, use up the budget. */
@@ -39,11 +51,11 @@ export type AskBudget = {
  * The budget for reloads. A hot reload is no disruption, so no PodDisruptionBudget is asked. `isHeld`: there is no budget at all. `returning`: pods that are about to
  * be sent back to stable. No limit holds them, and they use up budget.
  */
-export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: readonly TargetPod[]): AskBudget {
-  const { policy, fleet, owners } = snapshot;
+export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: readonly TargetPod[]): ReloadBudget {
+  const { policy, pods, owners } = snapshot;
   // Where pods are replaced, `limitReplacements` counts.
   if (owners !== undefined) return { take: () => !isHeld, isFreedSoon: () => false };
-  const started = startedPods(fleet);
+  const started = startedPods(pods);
   const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
   const asked = new Set<Uid>([...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid));
   const lost = new Set<Uid>(lostPods(snapshot).map(({ uid }) => uid));
@@ -64,10 +76,11 @@ export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: rea
 /**
  * Why none of the `waiting` pods is asked. Null where some may be, or will be soon: when others have ended their reload, or are Ready again after it.
  */
-export function blockedBy(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
-  const { policy, fleet } = snapshot;
-  const started = startedPods(fleet);
-  if (currentHold(snapshot) !== null || settling(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod))) return null;
+export function whyBlocked(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
+  const { policy, pods } = snapshot;
+  const started = startedPods(pods);
+  if (currentHold(snapshot) !== null || settleDeadlines(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod)))
+    return null;
   const lost = lostPods(snapshot).map(({ name }) => name);
   // In a broken fleet, pods are asked though others are not Ready.
   if (waiting.some(({ ready }) => !ready) || lost.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
@@ -75,17 +88,17 @@ export function blockedBy(snapshot: Snapshot, waiting: readonly TargetPod[]): Re
 }
 
 /** Until when pods may be not Ready because of the revision that they applied. */
-export function settling({ fleet, policy, now }: Pick<Situation, 'fleet' | 'policy' | 'now'>): readonly Millis[] {
-  return startedPods(fleet)
+export function settleDeadlines({ pods, policy, now }: Pick<Situation, 'pods' | 'policy' | 'now'>): readonly Millis[] {
+  return startedPods(pods)
     .filter(({ ready }) => !ready)
     .map(({ running }) => (running?.at ?? 0) + timeoutMs(policy))
     .filter((time) => time > now);
 }
 
 /** Pods that were Ready in this rollout, and are not now. Standbys, and pods on a node that is away, were not Ready before it: they use up no budget. */
-function lostPods({ fleet, progress }: Snapshot): readonly TargetPod[] {
+function lostPods({ pods, progress }: Snapshot): readonly TargetPod[] {
   const { startedAt } = progress;
-  return fleet.filter((pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt));
+  return pods.filter((pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt));
 }
 
 /** A pod that never was Ready is not Ready since before its app first started. */
@@ -106,16 +119,16 @@ function isMidReload({ policy, now }: Situation | Snapshot, { asked }: TargetPod
  * waits for that config.
  */
 export function limitReplacements(
-  whole: Snapshot,
-  pods: readonly Pod[],
-  isEarly: (pod: Pod) => boolean = () => false,
+  fullSnapshot: Snapshot,
+  candidates: readonly ReplaceablePod[],
+  isEarly: (pod: ReplaceablePod) => boolean = () => false,
 ): readonly Replacement[] {
-  const { owners = [], budgets } = whole;
-  const replaceableOf = byOwner(pods.filter(({ pin }) => pin.pendingRelease === null));
-  const podsOf = byOwner(whole.fleet);
+  const { owners = [], budgets } = fullSnapshot;
+  const replaceableByOwner = byOwner(candidates.filter(({ pin }) => pin.pendingRelease === null));
+  const podsByOwner = byOwner(fullSnapshot.pods);
   return owners.flatMap((owner) => {
-    const own = replaceableOf(owner);
-    const snapshot = { ...whole, fleet: podsOf(owner) };
+    const own = replaceableByOwner(owner);
+    const snapshot = { ...fullSnapshot, pods: podsByOwner(owner) };
     const early = own.filter((pod) => !isServing(pod) && !hasStopped(pod) && isEarly(pod));
     const unhealthy = own.filter((pod) => !isServing(pod) && !early.includes(pod) && isLost(snapshot, pod));
     const others = nextUnhealthy(snapshot, owner, unhealthy, own);
@@ -124,46 +137,51 @@ export function limitReplacements(
     return [
       ...[...early, ...others].map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' })),
       ...allowed
-        .slice(0, Math.max(0, budgetOf(snapshot, owner, serving)))
+        .slice(0, Math.max(0, replacementBudget(snapshot, owner, serving)))
         .map(({ uid, name: pod }): Replacement => ({ uid, pod, way: owner.surge > 0 ? 'release' : 'evict' })),
     ];
   });
 }
 
 /** Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
-export function byOwner<T extends TargetPod>(pods: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
-  const groups = Map.groupBy(pods, ({ pin }) => pin?.owner);
+export function byOwner<T extends TargetPod>(candidates: readonly T[]): (owner: Pick<Owner, 'name'>) => readonly T[] {
+  const groups = Map.groupBy(candidates, ({ pin }) => pin?.owner);
   return ({ name }) => groups.get(name) ?? [];
 }
 
 /** The unhealthy pods that may go now. */
-function nextUnhealthy(snapshot: Snapshot, owner: Owner, unhealthy: readonly Pod[], replaced: readonly Pod[]): readonly Pod[] {
-  const { fleet } = snapshot;
+function nextUnhealthy(
+  snapshot: Snapshot,
+  owner: Owner,
+  unhealthy: readonly ReplaceablePod[],
+  replaced: readonly ReplaceablePod[],
+): readonly ReplaceablePod[] {
+  const { pods } = snapshot;
   const isStarting = (pod: TargetPod) =>
     pod.pin !== undefined &&
     pod.pin.owner === owner.name &&
     !isServing(pod) &&
-    !replaced.includes(pod as Pod) &&
-    !isLost(snapshot, pod as Pod);
+    !replaced.includes(pod as ReplaceablePod) &&
+    !isLost(snapshot, pod as ReplaceablePod);
   if (owner.firstOrdinal === null) {
-    const starting = owner.missing + fleet.filter(isStarting).length;
+    const starting = owner.missing + pods.filter(isStarting).length;
     return unhealthy.slice(0, Math.max(0, Math.max(1, allowedAway(snapshot, owner)) - starting));
   }
   // A StatefulSet makes no pod before all earlier ones are Ready. So the first unhealthy pod goes first, and pods that are missing after it do not count.
-  const [first] = unhealthy.toSorted((a, b) => ordinalOf(a) - ordinalOf(b));
-  if (first === undefined || fleet.some((pod) => isStarting(pod) && ordinalOf(pod) < ordinalOf(first))) return [];
-  const earlier = fleet.filter((pod) => pod.pin?.owner === owner.name && ordinalOf(pod) < ordinalOf(first)).length;
-  return earlier === ordinalOf(first) - owner.firstOrdinal ? [first] : [];
+  const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
+  if (first === undefined || pods.some((pod) => isStarting(pod) && podOrdinal(pod) < podOrdinal(first))) return [];
+  const earlier = pods.filter((pod) => pod.pin?.owner === owner.name && podOrdinal(pod) < podOrdinal(first)).length;
+  return earlier === podOrdinal(first) - owner.firstOrdinal ? [first] : [];
 }
 
-function ordinalOf({ pin }: TargetPod): number {
+function podOrdinal({ pin }: TargetPod): number {
   return pin?.ordinal ?? 0;
 }
 
 /**
  * The pod is unhealthy, and not only for a moment: its revision failed or was superseded, it is in trouble, or its time is over. A pod that is only starting is left alone.
  */
-function isLost(snapshot: Snapshot, pod: Pod): boolean {
+function isLost(snapshot: Snapshot, pod: ReplaceablePod): boolean {
   const { progress } = snapshot;
   return isQuarantined(progress, pod.running?.revision ?? '') || isOnSuperseded(pod, progress) || hasFailed(pod, snapshot);
 }
@@ -174,10 +192,10 @@ function allowedAway({ policy }: Snapshot, { unavailable, wanted }: Owner): numb
 }
 
 /** How many of the workload's Ready pods may be replaced now: those that its surge and its `maxUnavailable` allow together, less the pods that are missing or not Ready. `replaced`: pods that would go. */
-function budgetOf(snapshot: Snapshot, owner: Owner, replaced: readonly Pod[]): number {
-  const { policy, fleet } = snapshot;
+function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly ReplaceablePod[]): number {
+  const { policy, pods } = snapshot;
   const { name, wanted, missing, surge, firstOrdinal } = owner;
-  const unready = fleet.filter((pod) => pod.pin?.owner === name && !pod.ready && !replaced.includes(pod as Pod));
+  const unready = pods.filter((pod) => pod.pin?.owner === name && !pod.ready && !replaced.includes(pod as ReplaceablePod));
   // Where successors come first, standbys and broken pods hold nothing up. Else each pod that goes is one less that serves, so all others have to be there.
   const away = missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
   if (firstOrdinal !== null) return away === 0 ? 1 : 0;
@@ -200,10 +218,10 @@ function countBroken(snapshot: Snapshot, { wanted, detached }: Owner, unready: r
 
 /** Released pods that may go, the oldest first: their successors serve, or there are more of them than the surge, and the workload lets so many pods be away. */
 export function detachedToDelete(snapshot: Snapshot): readonly Uid[] {
-  const podsOf = byOwner(snapshot.fleet);
+  const podsByOwner = byOwner(snapshot.pods);
   return (snapshot.owners ?? []).flatMap((owner) => {
     const { wanted, detached, surge } = owner;
-    const spare = podsOf(owner).filter(({ ready }) => ready).length + detached.length - wanted;
+    const spare = podsByOwner(owner).filter(({ ready }) => ready).length + detached.length - wanted;
     const beyondSurge = Math.min(detached.length - surge, spare + allowedAway(snapshot, owner));
     return detached.slice(0, Math.max(0, Math.min(detached.length, spare), beyondSurge));
   });
@@ -226,8 +244,8 @@ function spentBudget({ uid }: TargetPod, budgets: readonly Budget[]): string | n
  * Why pods cannot be replaced, where no revision is the cause. Such a reason holds the rollout, and no deadline counts. `outside`: what pods on the candidate wait
  * for. `next`: pods that are yet to be replaced.
  */
-export function stuckOn(
-  { owners = [], fleet, budgets, policy, now }: Pick<Snapshot, 'owners' | 'fleet' | 'budgets' | 'policy' | 'now'>,
+export function whyStuck(
+  { owners = [], pods, budgets, policy, now }: Pick<Snapshot, 'owners' | 'pods' | 'budgets' | 'policy' | 'now'>,
   outside: readonly string[],
   next: readonly TargetPod[],
 ): Reason | null {
@@ -243,7 +261,7 @@ export function stuckOn(
   const withoutSurge = new Set(owners.flatMap(({ name, surge }) => (surge === 0 ? [name] : [])));
   const isReplacedFirst = ({ pin }: TargetPod) => pin !== undefined && withoutSurge.has(pin.owner);
   const waiting = new Set(next.filter((pod) => isReplacedFirst(pod) && pod.ready).map(({ pin }) => pin?.owner));
-  const unhealthy = fleet.filter((pod) => hasFailed(pod, { policy, now }) && waiting.has(pod.pin?.owner));
+  const unhealthy = pods.filter((pod) => hasFailed(pod, { policy, now }) && waiting.has(pod.pin?.owner));
   const behind = unhealthy.map(
     ({ name, pin }) => `the next pod of ${pin?.owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`,
   );
@@ -255,7 +273,7 @@ export function stuckOn(
     spent.length < next.length ||
     spent.includes(null) ||
     owners.some(({ missing }) => missing > 0) ||
-    fleet.some(({ ready }) => !ready)
+    pods.some(({ ready }) => !ready)
   )
     return null;
   return { reason: 'BudgetExhausted', names: firstNames([...new Set(spent.filter((name) => name !== null))]) };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet } from '../../../test/fleet/index.ts';
-import { isNews } from './state.ts';
+import { needsSending } from './state.ts';
 import type { TargetPod } from '../situation.ts';
 
 const [pod] = [...aFleet(1).scriptedPods.values()];
@@ -23,6 +23,6 @@ const cases: [what: string, pod: Partial<TargetPod>, isNewsToIt: boolean][] = [
 for (const [what, changes, expected] of cases) {
   test(`r2 is ${expected ? '' : 'no '}news to a pod that ${what}`, () => {
     assert.ok(pod);
-    assert.equal(isNews({ ...pod, ...changes }, { revision: 'r2', attempt: '2.1' }), expected);
+    assert.equal(needsSending({ ...pod, ...changes }, { revision: 'r2', attempt: '2.1' }), expected);
   });
 }

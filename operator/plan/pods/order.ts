@@ -1,9 +1,9 @@
 /** In which order pods get the candidate, and how many of them the open wave reaches. */
 
 import { hash } from 'node:crypto';
-import type { TargetPod, Newest, Policy, Progress, Snapshot, Wave } from '../situation.ts';
+import type { TargetPod, NewestTemplate, Policy, Progress, Snapshot, Wave } from '../situation.ts';
 import { firstNames } from '../words.ts';
-import { reach } from './limits.ts';
+import { countReached } from './limits.ts';
 import { hasRefused, isBroken, isOn, isOnSuperseded, isUnreported, startedPods } from './state.ts';
 
 /**
@@ -15,18 +15,18 @@ export type TemplateRule = (template: TargetPod['template']) => 'candidate' | 's
 
 export function templateRule({ newest, now, progress }: Pick<Snapshot, 'newest' | 'now' | 'progress'>): TemplateRule {
   const { candidate, templates, waves } = progress;
-  const detached = candidate === null ? [] : templates.filter(({ revision }) => revision === candidate);
-  const owners = new Set(detached.map(({ owner }) => owner));
+  const cameWithCandidate = candidate === null ? [] : templates.filter(({ revision }) => revision === candidate);
+  const owners = new Set(cameWithCandidate.map(({ owner }) => owner));
   const underWay = candidate === null ? [] : newest.filter(({ owner, until }) => !owners.has(owner) && now < until);
   const replacing = new Map(underWay.map(({ owner, spec }) => [owner, spec]));
-  if (detached.length + replacing.size === 0) return () => 'waves';
+  if (cameWithCandidate.length + replacing.size === 0) return () => 'waves';
   return (template) => {
     if (template === undefined) return 'waves';
-    const isIt = ({ owner, spec }: Pick<Newest, 'owner' | 'spec'>) => owner === template.owner && spec === template.spec;
+    const isMatch = ({ owner, spec }: Pick<NewestTemplate, 'owner' | 'spec'>) => owner === template.owner && spec === template.spec;
     // While the first wave waits for approval, no pod gets the candidate.
     if (owners.has(template.owner)) {
-      if (detached.some(isIt)) return waves.length > 0 ? 'candidate' : 'stable';
-      return templates.some((it) => it.isOvertaken && isIt(it)) ? 'keeps' : 'stable';
+      if (cameWithCandidate.some(isMatch)) return waves.length > 0 ? 'candidate' : 'stable';
+      return templates.some((it) => it.isOvertaken && isMatch(it)) ? 'keeps' : 'stable';
     }
     return replacing.get(template.owner) === template.spec ? 'stable' : 'waves';
   };
@@ -36,12 +36,12 @@ export function templateRule({ newest, now, progress }: Pick<Snapshot, 'newest' 
  * The started pods in the order of the rollout: by a hash, so that each revision has other canaries, and a restart of the operator picks the same ones. Pods on
  * a superseded revision come first: a burst of edits then has one canary, not many. Pods that were made since the rollout began come last.
  */
-export function orderPods(fleet: readonly TargetPod[], progress: Progress): readonly TargetPod[] {
+export function orderPods(pods: readonly TargetPod[], progress: Progress): readonly TargetPod[] {
   const group = (pod: TargetPod) => (isLate(pod, progress) ? '2' : isOnSuperseded(pod, progress) ? '0' : '1');
   // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
   const rank = ({ uid, pin }: TargetPod) =>
     pin?.ordinal == null ? hash('sha256', `${progress.candidate}/${uid}`) : String(1e9 - pin.ordinal).padStart(10, '0');
-  return startedPods(fleet)
+  return startedPods(pods)
     .map((pod) => ({ pod, rank: group(pod) + rank(pod) }))
     .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
     .map(({ pod }) => pod);
@@ -53,19 +53,19 @@ export function orderPods(fleet: readonly TargetPod[], progress: Progress): read
  */
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[], ruleFor: TemplateRule): readonly TargetPod[] {
   const { policy, progress } = snapshot;
-  const detached = order.filter(({ template, link }) => ruleFor(template) === 'candidate' && link.kind === 'connected');
+  const cameWithCandidate = order.filter(({ template, link }) => ruleFor(template) === 'candidate' && link.kind === 'connected');
   const inWaves = order.filter(({ template }) => ruleFor(template) === 'waves');
-  const holders = inWaves.filter((pod) => hasPlace(snapshot, pod));
-  const others = inWaves.filter((pod) => !hasPlace(snapshot, pod));
+  const holders = inWaves.filter((pod) => hasSlot(snapshot, pod));
+  const others = inWaves.filter((pod) => !hasSlot(snapshot, pod));
   const broken = isBroken(snapshot);
-  const able = others.filter(({ link, ready }) => link.kind === 'connected' && (ready || broken));
+  const eligible = others.filter(({ link, ready }) => link.kind === 'connected' && (ready || broken));
   const budget = Math.max(0, waveSize(snapshot, ruleFor) - holders.length);
-  const spread = openWaveOf(policy, progress)?.spread ?? null;
-  return [...detached, ...holders, ...(spread === null ? able : spreadOver(spread, holders, able)).slice(0, budget)];
+  const spread = findOpenWave(policy, progress)?.spread ?? null;
+  return [...cameWithCandidate, ...holders, ...(spread === null ? eligible : spreadOver(spread, holders, eligible)).slice(0, budget)];
 }
 
 /** The pod has the candidate, or refused it in this rollout, or may have it: a pod that has not reported to a new leader keeps its slot. */
-export function hasPlace(snapshot: Snapshot, pod: TargetPod): boolean {
+export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   const { progress } = snapshot;
   const { candidate } = progress;
   if (candidate === null) return false;
@@ -73,14 +73,14 @@ export function hasPlace(snapshot: Snapshot, pod: TargetPod): boolean {
 }
 
 /** How many pods the open wave reaches, as the policy said when it was opened. An edit of the policy applies from the next wave on. */
-export function waveSize({ fleet, progress }: Snapshot, ruleFor: TemplateRule): number {
+export function waveSize({ pods, progress }: Snapshot, ruleFor: TemplateRule): number {
   const open = progress.waves.at(-1);
-  return open === undefined ? 0 : reach(open.upTo, startedPods(fleet).filter(({ template }) => ruleFor(template) === 'waves').length);
+  return open === undefined ? 0 : countReached(open.upTo, startedPods(pods).filter(({ template }) => ruleFor(template) === 'waves').length);
 }
 
 /** The bake of the open wave. A wave that is no longer in the policy bakes as long as the last one. */
-export function bakeMsOf({ waves }: Policy, progress: Progress): number {
-  return (openWaveOf({ waves }, progress) ?? waves.at(-1))?.bakeMs ?? 0;
+export function openBakeMs({ waves }: Policy, progress: Progress): number {
+  return (findOpenWave({ waves }, progress) ?? waves.at(-1))?.bakeMs ?? 0;
 }
 
 /** The wave after the open one, or the first one. Where the open wave is no longer in the policy: the first wave that reaches further. */
@@ -96,7 +96,7 @@ export function nextWave(snapshot: Snapshot): Wave {
 
 /** The wave reaches more pods than the open one. 10% of ten pods are the canary alone, which the first wave reached. */
 export function reachesFurther(snapshot: Snapshot, { upTo }: Pick<Wave, 'upTo'>): boolean {
-  return reach(upTo, startedPods(snapshot.fleet).length) > waveSize(snapshot, templateRule(snapshot));
+  return countReached(upTo, startedPods(snapshot.pods).length) > waveSize(snapshot, templateRule(snapshot));
 }
 
 /** The pod was made after the rollout began: it is last in line, and no reason to bake again. */
@@ -121,17 +121,17 @@ function spreadOver(key: string, taken: readonly TargetPod[], waiting: readonly 
     .map(({ pod }) => pod);
 }
 
-function openWaveOf({ waves }: Pick<Policy, 'waves'>, progress: Progress): Wave | undefined {
+function findOpenWave({ waves }: Pick<Policy, 'waves'>, progress: Progress): Wave | undefined {
   const upTo = progress.waves.at(-1)?.upTo;
   return waves.find((wave) => wave.upTo === upTo);
 }
 
 /** Pods that keep their revision until their owner has replaced its pods. */
-export function waitingForOwner({ fleet, ruleFor }: Pick<Snapshot, 'fleet'> & { readonly ruleFor: TemplateRule }): readonly TargetPod[] {
-  return fleet.filter(({ managed, template }) => managed && (ruleFor(template) === 'stable' || ruleFor(template) === 'keeps'));
+export function waitingForOwner({ pods, ruleFor }: Pick<Snapshot, 'pods'> & { readonly ruleFor: TemplateRule }): readonly TargetPod[] {
+  return pods.filter(({ managed, template }) => managed && (ruleFor(template) === 'stable' || ruleFor(template) === 'keeps'));
 }
 
 /** The workloads that made these pods, such as `Deployment web`. */
-export function ownersOf(pods: readonly TargetPod[]): readonly string[] {
+export function ownerNames(pods: readonly TargetPod[]): readonly string[] {
   return firstNames([...new Set(pods.flatMap(({ template }) => template?.owner ?? []))]);
 }

@@ -3,32 +3,36 @@
 import { hasFailed, isSince } from './state.ts';
 import { lastRenewal } from '../progress.ts';
 import type { Millis, Reason, Snapshot, TargetPod } from '../situation.ts';
-import { firstNames, sentence, timeOf } from '../words.ts';
+import { firstNames, sentence, formatTime } from '../words.ts';
 
 /** A pod that was made so soon after a renewal, and was never Ready, may be unhealthy for it. */
 const SOON_MS: Millis = 600_000;
 
 /** How the last renewal stands. Null where all pods started with the present content, and none of them failed on it. */
 export function sayRenewal(snapshot: Snapshot): Reason | null {
-  const behind = snapshot.fleet.flatMap((pod) => contentsBehind(snapshot, pod));
-  const failed = failedPods(snapshot);
+  const behind = snapshot.pods.flatMap((pod) => contentsBehind(snapshot, pod));
+  const failed = podsFailedOnRenewal(snapshot);
   const sources =
     behind.length > 0 ? behind.map(({ source }) => source) : failed.flatMap(({ pin }) => pin?.renewed ?? []).map(({ source }) => source);
   const names = firstNames([...new Set(sources)].map((source) => source.replace('/', ' ')).toSorted());
   if (failed.length > 0) return { reason: 'RenewalFailed', names, text: sentence(failed.map(sayFailure)) };
   if (behind.length === 0) return null;
   if (behind.some((content) => content.isDue)) return { reason: 'Renewing', names };
-  return { reason: 'RenewalWaits', names, at: timeOf((lastRenewal(snapshot.progress) ?? 0) + snapshot.policy.trigger.renewalIntervalMs) };
+  return {
+    reason: 'RenewalWaits',
+    names,
+    at: formatTime((lastRenewal(snapshot.progress) ?? 0) + snapshot.policy.trigger.renewalIntervalMs),
+  };
 }
 
 /** Pods that started with the present content, and are not well: while others have older content, or soon after a renewal. */
-export function failedPods(snapshot: Snapshot): readonly TargetPod[] {
-  const { progress, fleet } = snapshot;
+export function podsFailedOnRenewal(snapshot: Snapshot): readonly TargetPod[] {
+  const { progress, pods } = snapshot;
   const isBehind = (pod: TargetPod) => contentsBehind(snapshot, pod).length > 0;
-  const failed = readersOf(snapshot).fleet.filter(
+  const failed = renewalReaders(snapshot).pods.filter(
     (pod) => hasFailed(pod, snapshot) && pod.pin?.trouble?.cause !== 'outside' && !isOnCandidate(snapshot, pod) && !isBehind(pod),
   );
-  if (failed.length === 0 || fleet.some(isBehind)) return failed;
+  if (failed.length === 0 || pods.some(isBehind)) return failed;
   const last = lastRenewal(progress);
   return failed.filter(
     ({ bornAt, pin }) => pin?.firstReadyAt === null && last !== null && isSince(bornAt, last) && bornAt < last + SOON_MS,
@@ -44,11 +48,11 @@ function sayFailure({ name, pin }: TargetPod): string {
 }
 
 /** The pods that read what machines renew, and the workloads that make them. */
-export function readersOf(snapshot: Snapshot): Snapshot {
-  const fleet = snapshot.fleet.filter(({ managed, pin }) => managed && pin?.renewed !== undefined);
-  const reading = new Set(fleet.map(({ pin }) => pin?.owner));
+export function renewalReaders(snapshot: Snapshot): Snapshot {
+  const pods = snapshot.pods.filter(({ managed, pin }) => managed && pin?.renewed !== undefined);
+  const reading = new Set(pods.map(({ pin }) => pin?.owner));
   const owners = (snapshot.owners ?? []).filter(({ name }) => reading.has(name));
-  return { ...snapshot, fleet, owners };
+  return { ...snapshot, pods, owners };
 }
 
 /** The pod is to be replaced now. */
@@ -72,17 +76,17 @@ function contentsBehind({ renewed = [], progress }: Snapshot, { managed, pin, bo
 }
 
 /** What people write, and what machines renew, each under one name. */
-export type Content = { readonly written: string; readonly renewed: string };
+export type ContentParts = { readonly written: string; readonly renewed: string };
 
 /** `isFinal`: a person took it back. It is not tried again. */
-export type Failed = Content & { readonly isFinal?: boolean };
+export type FailedContent = ContentParts & { readonly isFinal?: boolean };
 
 /**
  * What goes out next where a revision has both. Null: nothing does. A renewal goes first, beside the last good edit. An edit that failed is tried once more beside another
  * renewal, since it may have waited for it.
  */
-export function nextContent(live: Content, stable: Content, failed: readonly Failed[]): Content | null {
-  const hasFailed = ({ written, renewed }: Content) => failed.some((it) => it.written === written && it.renewed === renewed);
+export function nextContent(live: ContentParts, stable: ContentParts, failed: readonly FailedContent[]): ContentParts | null {
+  const hasFailed = ({ written, renewed }: ContentParts) => failed.some((it) => it.written === written && it.renewed === renewed);
   const renewal = { written: stable.written, renewed: live.renewed };
   if (live.renewed !== stable.renewed && !hasFailed(renewal)) return renewal;
   const tries = failed.filter(({ written }) => written === live.written);

@@ -6,7 +6,7 @@ import type {
   Attempt,
   Millis,
   Pin,
-  Pod,
+  ReplaceablePod,
   Policy,
   Progress,
   Reason,
@@ -15,10 +15,10 @@ import type {
   Snapshot,
   TargetPod,
 } from '../situation.ts';
-import { firstNames, timeOf } from '../words.ts';
+import { firstNames, formatTime } from '../words.ts';
 
 /** The time for an answer to arrive, beyond the policy's `timeout` that the sidecar keeps. A sidecar that was killed needs some seconds to be back. */
-export const ANSWER_MS: Millis = 5_000;
+export const ACK_GRACE_MS: Millis = 5_000;
 
 /**
  * The time that a sidecar needs to find a new leader when the last one fell silent. The sidecar gives the old leader up after 50 s at most. At least 13 s of
@@ -27,19 +27,19 @@ export const ANSWER_MS: Millis = 5_000;
 export const REPORT_MS: Millis = 45_000;
 
 /** On the way back a refusal is tried twice more, even where the policy allows fewer retries: the app may be restarting. */
-const BACK_RETRIES = 2;
+const ROLLBACK_RETRIES = 2;
 /** The time between these tries. A container needs it to start and to be seen. */
-const BACK_PACE_MS: Millis = 3_000;
+const ROLLBACK_RETRY_MS: Millis = 3_000;
 
 type Clock = Pick<Situation, 'policy' | 'leaderSince' | 'now'>;
-type Fleet = Pick<Situation, 'fleet'> & Clock;
+type PodsAndClock = Pick<Situation, 'pods'> & Clock;
 
 /** A pod that was Ready gets so long to be Ready again. A shared dependency that fails over takes all pods away for some seconds. */
 export const UNREADY_MS: Millis = 30_000;
 
 /** For how long to wait for a pod that was asked, or was lost afterwards, or starts. A startup probe may allow the app more time than the policy. */
 export function timeoutMs(policy: Policy, pin?: Pick<Pin, 'startupMs'>): Millis {
-  return Math.max(policy.timeoutMs, pin?.startupMs ?? 0) + ANSWER_MS;
+  return Math.max(policy.timeoutMs, pin?.startupMs ?? 0) + ACK_GRACE_MS;
 }
 
 /** Kubernetes calls the pod Ready, though maybe not yet for its owner's `minReadySeconds`. Such a pod has not failed, and budgets protect it. */
@@ -73,18 +73,18 @@ export function reportsDue({ policy, leaderSince }: Clock): Millis {
 }
 
 /** The pods that shares are of: the pod has our sidecar, and its app has started. */
-export function startedPods(fleet: readonly TargetPod[]): readonly TargetPod[] {
-  return fleet.filter(({ managed, phase }) => managed && phase === 'running');
+export function startedPods(pods: readonly TargetPod[]): readonly TargetPod[] {
+  return pods.filter(({ managed, phase }) => managed && phase === 'running');
 }
 
 /** There are pods, and none of them takes part. */
-export function hearsNothing(fleet: readonly TargetPod[]): boolean {
-  return fleet.length > 0 && fleet.every(({ managed }) => !managed);
+export function areAllUnmanaged(pods: readonly TargetPod[]): boolean {
+  return pods.length > 0 && pods.every(({ managed }) => !managed);
 }
 
 /** Started pods that may still report to a new leader. Until they have, it opens no wave and fails no pod. */
-export function unreportedPods(situation: Fleet): readonly TargetPod[] {
-  return startedPods(situation.fleet).filter((pod) => isUnreported(situation, pod));
+export function unreportedPods(situation: PodsAndClock): readonly TargetPod[] {
+  return startedPods(situation.pods).filter((pod) => isUnreported(situation, pod));
 }
 
 export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
@@ -95,14 +95,14 @@ export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
  * No started pod is Ready, and none is just starting. Then a reload makes nothing worse, and a fix has to reach the fleet. A fleet that is only starting is not
  * broken: its apps do not listen yet, and would refuse every config.
  */
-export function isBroken(situation: Fleet): boolean {
-  const started = startedPods(situation.fleet);
+export function isBroken(situation: PodsAndClock): boolean {
+  const started = startedPods(situation.pods);
   return started.length > 0 && started.every(({ ready }) => !ready) && startsDue(situation).length === 0;
 }
 
 /** Until when pods may be not Ready because their app has only started. The first start counts: an app that starts again and again is not starting. */
-export function startsDue({ fleet, policy, now }: Fleet): readonly Millis[] {
-  return startedPods(fleet)
+export function startsDue({ pods, policy, now }: PodsAndClock): readonly Millis[] {
+  return startedPods(pods)
     .filter(({ ready }) => !ready)
     .map(({ startedAt, bornAt }) => (startedAt.length === 0 ? bornAt : Math.min(...startedAt)) + timeoutMs(policy))
     .filter((time) => time > now);
@@ -173,11 +173,14 @@ export function isExhausted({ policy, progress }: Snapshot, { refused }: TargetP
 
 /** When a pod that refused may be asked again. */
 export function nextTryAt(progress: Progress, { refused }: TargetPod): Millis {
-  return refused === null || !isGoingBack(progress) ? 0 : refused.at + BACK_PACE_MS;
+  return refused === null || !isGoingBack(progress) ? 0 : refused.at + ROLLBACK_RETRY_MS;
 }
 
 /** Whether the assignment has to be sent: the pod is not being asked for it, does not run it, and has not refused this attempt. */
-export function isNews({ running, asked, refused }: TargetPod, { revision, attempt }: Pick<Assignment, 'revision' | 'attempt'>): boolean {
+export function needsSending(
+  { running, asked, refused }: TargetPod,
+  { revision, attempt }: Pick<Assignment, 'revision' | 'attempt'>,
+): boolean {
   if (asked !== null) return asked.revision !== revision || asked.attempt !== attempt;
   // A sidecar reports a revision that it refused as running only once it does run it.
   if (running?.revision === revision) return false;
@@ -185,7 +188,7 @@ export function isNews({ running, asked, refused }: TargetPod, { revision, attem
 }
 
 function allowedRetries(progress: Progress, { retries }: Policy): number {
-  return isGoingBack(progress) ? Math.max(retries, BACK_RETRIES) : retries;
+  return isGoingBack(progress) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
 }
 
 /** A way back has a series of its own: the pod may have been asked for stable earlier in the same rollout, and each attempt has at most one effect. */
@@ -199,9 +202,9 @@ function countTries(series: string, attempt: Attempt): number {
 }
 
 /** The webhook may answer again after this time. Then one pod is made again. If it has no pin either, the next try comes after twice the time, up to `MAX_MS`. */
-const TRY_MS: Millis = 60_000;
+const PIN_RETRY_MS: Millis = 60_000;
 /** A rollout may have begun days ago. */
-const MAX_MS: Millis = 600_000;
+const MAX_PIN_RETRY_MS: Millis = 600_000;
 
 export type Unpinned = {
   readonly pods: readonly TargetPod[];
@@ -211,28 +214,32 @@ export type Unpinned = {
 };
 
 /** Those that came since then. Null where each new pod has a pin, or the newest ones have: to replace more pods does no harm. */
-export function unpinnedSince(fleet: readonly TargetPod[], since: Millis): Unpinned | null {
-  const pods = fleet.filter(({ managed, pin, bornAt }) => managed && pin?.isPinned === false && isSince(bornAt, since));
+export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unpinned | null {
+  const pods = allPods.filter(({ managed, pin, bornAt }) => managed && pin?.isPinned === false && isSince(bornAt, since));
   if (pods.length === 0) return null;
   const last = Math.max(...pods.map(({ bornAt }) => bornAt));
-  if (fleet.some(({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > last)) return null;
-  const triedAt = last + Math.min(MAX_MS, Math.max(TRY_MS, last - since));
-  return { pods, triedAt, reason: { reason: 'WebhookUnreachable', names: firstNames(pods.map(({ name }) => name)), at: timeOf(triedAt) } };
+  if (allPods.some(({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > last)) return null;
+  const triedAt = last + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, last - since));
+  return {
+    pods,
+    triedAt,
+    reason: { reason: 'WebhookUnreachable', names: firstNames(pods.map(({ name }) => name)), at: formatTime(triedAt) },
+  };
 }
 
 /**
  * A pod that fails on the live objects. Its successor gets a pin to stable, if the webhook answers again. Without a stable revision the objects are all that there is.
  */
-export function failedUnpinned(snapshot: Snapshot): readonly Pod[] {
-  const { fleet, now, progress } = snapshot;
-  const failed = fleet.filter(
-    (pod): pod is Pod => pod.managed && pod.pin?.isPinned === false && pod.pin.unpinnable == null && hasFailed(pod, snapshot),
+export function failedUnpinned(snapshot: Snapshot): readonly ReplaceablePod[] {
+  const { pods, now, progress } = snapshot;
+  const failed = pods.filter(
+    (pod): pod is ReplaceablePod => pod.managed && pod.pin?.isPinned === false && pod.pin.unpinnable == null && hasFailed(pod, snapshot),
   );
-  const isYoung = failed.some(({ bornAt }) => now < bornAt + TRY_MS);
+  const isYoung = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
   return progress.stable === null || isYoung ? [] : failed.slice(0, 1);
 }
 
 /** The one pod that is replaced now, to see whether its successor has a pin. */
-export function podToTry({ pods, triedAt }: Unpinned, now: Millis): readonly Pod[] {
-  return now < triedAt ? [] : pods.filter((pod): pod is Pod => pod.pin !== undefined).slice(0, 1);
+export function podToTry({ pods, triedAt }: Unpinned, now: Millis): readonly ReplaceablePod[] {
+  return now < triedAt ? [] : pods.filter((pod): pod is ReplaceablePod => pod.pin !== undefined).slice(0, 1);
 }

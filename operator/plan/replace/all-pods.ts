@@ -1,44 +1,56 @@
 /** Replaces pods in waves without a new revision: for `spec.leave`, for `spec.pin`, and for renewals. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { detachedToDelete, limitReplacements, reach, stuckOn } from '../pods/limits.ts';
-import { failedPods, isDue, isOnCandidate, readersOf, sayRenewal } from '../pods/renewed.ts';
+import { detachedToDelete, limitReplacements, countReached, whyStuck } from '../pods/limits.ts';
+import { podsFailedOnRenewal, isDue, isOnCandidate, renewalReaders, sayRenewal } from '../pods/renewed.ts';
 import { hasFailed, podToTry, unpinnedSince } from '../pods/state.ts';
-import { beginning, isReturning, lastRenewal } from '../progress.ts';
+import { INITIAL_PROGRESS, isReturning, lastRenewal } from '../progress.ts';
 import { joinReasons } from '../reasons.ts';
 import { nextReplacementAt, replacesFrom } from './replace.ts';
-import type { Millis, Owner, Plan, Pod, Progress, Reason, Renewed, Replacement, Situation, Snapshot, TargetPod } from '../situation.ts';
+import type {
+  Millis,
+  Owner,
+  Plan,
+  ReplaceablePod,
+  Progress,
+  Reason,
+  Renewed,
+  Replacement,
+  Situation,
+  Snapshot,
+  TargetPod,
+} from '../situation.ts';
 import { currentStop } from '../steps/holds.ts';
-import { earliest, timeOf } from '../words.ts';
+import { earliest, formatTime } from '../words.ts';
 
 /** By then each webhook knows that new pods get nothing of ours. If one does not, it makes a pod that is replaced once more. */
-const HEARD_MS: Millis = 2_000;
+const WEBHOOK_LAG_MS: Millis = 2_000;
 
 /**
  * The plan of a policy that leaves: its pods are replaced by pods that read the live objects. `managed` pods have a sidecar or a pin. The pods alone tell how many are
  * done. Status remembers only since when the policy leaves.
  */
 export function replaceAllLeaving(snapshot: Snapshot): Plan {
-  const { owners = [], now, fleet, progress: before } = snapshot;
-  const staying = fleet.filter(({ managed }) => managed);
+  const { owners = [], now, pods, progress: before } = snapshot;
+  const staying = pods.filter(({ managed }) => managed);
   const isOver = staying.length === 0 && owners.every(({ detached }) => detached.length === 0);
-  if (isOver) return planOf({ ...before, phase: 'Paused', reasons: [{ reason: 'Left' }] });
+  if (isOver) return createPlan({ ...before, phase: 'Paused', reasons: [{ reason: 'Left' }] });
 
   const stop = currentStop(snapshot);
   const isLeaving = before.reasons.some(({ reason }) => reason === 'Leaving');
   const since = (isLeaving ? before.progressedAt : null) ?? now;
-  const isHeard = now >= since + HEARD_MS;
+  const isWebhookInformed = now >= since + WEBHOOK_LAG_MS;
   const { next, wakeAt } = nextInWaves(snapshot, staying, (pod) => !pod.managed);
-  const stuck = stuckOn(snapshot, [...strandedPods(staying, owners), ...failedOnLiveObjects(snapshot)], next);
+  const stuck = whyStuck(snapshot, [...strandedPods(staying, owners), ...failedOnLiveObjects(snapshot)], next);
   const reasons = [...(stop?.reasons ?? []), ...(stuck === null ? [] : [stuck]), { reason: 'Leaving' } as const];
   const phase = stop?.phase ?? (stuck === null ? 'Progressing' : 'Paused');
-  return planOf(
+  return createPlan(
     { ...before, phase, reasons, progressedAt: since },
-    isHeard && stop === null ? limitReplacements(snapshot, next) : [],
-    earliest([isHeard ? null : since + HEARD_MS, stop?.until ?? null, wakeAt, nextReplacementAt(snapshot)]),
+    isWebhookInformed && stop === null ? limitReplacements(snapshot, next) : [],
+    earliest([isWebhookInformed ? null : since + WEBHOOK_LAG_MS, stop?.until ?? null, wakeAt, nextReplacementAt(snapshot)]),
   );
 
-  function planOf(progress: Progress, replace: readonly Replacement[] = [], wakeAt: Millis | null = null): Plan {
+  function createPlan(progress: Progress, replace: readonly Replacement[] = [], wakeAt: Millis | null = null): Plan {
     const leave = detachedToDelete(snapshot);
     return { progress, assignments: [], answer: null, measure: null, gates: [], restarts: { slots: 0, replace, leave }, wakeAt };
   }
@@ -49,22 +61,22 @@ export function replaceAllLeaving(snapshot: Snapshot): Plan {
  * were made while the webhook did not answer. A rollout comes first: it replaces them as well.
  */
 export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
-  const { fleet, now, progress: before } = snapshot;
+  const { pods, now, progress: before } = snapshot;
   const { progress, restarts } = plan;
   const isAtRest = progress.candidate === null && progress.stable !== null && !isReturning(progress);
-  const live = fleet.filter((pod) => pod.managed && readsLiveObjects(pod));
+  const live = pods.filter((pod) => pod.managed && readsLiveObjects(pod));
   if (restarts === null || !isAtRest || progress.phase !== 'Healthy' || live.length === 0) return plan;
 
-  const since = before.reasons.find(({ reason }) => reason === 'Pinning') ?? { reason: 'Pinning', at: timeOf(now) };
+  const since = before.reasons.find(({ reason }) => reason === 'Pinning') ?? { reason: 'Pinning', at: formatTime(now) };
   const stop = currentStop({ ...snapshot, progress });
   const isPinned = (pod: TargetPod) => pod.managed && !readsLiveObjects(pod);
   const { next, wakeAt } = nextInWaves(snapshot, live, isPinned);
   const unpinned = unpinnedSince(live, Date.parse('at' in since ? since.at : ''));
-  const stuck = unpinned?.reason ?? stuckOn(snapshot, failedOnStable(snapshot, isPinned), next);
+  const stuck = unpinned?.reason ?? whyStuck(snapshot, failedOnStable(snapshot, isPinned), next);
   // What is replaced for another reason takes the budget of this reconcile.
   const isHeld = stop !== null || now < replacesFrom(snapshot) || restarts.replace.length > 0;
-  const able = unpinned === null ? (stuck === null ? next : []) : podToTry(unpinned, now);
-  const replace = isHeld ? [] : limitReplacements({ ...snapshot, progress }, able);
+  const eligible = unpinned === null ? (stuck === null ? next : []) : podToTry(unpinned, now);
+  const replace = isHeld ? [] : limitReplacements({ ...snapshot, progress }, eligible);
   return {
     ...plan,
     progress: {
@@ -82,25 +94,27 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
  * replaced. The pods alone tell which wave is next, so nothing has to be remembered.
  */
 export function nextInWaves(
-  { fleet, owners = [], policy, now }: Snapshot,
+  { pods, owners = [], policy, now }: Snapshot,
   staying: readonly TargetPod[],
   isDone: (pod: TargetPod) => boolean,
-): { readonly next: readonly Pod[]; readonly wakeAt: Millis | null } {
-  const done = fleet.filter(isDone);
+): { readonly next: readonly ReplaceablePod[]; readonly wakeAt: Millis | null } {
+  const done = pods.filter(isDone);
   const missing = owners.reduce((sum, owner) => sum + owner.missing, 0);
-  const wanted = fleet.length + missing;
-  const open = policy.waves.findIndex(({ upTo }) => reach(upTo, wanted) > done.length);
+  const wanted = pods.length + missing;
+  const open = policy.waves.findIndex(({ upTo }) => countReached(upTo, wanted) > done.length);
   const passed = policy.waves[open === -1 ? policy.waves.length - 1 : open - 1];
-  const isBetweenWaves = passed !== undefined && reach(passed.upTo, wanted) === done.length;
+  const isBetweenWaves = passed !== undefined && countReached(passed.upTo, wanted) === done.length;
   // A successor that is yet to be made counts as not Ready.
   if (missing > 0 || done.some(({ ready }) => !ready)) return { next: [], wakeAt: null };
   const bakedAt = isBetweenWaves ? Math.max(0, ...done.map(({ pin }) => (pin?.readyAt ?? now) + passed.bakeMs)) : 0;
   if (bakedAt > now) return { next: [], wakeAt: bakedAt };
-  const size = reach(policy.waves[open]?.upTo ?? '100%', wanted);
+  const size = countReached(policy.waves[open]?.upTo ?? '100%', wanted);
   const plain = new Set(owners.flatMap(({ name, hasSidecar }) => (hasSidecar ? [] : [name])));
-  const isReplaceable = (pod: TargetPod): pod is Pod => pod.pin !== undefined && plain.has(pod.pin.owner);
-  const able = staying.filter(isReplaceable).toSorted((a, b) => (b.pin.ordinal ?? 0) - (a.pin.ordinal ?? 0) || (a.name < b.name ? -1 : 1));
-  return { next: able.slice(0, Math.max(0, size - done.length)), wakeAt: null };
+  const isReplaceable = (pod: TargetPod): pod is ReplaceablePod => pod.pin !== undefined && plain.has(pod.pin.owner);
+  const eligible = staying
+    .filter(isReplaceable)
+    .toSorted((a, b) => (b.pin.ordinal ?? 0) - (a.pin.ordinal ?? 0) || (a.name < b.name ? -1 : 1));
+  return { next: eligible.slice(0, Math.max(0, size - done.length)), wakeAt: null };
 }
 
 /** Pods that would come back with a sidecar, or not at all. */
@@ -114,13 +128,13 @@ function strandedPods(staying: readonly TargetPod[], owners: readonly Owner[]): 
 }
 
 /** Pods that read the live objects, and do not get Ready on them. */
-function failedOnLiveObjects({ fleet, policy, now }: Snapshot): readonly string[] {
-  const failed = fleet.filter((pod) => !pod.managed && hasFailed(pod, { policy, now }));
+function failedOnLiveObjects({ pods, policy, now }: Snapshot): readonly string[] {
+  const failed = pods.filter((pod) => !pod.managed && hasFailed(pod, { policy, now }));
   return failed.map(({ name, pin }) => `${name} reads the live objects, and is not Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`);
 }
 
-function failedOnStable({ fleet, policy, now }: Snapshot, isPinned: (pod: TargetPod) => boolean): readonly string[] {
-  const failed = fleet.filter((pod) => isPinned(pod) && hasFailed(pod, { policy, now }));
+function failedOnStable({ pods, policy, now }: Snapshot, isPinned: (pod: TargetPod) => boolean): readonly string[] {
+  const failed = pods.filter((pod) => isPinned(pod) && hasFailed(pod, { policy, now }));
   return failed.map(({ name, pin }) => `${name} is not Ready on stable${pin?.trouble ? `: ${pin.trouble.message}` : ''}`);
 }
 
@@ -137,12 +151,12 @@ const JOIN_MS: Millis = 60_000;
 
 /** Takes up what was renewed, unless pods were replaced for another renewal a short time ago. If that one failed, the next one may mend it. */
 export function followRenewals(situation: Situation): Progress {
-  const progress = situation.progress ?? beginning;
+  const progress = situation.progress ?? INITIAL_PROGRESS;
   const { renewed: present, now, policy } = situation;
   if (present === undefined) return progress;
   const last = lastRenewal(progress);
   // The pods failed on what was taken up, and not on what is there now.
-  const failed = failedPods({ ...situation, progress, renewed: progress.renewed });
+  const failed = podsFailedOnRenewal({ ...situation, progress, renewed: progress.renewed });
   const isDue = last === null || now >= last + policy.trigger.renewalIntervalMs || failed.length > 0;
   const renewed = present.map(({ source, digest }): Renewed => {
     const before = progress.renewed.find((it) => it.source === source);
@@ -166,7 +180,7 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
   const reason = sayRenewal(snapshot);
   if (restarts === null || reason === null) return plan;
   const mayBeHealthy = !isMoving(snapshot);
-  const due = snapshot.fleet.filter((pod) => isDue(snapshot, pod) && (mayBeHealthy || hasFailed(pod, snapshot)));
+  const due = snapshot.pods.filter((pod) => isDue(snapshot, pod) && (mayBeHealthy || hasFailed(pod, snapshot)));
   if (!mayBeHealthy && due.length === 0) return plan;
 
   const { now } = snapshot;
@@ -176,13 +190,13 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
   const isFirst = (pod: TargetPod) => hasFailed(pod, snapshot) !== withSurge.has(pod.pin?.owner ?? '');
   const first = due.filter(isFirst);
   const behind = new Set(due);
-  const { next, wakeAt } = nextInWaves(readersOf(snapshot), first.length > 0 ? first : due, (pod) => !behind.has(pod));
+  const { next, wakeAt } = nextInWaves(renewalReaders(snapshot), first.length > 0 ? first : due, (pod) => !behind.has(pod));
   const isStopped = reason.reason === 'RenewalFailed';
   const stop = currentStop({ ...snapshot, window: { open: true, changesAt: null } });
-  const outside = readersOf(snapshot).fleet.flatMap(({ name, ready, pin }) =>
+  const outside = renewalReaders(snapshot).pods.flatMap(({ name, ready, pin }) =>
     !ready && pin?.trouble?.cause === 'outside' ? [`${name} does not start: ${pin.trouble.message}`] : [],
   );
-  const stuck = stuckOn(snapshot, outside, next);
+  const stuck = whyStuck(snapshot, outside, next);
   const startsAt = Math.max(last + TOGETHER_MS, replacesFrom(snapshot));
   // What is replaced for another reason takes the budget of this reconcile.
   const isHeld = stop !== null || isStopped || now < startsAt || restarts.replace.length > 0;
@@ -190,7 +204,7 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
   const replace = isHeld ? [] : limitReplacements({ ...snapshot, progress: { ...progress, startedAt: last } }, next);
   const isHealthy = progress.phase === 'Healthy';
   const phase = stop?.phase ?? (isStopped ? 'Degraded' : stuck === null ? 'Progressing' : 'Paused');
-  const others = progress.reasons.filter(({ reason }) => !OWN.includes(reason));
+  const others = progress.reasons.filter(({ reason }) => !RENEWAL_REASONS.includes(reason));
   return {
     ...plan,
     progress: {
@@ -214,10 +228,10 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
 }
 
 /** Pods get another revision now. Pods that are back on stable, and not well, may need the renewal. */
-function isMoving({ progress, fleet }: Snapshot): boolean {
+function isMoving({ progress, pods }: Snapshot): boolean {
   const { candidate, stable, phase } = progress;
   if (candidate !== null) return phase === 'Progressing';
-  return isReturning(progress) && fleet.some(({ managed, pin }) => managed && pin?.on?.includes(stable ?? '') === false);
+  return isReturning(progress) && pods.some(({ managed, pin }) => managed && pin?.on?.includes(stable ?? '') === false);
 }
 
-const OWN: readonly string[] = ['Renewing', 'RenewalWaits', 'RenewalFailed'] satisfies readonly Reason['reason'][];
+const RENEWAL_REASONS: readonly string[] = ['Renewing', 'RenewalWaits', 'RenewalFailed'] satisfies readonly Reason['reason'][];

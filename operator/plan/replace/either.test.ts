@@ -21,7 +21,7 @@ for (const [stable, candidate, running, isReplaced, why] of [
 ] as const)
   test(`a pod is ${isReplaced ? 'replaced' : 'told'}: ${why}`, () =>
     assert.equal(
-      replacesNow({ startOf: (revision) => starts.get(revision), progress: { stable, candidate }, running, hasReleased: false }),
+      replacesNow({ startOf: (revision) => starts.get(revision), progress: { stable, candidate }, running, hasDetached: false }),
       isReplaced,
     ));
 

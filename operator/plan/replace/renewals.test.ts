@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testRenewals } from '../../../test/support/renewal-stories.ts';
 import { createRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
-import { beginning } from '../progress.ts';
+import { INITIAL_PROGRESS } from '../progress.ts';
 import { followRenewals } from './all-pods.ts';
 
 const waves = [
@@ -118,7 +118,7 @@ for (const [object, afterMs, isTaken, why] of [
     ];
     const present = renewed.map(({ source, digest }) => ({ source, digest: source === object ? 'next' : digest }));
     const situation = { ...fleet.situation(), now: began + afterMs, renewed: present };
-    const after = followRenewals({ ...situation, progress: { ...(situation.progress ?? beginning), renewed } });
+    const after = followRenewals({ ...situation, progress: { ...(situation.progress ?? INITIAL_PROGRESS), renewed } });
     const taken = after.renewed.find(({ source }) => source === object);
     assert.deepEqual([taken?.digest === 'next', taken?.at], [isTaken, object === 'Secret/db' || isTaken ? began : null]);
   });

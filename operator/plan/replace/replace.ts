@@ -1,7 +1,7 @@
 /** Pods that read their config only as they start: another pod, on another revision, takes their place. */
 
 import { byOwner, limitReplacements, detachedToDelete } from '../pods/limits.ts';
-import { hasPlace, waveSize } from '../pods/order.ts';
+import { hasSlot, waveSize } from '../pods/order.ts';
 import {
   graceEndsAt,
   hasFailed,
@@ -13,7 +13,18 @@ import {
   podToTry,
   unpinnedSince,
 } from '../pods/state.ts';
-import type { Assignment, TargetPod, Millis, Pod, Progress, Replacement, Restarts, Revision, Situation, Snapshot } from '../situation.ts';
+import type {
+  Assignment,
+  TargetPod,
+  Millis,
+  ReplaceablePod,
+  Progress,
+  Replacement,
+  Restarts,
+  Revision,
+  Situation,
+  Snapshot,
+} from '../situation.ts';
 import { currentHold } from '../steps/holds.ts';
 import type { View } from '../view.ts';
 import { earliest } from '../words.ts';
@@ -26,7 +37,7 @@ const YOUNG_MS: Millis = 60_000;
 
 /** What to do so that every pod comes to run the revision that it is assigned. Null where sidecars bring the config. */
 export function replacePods(view: View, assignments: readonly Assignment[]): Restarts | null {
-  const { owners, now, progress, fleet, reached, ruleFor, trial } = view;
+  const { owners, now, progress, pods, reached, ruleFor, trial } = view;
   if (owners === undefined) return null;
   const leave = detachedToDelete(view);
   if (now < replacesFrom(view)) return { slots: 0, replace: [], leave };
@@ -34,20 +45,20 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   const slots = slotsLeft(view);
   const missing = owners.reduce((sum, owner) => sum + owner.missing, 0);
   const assigned = new Map(assignments.map(({ uid, revision }) => [uid, revision]));
-  const isElsewhere = (pod: TargetPod): pod is Pod => {
+  const isElsewhere = (pod: TargetPod): pod is ReplaceablePod => {
     const revision = assigned.get(pod.uid);
     return pod.pin !== undefined && revision !== undefined && pod.running?.revision !== revision;
   };
-  const cameWithCandidate = ({ template }: Pod) => ruleFor(template) === 'candidate';
+  const cameWithCandidate = ({ template }: ReplaceablePod) => ruleFor(template) === 'candidate';
   const forward = reached.filter(isElsewhere).filter((pod) => !isYoung(view, pod));
   const next = forward.filter(({ uid }) => assigned.get(uid) === candidate);
-  const back = fleet.filter(isElsewhere).filter(({ uid }) => assigned.get(uid) !== candidate);
-  const unpinned = candidate === null || progress.startedAt === null ? null : unpinnedSince(fleet, progress.startedAt);
+  const back = pods.filter(isElsewhere).filter(({ uid }) => assigned.get(uid) !== candidate);
+  const unpinned = candidate === null || progress.startedAt === null ? null : unpinnedSince(pods, progress.startedAt);
   const replaced = [
     ...failedUnpinned(view),
     ...(unpinned === null ? [] : podToTry(unpinned, now)),
     ...back.toSorted(highestFirst),
-    ...(trial?.restart ?? []).filter((pod): pod is Pod => pod.pin !== undefined),
+    ...(trial?.restart ?? []).filter((pod): pod is ReplaceablePod => pod.pin !== undefined),
     ...next.filter(cameWithCandidate),
     // Pods that are yet to be made may take slots, too.
     ...next.filter((pod) => !cameWithCandidate(pod)).slice(0, Math.max(0, slots - missing)),
@@ -63,9 +74,9 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
 }
 
 /** From when a new leader replaces pods: when it knows what the leader before did, or when that has appeared at the latest. */
-export function replacesFrom({ leaderSince, isCaughtUp = false, fleet }: Pick<Situation, 'leaderSince' | 'isCaughtUp' | 'fleet'>): Millis {
+export function replacesFrom({ leaderSince, isCaughtUp = false, pods }: Pick<Situation, 'leaderSince' | 'isCaughtUp' | 'pods'>): Millis {
   // With `handle.restartOn`, sidecars are yet to say which files their pods have.
-  const haveSidecars = fleet.some(({ pin }) => pin?.isStarting !== undefined);
+  const haveSidecars = pods.some(({ pin }) => pin?.isStarting !== undefined);
   return isCaughtUp && !haveSidecars ? leaderSince : leaderSince + SETTLE_MS;
 }
 
@@ -75,10 +86,10 @@ function isSettled({ leaderSince, now }: View): boolean {
 }
 
 /** When the clock alone lets a pod be replaced. */
-export function nextReplacementAt({ owners, fleet, leaderSince, now, policy }: Situation | Snapshot): Millis | null {
+export function nextReplacementAt({ owners, pods, leaderSince, now, policy }: Situation | Snapshot): Millis | null {
   if (owners === undefined) return null;
-  const timesOf = (pod: TargetPod) => [pod.pin?.readyAt ?? null, pod.bornAt + YOUNG_MS, pod.ready ? null : graceEndsAt(pod, policy)];
-  const times = [leaderSince + SETTLE_MS, ...fleet.flatMap(timesOf)];
+  const wakeTimes = (pod: TargetPod) => [pod.pin?.readyAt ?? null, pod.bornAt + YOUNG_MS, pod.ready ? null : graceEndsAt(pod, policy)];
+  const times = [leaderSince + SETTLE_MS, ...pods.flatMap(wakeTimes)];
   return earliest(times.filter((time) => time !== null && time > now));
 }
 
@@ -87,7 +98,7 @@ export function nextReplacementAt({ owners, fleet, leaderSince, now, policy }: S
  * If that revision is neither the candidate nor stable any more, the pod starts on the objects that it was made with, and is replaced again.
  */
 export function bootAssignments(situation: Situation, progress: Progress): readonly Assignment[] {
-  return situation.fleet.flatMap((pod): readonly Assignment[] => {
+  return situation.pods.flatMap((pod): readonly Assignment[] => {
     const { uid, name, pin } = pod;
     if (pin?.isStarting !== true) return [];
     const known = [progress.candidate, progress.stable].find((revision) => revision !== null && pin.on?.includes(revision));
@@ -97,23 +108,23 @@ export function bootAssignments(situation: Situation, progress: Progress): reado
   });
 }
 
-type Revisions = {
+type RevisionsInUse = {
   /** One value for all that apps read of a revision only as they start; undefined where the revision is unknown. */
   readonly startOf: (revision: Revision) => string | undefined;
   readonly progress: Pick<Progress, 'stable' | 'candidate'> | null;
   /** The revisions that pods run. */
   readonly running: readonly Revision[];
   /** A detached pod waits for its successor. */
-  readonly hasReleased: boolean;
+  readonly hasDetached: boolean;
 };
 
 /**
  * For a policy with `handle.restartOn`: whether its pods are replaced now, or told to reload. They are replaced while the revisions in use differ in what apps read only
  * as they start.
  */
-export function replacesNow({ startOf, progress, running, hasReleased }: Revisions): boolean {
+export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
   const inUse = [progress?.stable ?? null, progress?.candidate ?? null, ...running].filter((revision) => revision !== null);
-  return hasReleased || new Set([...new Set(inUse)].map((revision) => startOf(revision) ?? revision)).size > 1;
+  return hasDetached || new Set([...new Set(inUse)].map((revision) => startOf(revision) ?? revision)).size > 1;
 }
 
 /**
@@ -121,11 +132,11 @@ export function replacesNow({ startOf, progress, running, hasReleased }: Revisio
  * never replaces this one (kubernetes#67250). A pod that was Ready may be so again in a moment.
  */
 function abandonedPods(view: View): readonly TargetPod[] {
-  const podsOf = byOwner(view.fleet);
+  const podsByOwner = byOwner(view.pods);
   const backTo = new Map(view.newest.filter(({ isBack }) => isBack).map(({ owner, spec }) => [owner, spec]));
   return (view.owners ?? []).flatMap((owner) => {
     if (owner.firstOrdinal === null) return [];
-    const pods = podsOf(owner).toSorted((a, b) => (a.pin?.ordinal ?? 0) - (b.pin?.ordinal ?? 0));
+    const pods = podsByOwner(owner).toSorted((a, b) => (a.pin?.ordinal ?? 0) - (b.pin?.ordinal ?? 0));
     const at = pods.findIndex((pod) => !isServing(pod));
     const first = pods[at];
     if (first?.pin?.ordinal !== owner.firstOrdinal + at || (hasStopped(first) && !hasFailed(first, view))) return [];
@@ -134,20 +145,20 @@ function abandonedPods(view: View): readonly TargetPod[] {
   });
 }
 
-function isYoung({ now, progress }: View, { bornAt }: Pod): boolean {
+function isYoung({ now, progress }: View, { bornAt }: ReplaceablePod): boolean {
   return isSince(bornAt, progress.waves.at(-1)?.openedAt ?? 0) && now < bornAt + YOUNG_MS;
 }
 
 /** How many more pods may start on the candidate. Until the first one is Ready there is only that one, however large the wave is. */
 function slotsLeft(view: View): number {
-  const { fleet, progress, ruleFor, trial } = view;
+  const { pods, progress, ruleFor, trial } = view;
   if (progress.candidate === null || currentHold(view) !== null) return 0;
-  const holders = fleet.filter((pod) => ruleFor(pod.template) === 'waves' && hasPlace(view, pod));
+  const holders = pods.filter((pod) => ruleFor(pod.template) === 'waves' && hasSlot(view, pod));
   const isProved = holders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
   const size = waveSize(view, ruleFor) - (trial?.stableWanted ?? 0);
   return Math.max(0, (isProved ? size : Math.min(1, size)) - holders.length);
 }
 
-function highestFirst({ pin: a, name: nameA }: Pod, { pin: b, name: nameB }: Pod): number {
+function highestFirst({ pin: a, name: nameA }: ReplaceablePod, { pin: b, name: nameB }: ReplaceablePod): number {
   return (b.ordinal ?? 0) - (a.ordinal ?? 0) || (nameA < nameB ? -1 : 1);
 }

@@ -1,8 +1,8 @@
 import { nextWave } from '../pods/order.ts';
 import { openedWaves } from '../progress.ts';
-import type { Acknowledged, Progress, Said, Actions } from '../situation.ts';
+import type { Acknowledged, Progress, Attribution, Actions } from '../situation.ts';
 import type { View } from '../view.ts';
-import { saidBy } from '../words.ts';
+import { sayAction } from '../words.ts';
 import { failCandidate } from './roll-back.ts';
 
 /** An action that ends the rollout comes before one that holds it, and that one before one that moves it. */
@@ -16,23 +16,23 @@ export function acknowledgeAction(view: View): Progress {
   const { actions, progress, now } = view;
   if (actions === null) return progress;
   for (const action of ORDER) {
-    const said = actions[action];
+    const given = actions[action];
     const last = progress.heard.find((acknowledged) => acknowledged.verb === action);
-    if (said === null && last !== undefined) return takeBack(progress, last, now);
-    if (said !== null && !isSame(said, last)) return takeUp(view, action, said);
+    if (given === null && last !== undefined) return withdrawAction(progress, last, now);
+    if (given !== null && !isSame(given, last)) return applyAction(view, action, given);
   }
   return progress;
 }
 
 /** Who lets the next wave open; null where nobody does yet. */
-export function approverOf(progress: Progress): string | null {
+export function findApprover(progress: Progress): string | null {
   const wave = openedWaves(progress) + 1;
   const approve = accepted(progress, 'approve');
-  return approve?.wave === wave ? approve.by : promoterOf(progress);
+  return approve?.wave === wave ? approve.by : findPromoter(progress);
 }
 
 /** Who promotes: the next wave opens without waiting for bakes and gates, or the last wave ends so. */
-export function promoterOf(progress: Progress): string | null {
+export function findPromoter(progress: Progress): string | null {
   const promote = accepted(progress, 'promote');
   return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(progress)) ? promote.by : null;
 }
@@ -45,34 +45,34 @@ function accepted({ heard }: Progress, action: Acknowledged['verb']): Acknowledg
   return heard.find((entry) => entry.verb === action && entry.refused === null);
 }
 
-function isSame(said: Said & { readonly wave?: number | null }, last: Acknowledged | undefined): boolean {
+function isSame(given: Attribution & { readonly wave?: number | null }, last: Acknowledged | undefined): boolean {
   return (
-    last !== undefined && isRecordedAs(last.by, said.by) && isRecordedAs(last.reason, said.reason) && last.wave === (said.wave ?? null)
+    last !== undefined && isRecordedAs(last.by, given.by) && isRecordedAs(last.reason, given.reason) && last.wave === (given.wave ?? null)
   );
 }
 
 /** Status keeps only the beginning of a long text. */
-function isRecordedAs(recorded: string | null, said: string | null): boolean {
-  return recorded === said || (recorded?.endsWith('…') === true && said?.startsWith(recorded.slice(0, -1)) === true);
+function isRecordedAs(recorded: string | null, given: string | null): boolean {
+  return recorded === given || (recorded?.endsWith('…') === true && given?.startsWith(recorded.slice(0, -1)) === true);
 }
 
 /** If a pause is taken back, the rollout goes on. A promotion and an abort stay. */
-function takeBack(progress: Progress, last: Acknowledged, now: number): Progress {
+function withdrawAction(progress: Progress, last: Acknowledged, now: number): Progress {
   const heard = progress.heard.filter((entry) => entry !== last);
   return last.verb === 'pause' ? { ...progress, heard, progressedAt: now } : { ...progress, heard };
 }
 
-function takeUp(view: View, verb: Acknowledged['verb'], said: NonNullable<Actions[typeof verb]>): Progress {
+function applyAction(view: View, verb: Acknowledged['verb'], given: NonNullable<Actions[typeof verb]>): Progress {
   const { progress, now, answers } = view;
-  const { by, reason } = said;
-  const wave = 'wave' in said ? said.wave : null;
-  const refused = refusalOf(view, verb, wave);
+  const { by, reason } = given;
+  const wave = 'wave' in given ? given.wave : null;
+  const refused = whyRefused(view, verb, wave);
   const entry: Acknowledged = { verb, by, reason, wave, at: now, refused };
   const next = { ...progress, heard: [...progress.heard.filter((acknowledged) => acknowledged.verb !== verb), entry] };
   if (refused !== null || progress.candidate === null) return next;
   switch (verb) {
     case 'abort':
-      return failCandidate(next, progress.candidate, { reason: 'Aborted', message: saidBy('aborted', said) }, now);
+      return failCandidate(next, progress.candidate, { reason: 'Aborted', message: sayAction('aborted', given) }, now);
     case 'promote': {
       const forgiven = answers.filter(({ answer }) => answer.kind === 'failed').length;
       return { ...next, failed: null, forgiven, progressedAt: now };
@@ -84,7 +84,7 @@ function takeUp(view: View, verb: Acknowledged['verb'], said: NonNullable<Action
 }
 
 /** Why the action cannot be taken up now. */
-function refusalOf(view: View, action: Acknowledged['verb'], wave: number | null): string | null {
+function whyRefused(view: View, action: Acknowledged['verb'], wave: number | null): string | null {
   const { candidate, outcome } = view.progress;
   if (candidate === null)
     return outcome === null ? 'its pods are on their way back to stable already' : `the rollout has ended: ${outcome}`;

@@ -1,12 +1,12 @@
 /** The steps without a candidate: report the state of the pods, and wait until the pods of a failed rollout are back on stable. */
 
-import { answerOf } from '../pods/answer.ts';
-import { excuseFor } from '../pods/evidence.ts';
-import { blockedBy, settling, stuckOn } from '../pods/limits.ts';
-import { hasRefused, hearsNothing, isCalledBack, reportsDue, startedPods, timeoutMs, unreportedPods } from '../pods/state.ts';
+import { readAnswer } from '../pods/answer.ts';
+import { findOtherCause } from '../pods/evidence.ts';
+import { whyBlocked, settleDeadlines, whyStuck } from '../pods/limits.ts';
+import { hasRefused, areAllUnmanaged, isCalledBack, reportsDue, startedPods, timeoutMs, unreportedPods } from '../pods/state.ts';
 import { isQuarantined } from '../progress.ts';
 import { joinReasons } from '../reasons.ts';
-import type { Millis, Progress, Quarantined, Reason, Revision, Situation, Snapshot, Step, TargetPod } from '../situation.ts';
+import type { Millis, Progress, Quarantined, Reason, Revision, Situation, Snapshot, StepResult, TargetPod } from '../situation.ts';
 import { isAborted } from './actions.ts';
 import { currentStop, holdBeforeStart, phaseOfFault } from './holds.ts';
 import { addToQuarantine, cutFailure, reasonOfFailure, recallFailure } from './roll-back.ts';
@@ -15,7 +15,7 @@ import type { View } from '../view.ts';
 import { earliest, firstNames, sentence } from '../words.ts';
 
 /** Between rollouts: says how the fleet stands, by reasons that change only when the fleet does. */
-export function rest(view: View): Step {
+export function rest(view: View): StepResult {
   const { source, progress } = view;
   const { stable } = progress;
   switch (source.kind) {
@@ -29,7 +29,7 @@ export function rest(view: View): Step {
 }
 
 /** The sources have another revision than stable: it failed before, or may not begin yet. */
-function restBehindSources(view: View, revision: Revision): Step {
+function restBehindSources(view: View, revision: Revision): StepResult {
   const { progress } = view;
   const { stable, quarantined } = progress;
   const failed = quarantined.find((entry) => entry.revision === revision);
@@ -41,7 +41,7 @@ function restBehindSources(view: View, revision: Revision): Step {
     const hold = holdBeforeStart(view);
     return { ...step, wakeAt: earliest([hold === null ? secondTryAt(view) : hold.until, step.wakeAt]) };
   }
-  if (failed) return restWithStragglers(view, 'Degraded', reasonsOfQuarantine(progress, failed));
+  if (failed) return restWithStragglers(view, 'Degraded', quarantineReasons(progress, failed));
   const hold = holdBeforeStart(view);
   if (hold === null || (stable === null && unreportedPods(view).length > 0))
     return stay(progress, 'Progressing', [{ reason: 'AwaitingReports' }], reportsDue(view));
@@ -50,7 +50,7 @@ function restBehindSources(view: View, revision: Revision): Step {
 }
 
 /** The reasons of the failure, as long as nothing else was recorded since: they also name pods that are not back. */
-function reasonsOfQuarantine(progress: Progress, failed: Quarantined): readonly Reason[] {
+function quarantineReasons(progress: Progress, failed: Quarantined): readonly Reason[] {
   const { reasons } = progress;
   const { revision } = failed;
   const [first] = reasons;
@@ -65,19 +65,19 @@ function howToRetry({ rollout, revision }: Quarantined): readonly Reason[] {
 }
 
 /** Adds the pods that have not caught up with stable, and what stops them. */
-function restWithStragglers(view: View, phase: Progress['phase'], reasons: readonly Reason[]): Step {
+function restWithStragglers(view: View, phase: Progress['phase'], reasons: readonly Reason[]): StepResult {
   const { stable } = view.progress;
   const behind = stable === null ? [] : stragglers(view, stable);
   if (behind.length === 0) return stay(view.progress, phase, reasons);
   const stop = currentStop(view);
-  const wakeAt = earliest([stop?.until ?? null, ...settling(view)]);
+  const wakeAt = earliest([stop?.until ?? null, ...settleDeadlines(view)]);
   const joined = joinReasons(reasons, stop?.reasons, [podsBehind(stable ?? '', behind)]);
   return stay(view.progress, phase === 'Healthy' ? (stop?.phase ?? 'Progressing') : phase, joined, wakeAt);
 }
 
-function restOnStable(view: View, stable: Revision): Step {
-  const { progress, fleet } = view;
-  const started = startedPods(fleet);
+function restOnStable(view: View, stable: Revision): StepResult {
+  const { progress, pods } = view;
+  const started = startedPods(pods);
   const refusals = started.flatMap(({ name, refused }) =>
     refused?.revision === stable ? [`${name} refused ${stable}: ${refused.message}`] : [],
   );
@@ -89,18 +89,18 @@ function restOnStable(view: View, stable: Revision): Step {
     return stay(progress, stop?.phase ?? 'Progressing', reasons, stop?.until ?? null);
   }
   // No pod takes part. Their kubelets bring every edit to all of them at once.
-  if (hearsNothing(fleet)) return stay(progress, 'Paused', [{ reason: 'Unmanaged' }]);
+  if (areAllUnmanaged(pods)) return stay(progress, 'Paused', [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
-  const wakeAt = isBehind ? earliest(settling(view)) : null;
+  const wakeAt = isBehind ? earliest(settleDeadlines(view)) : null;
   if (progress.phase === 'Healthy') return { progress, wakeAt };
   return stay(progress, 'Healthy', [{ reason: 'UpToDate', revision: stable }], wakeAt);
 }
 
 /** Started pods that do not run stable, and were away or not Ready when their turn came. */
 function stragglers(view: View, stable: Revision): readonly string[] {
-  const { fleet, policy, now } = view;
-  const behind = startedPods(fleet).filter(({ running }) => running !== null && running.revision !== stable);
-  const isStopped = currentStop(view) !== null || blockedBy(view, behind) !== null;
+  const { pods, policy, now } = view;
+  const behind = startedPods(pods).filter(({ running }) => running !== null && running.revision !== stable);
+  const isStopped = currentStop(view) !== null || whyBlocked(view, behind) !== null;
   return behind.flatMap(({ name, link, asked, ready }) => {
     if (link.kind === 'away') return [`${name} is away`];
     if (asked !== null && now < asked.at + timeoutMs(policy)) return [];
@@ -114,7 +114,7 @@ function podsBehind(revision: Revision, pods: readonly string[]): Reason {
   return { reason: 'MembersBehind', revision, names: firstNames(pods) };
 }
 
-function stay(progress: Progress, phase: Progress['phase'], reasons: readonly Reason[], wakeAt: Millis | null = null): Step {
+function stay(progress: Progress, phase: Progress['phase'], reasons: readonly Reason[], wakeAt: Millis | null = null): StepResult {
   return { progress: { ...progress, phase, reasons }, wakeAt };
 }
 
@@ -122,23 +122,23 @@ function stay(progress: Progress, phase: Progress['phase'], reasons: readonly Re
  * Waits until the pods of a failed rollout are back on stable, and then records how it ended. `assign` sends them back. No pod is asked more often than its
  * retries allow, so nothing goes back and forth.
  */
-export function awaitReturn(view: View, stable: Revision): Step {
+export function awaitReturn(view: View, stable: Revision): StepResult {
   if (unreportedPods(view).length > 0) return { progress: view.progress, wakeAt: reportsDue(view) };
-  const { source, fleet, now } = view;
+  const { source, pods, now } = view;
   const progress = source.kind === 'present' ? { ...view.progress, ...whyGoingBack(view.progress, stable) } : view.progress;
-  const touched = startedPods(fleet).filter((pod) => hasToReturn(pod, progress, stable));
+  const touched = startedPods(pods).filter((pod) => hasToReturn(pod, progress, stable));
   // A pod is back when it applied stable. Whether it is Ready on stable does not matter here.
-  const answers = touched.map((pod) => answerOf({ ...view, progress }, { ...pod, ready: true, startedAt: [] }, stable));
+  const answers = touched.map((pod) => readAnswer({ ...view, progress }, { ...pod, ready: true, startedAt: [] }, stable));
   const awaited = touched.filter((_, i) => answers[i]?.kind === 'awaited');
   if (awaited.length > 0) {
     const deadlines = answers.flatMap((answer) => (answer.kind === 'awaited' && answer.until !== null ? [answer.until] : []));
-    const stuck = stuckOn(view, [], awaited);
+    const stuck = whyStuck(view, [], awaited);
     const waiting = withNextRevision(view, stuck === null ? progress : { ...progress, reasons: [...progress.reasons, stuck] }, stable);
     if (deadlines.length > 0) return { progress: waiting, wakeAt: Math.min(...deadlines) };
     return source.kind === 'held' ? pause(source) : { progress: waiting, wakeAt: null };
   }
   // Another policy has taken over all pods: whether they came back is unknown.
-  if (source.kind === 'held' && fleet.length === 0) return pause(source);
+  if (source.kind === 'held' && pods.length === 0) return pause(source);
   const failures = answers.flatMap((answer) => (answer.kind === 'failed' ? [answer.failure.message] : []));
   const outcome = failures.length > 0 ? 'RollbackFailed' : isAborted(progress) ? 'Aborted' : 'RolledBack';
   const why = lastFailure(progress) ?? whyGoingBack(progress, stable).reasons;
@@ -149,7 +149,7 @@ export function awaitReturn(view: View, stable: Revision): Step {
   const phase = failures.length > 0 ? 'Degraded' : isReverted ? 'Healthy' : isUndecided ? 'Progressing' : 'Degraded';
   return { progress: { ...progress, outcome, phase, reasons }, wakeAt: now };
 
-  function pause({ reason, message }: Situation['source'] & { readonly kind: 'held' }): Step {
+  function pause({ reason, message }: Situation['source'] & { readonly kind: 'held' }): StepResult {
     return { progress: { ...progress, phase: 'Paused', reasons: [{ reason, text: message }] }, wakeAt: null };
   }
 }
@@ -157,7 +157,7 @@ export function awaitReturn(view: View, stable: Revision): Step {
 /** Pods on stable are as unhealthy as those that ran the candidate: it is not refused, and is tried once more when they are healthy. */
 export function reconsider(snapshot: Snapshot): Progress {
   const { progress } = snapshot;
-  const excuse = excuseFor(snapshot);
+  const excuse = findOtherCause(snapshot);
   const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
   if (excuse === null || last === undefined) return progress;
   const failure = cutFailure({ ...excuse, reason: 'Undecided' });
@@ -169,12 +169,12 @@ export function reconsider(snapshot: Snapshot): Progress {
 }
 
 /** Reasons that each reconcile adds anew while they hold. */
-const PASSING: ReadonlySet<Reason['reason']> = new Set(['RevisionComesNext', 'PodsWait', 'BudgetExhausted']);
+const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set(['RevisionComesNext', 'PodsWait', 'BudgetExhausted']);
 
 /** Why the pods go back, without the reasons that hold only for a while. */
 function whyGoingBack(progress: Progress, stable: Revision): Pick<Progress, 'phase' | 'reasons'> {
   const { phase, reasons } = progress;
-  if (phase !== 'Paused') return { phase, reasons: reasons.filter(({ reason }) => !PASSING.has(reason)) };
+  if (phase !== 'Paused') return { phase, reasons: reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason)) };
   const failure = lastFailure(progress);
   return failure === null
     ? { phase: 'Progressing', reasons: [{ reason: 'GoingBack', revision: stable }] }

@@ -1,26 +1,26 @@
 /** Why nothing new goes forward. Going back to stable is never held. */
 
-import { isDue, readersOf, sayRenewal } from '../pods/renewed.ts';
+import { isDue, renewalReaders, sayRenewal } from '../pods/renewed.ts';
 import { hasFailed, isSince, unpinnedSince } from '../pods/state.ts';
 import { nextTemplateUntil } from '../new-templates.ts';
 import { isQuarantined, isRelease } from '../progress.ts';
 import type { Millis, Progress, Reason, Situation, Snapshot } from '../situation.ts';
-import { timeOf } from '../words.ts';
+import { formatTime } from '../words.ts';
 import { recallFailure } from './roll-back.ts';
 
 /** The time from the beginning of a rollout until another edit may supersede it. */
 const SUPERSEDE_MS: Millis = 5_000;
 
 /** How often to look whether another policy has gone on with the same edit, and whether it still refuses it. */
-const TURN_MS: Millis = 3_000;
-const REFUSED_TURN_MS: Millis = 30_000;
+const TURN_POLL_MS: Millis = 3_000;
+const REFUSED_POLL_MS: Millis = 30_000;
 
 /** `until`: when the clock alone ends the hold. */
 export type Hold = { readonly reasons: readonly Reason[]; readonly until: Millis | null; readonly phase: Progress['phase'] };
 
 /** What holds the rollout under way, or the one that would begin. */
 export function currentHold(snapshot: Snapshot): Hold | null {
-  return holdByPeople(snapshot) ?? holdBySuccessor(snapshot);
+  return holdForPerson(snapshot) ?? holdBySuccessor(snapshot);
 }
 
 /** What holds the sources' revision from beginning to roll out. Null: it may begin now. A failure of the present rollout does not hold it. */
@@ -28,8 +28,8 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   // A fix needs no person to let it begin. It needs an open window, though the present rollout may have been allowed to pass one over.
   const next: Snapshot = { ...snapshot, progress: { ...snapshot.progress, failed: null, startedBy: { kind: 'Edit' } } };
   const isRenewal = snapshot.source.kind === 'present' && snapshot.source.isRenewal === true;
-  if (isRenewal) return holdByPeople({ ...next, window: { open: true, changesAt: null } }) ?? holdByPace(snapshot);
-  return holdByPeople(next) ?? holdByPace(snapshot) ?? holdByInterval(snapshot) ?? holdByRenewal(snapshot) ?? holdByTurn(snapshot);
+  if (isRenewal) return holdForPerson({ ...next, window: { open: true, changesAt: null } }) ?? holdByPace(snapshot);
+  return holdForPerson(next) ?? holdByPace(snapshot) ?? holdByInterval(snapshot) ?? holdByRenewal(snapshot) ?? holdByTurn(snapshot);
 }
 
 /** What holds every assignment but the way back: also that of a pod that catches up with stable. */
@@ -38,10 +38,10 @@ export function currentStop({ policy, freeze, window, progress }: Snapshot): Hol
   const pause = progress.candidate === null ? undefined : progress.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
   if (pause !== undefined) return paused({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
   if (freeze !== null) return paused({ reason: 'Frozen', text: freeze });
-  if (!window.open && !isWished(progress)) {
+  if (!window.open && !isExemptFromWindows(progress)) {
     if (window.changesAt === null) return { reasons: [{ reason: 'WindowInvalid', text: window.mistake }], until: null, phase: 'Degraded' };
     const until = window.changesAt;
-    return { ...paused({ reason: 'WindowClosed', at: timeOf(until) }), until };
+    return { ...paused({ reason: 'WindowClosed', at: formatTime(until) }), until };
   }
   return null;
 }
@@ -57,7 +57,7 @@ export function holdsOnlyTheEdit({ reason }: Situation['source'] & { readonly ki
   return reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge';
 }
 
-function holdByPeople(snapshot: Snapshot): Hold | null {
+function holdForPerson(snapshot: Snapshot): Hold | null {
   const { source, progress } = snapshot;
   const { candidate, failed } = progress;
   const isUndo = candidate !== null && progress.startedBy?.kind === 'Undo';
@@ -101,14 +101,14 @@ function holdByPace(snapshot: Snapshot): Hold | null {
 
 function holdByInterval({ policy, now, progress }: Snapshot): Hold | null {
   const next = (progress.startedAt ?? 0) + policy.trigger.minIntervalMs;
-  if (progress.startedAt !== null && now < next) return progressing({ reason: 'AwaitingInterval', at: timeOf(next) }, next);
+  if (progress.startedAt !== null && now < next) return progressing({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
   return null;
 }
 
 /** Pods are being replaced for a renewal. If one of them fails, the edit shall not be its cause. A renewal that cannot go on holds no edit: that may be what mends it. */
 function holdByRenewal(snapshot: Snapshot): Hold | null {
   const renewal = sayRenewal(snapshot);
-  if (readersOf(snapshot).fleet.some((pod) => hasFailed(pod, snapshot) && !isDue(snapshot, pod))) return null;
+  if (renewalReaders(snapshot).pods.some((pod) => hasFailed(pod, snapshot) && !isDue(snapshot, pod))) return null;
   return renewal?.reason === 'Renewing' ? { reasons: [renewal], until: null, phase: 'Progressing' } : null;
 }
 
@@ -116,26 +116,26 @@ function holdByRenewal(snapshot: Snapshot): Hold | null {
 function holdByTurn({ turn, now }: Snapshot): Hold | null {
   if (turn === null) return null;
   const names = [turn.policy];
-  if (turn.kind === 'begun') return progressing({ reason: 'AwaitingTurn', names }, now + TURN_MS);
-  return { reasons: [{ reason: 'RefusedElsewhere', names }], until: now + REFUSED_TURN_MS, phase: 'Paused' };
+  if (turn.kind === 'begun') return progressing({ reason: 'AwaitingTurn', names }, now + TURN_POLL_MS);
+  return { reasons: [{ reason: 'RefusedElsewhere', names }], until: now + REFUSED_POLL_MS, phase: 'Paused' };
 }
 
 /** A new pod came without a pin, and so reads the live objects: to replace another pod would bring one more of these. */
-function holdByUnpinnedPods({ fleet, progress, now }: Snapshot): Hold | null {
+function holdByUnpinnedPods({ pods, progress, now }: Snapshot): Hold | null {
   const { startedAt, candidate } = progress;
   if (candidate === null || startedAt === null) return null;
   // If no pod of its owner takes part, the new pod is no successor of one.
-  const unpinnable = fleet.filter(({ pin, bornAt }) => pin?.unpinnable != null && isSince(bornAt, startedAt));
-  const takingPart = new Set(unpinnable.length === 0 ? [] : fleet.filter(({ managed }) => managed).map(({ pin }) => pin?.owner));
+  const unpinnable = pods.filter(({ pin, bornAt }) => pin?.unpinnable != null && isSince(bornAt, startedAt));
+  const takingPart = new Set(unpinnable.length === 0 ? [] : pods.filter(({ managed }) => managed).map(({ pin }) => pin?.owner));
   const refused = unpinnable.find(({ pin }) => takingPart.has(pin?.owner));
   if (refused !== undefined)
     return paused({ reason: 'PodUnpinnable', text: `${refused.name} reads the live objects: ${refused.pin?.unpinnable}` });
-  const came = unpinnedSince(fleet, startedAt);
+  const came = unpinnedSince(pods, startedAt);
   return came && { ...paused(came.reason), until: came.triedAt > now ? came.triedAt : null };
 }
 
 /** A person asked for this rollout. Windows are for edits. */
-function isWished({ candidate, startedBy }: Progress): boolean {
+function isExemptFromWindows({ candidate, startedBy }: Progress): boolean {
   return candidate !== null && startedBy !== null && startedBy.kind !== 'Edit';
 }
 

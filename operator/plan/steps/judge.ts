@@ -1,7 +1,7 @@
-import { allowedFailures, blockedBy, settling, stuckOn } from '../pods/limits.ts';
+import { allowedFailures, whyBlocked, settleDeadlines, whyStuck } from '../pods/limits.ts';
 import { weighFailures } from '../pods/evidence.ts';
-import { bakeMsOf, isLate, ownersOf, waitingForOwner } from '../pods/order.ts';
-import { hearsNothing, startedPods, reportsDue, startsDue, unreportedPods } from '../pods/state.ts';
+import { openBakeMs, isLate, ownerNames, waitingForOwner } from '../pods/order.ts';
+import { areAllUnmanaged, startedPods, reportsDue, startsDue, unreportedPods } from '../pods/state.ts';
 import { isLastWave } from '../progress.ts';
 import type { Failure, TargetPod, Millis, Progress, Reason, Revision } from '../situation.ts';
 import { countMissing, type View } from '../view.ts';
@@ -9,7 +9,7 @@ import { awaitingPods, baking, countWave, earliest, joinFailures, sayVerdict, se
 import { judgeGates } from './measured-gates.ts';
 
 /** Whether the rollout may go beyond the open wave. */
-export type Verdict =
+export type WaveVerdict =
   | { readonly kind: 'pass' }
   | Wait
   | { readonly kind: 'fail'; readonly failure: Failure }
@@ -31,16 +31,16 @@ type Wait = {
 };
 
 /** Judges the open wave: first its pods, then the bake and its measured gates. A promotion skips these gates. */
-export function judgeWave(view: View, candidate: Revision, isPromoted: boolean): Verdict {
-  const { policy, fleet, now, progress, answers } = view;
+export function judgeWave(view: View, candidate: Revision, isPromoted: boolean): WaveVerdict {
+  const { policy, pods, now, progress, answers } = view;
   if (unreportedPods(view).length > 0) return waitForPods(reportsDue(view), progress.bakeStartedAt, { reason: 'AwaitingReports' });
 
   const failures = answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : []));
-  if (failures.length > allowedFailures(policy.maxFailures, startedPods(fleet).length) + progress.forgiven)
+  if (failures.length > allowedFailures(policy.maxFailures, startedPods(pods).length) + progress.forgiven)
     return judgeFailures(view, candidate);
   const others = waitingForOwner(view);
-  const replacing: Reason = { reason: 'ReleaseInProgress', names: ownersOf(others) };
-  if (answers.length === 0) return waitForPods(earliest(startsDue(view)), null, others.length > 0 ? replacing : nobodyReached(fleet));
+  const replacing: Reason = { reason: 'ReleaseInProgress', names: ownerNames(others) };
+  if (answers.length === 0) return waitForPods(earliest(startsDue(view)), null, others.length > 0 ? replacing : nobodyReached(pods));
   // `maxFailures` may allow the only pod of a canary wave to fail. A wave in which no pod runs the candidate proves nothing.
   const isForgiven = failures.length <= progress.forgiven && !isLastWave(progress);
   if (failures.length === answers.length && !isForgiven) return judgeFailures(view, candidate);
@@ -56,7 +56,7 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
 
   // If the clock was ahead when the bake began, the bake does not get longer.
   const since = Math.min(progress.bakeStartedAt ?? now, now);
-  const until = since + bakeMsOf(policy, progress);
+  const until = since + openBakeMs(policy, progress);
   const wait = {
     kind: 'wait',
     stage: 'bake',
@@ -74,7 +74,7 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
   return { ...wait, until: null, reason: { reason: 'GateUnknown', text: sentence(stuck.map(sayVerdict)) }, phase };
 }
 
-function judgeFailures(view: View, candidate: Revision): Verdict {
+function judgeFailures(view: View, candidate: Revision): WaveVerdict {
   const { answers, trial } = view;
   const failure = joinFailures(answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : [])));
   if (trial === null) {
@@ -93,7 +93,7 @@ function waitForAnswers(view: View, candidate: Revision): Wait {
   const awaited = answers.flatMap(({ pod, answer }) => (answer.kind === 'awaited' ? [{ pod, ...answer }] : []));
   const outside = awaited.flatMap(({ message, isOutside }) => (isOutside ? [message] : []));
   const yetToReplace = awaited.flatMap(({ pod }) => (pod.running?.revision === candidate ? [] : [pod]));
-  const stuck = stuckOn(view, outside, yetToReplace);
+  const stuck = whyStuck(view, outside, yetToReplace);
   if (stuck !== null) return { ...waitForPods(null, null, stuck), phase: 'Paused' };
   const deadlines = awaited.flatMap(({ until }) => (until === null ? [] : [until]));
   const bake = !isBaking || awaited.some(({ pod }) => beginsBakeAgain(pod, candidate, progress)) ? null : progress.bakeStartedAt;
@@ -107,8 +107,8 @@ function waitForAnswers(view: View, candidate: Revision): Wait {
     return waitForPods(earliest(deadlines), bake, reason);
   }
   const yetToBeAsked = yetToReplace.filter(({ asked }) => asked === null);
-  const reason = blockedBy(view, yetToBeAsked) ?? awaitingPods(candidate, progress.wave, policy);
-  return waitForPods(earliest([...deadlines, ...settling(view)]), null, reason);
+  const reason = whyBlocked(view, yetToBeAsked) ?? awaitingPods(candidate, progress.wave, policy);
+  return waitForPods(earliest([...deadlines, ...settleDeadlines(view)]), null, reason);
 }
 
 function waitForPods(until: Millis | null, bakeStartedAt: Millis | null, reason: Reason): Wait {
@@ -116,9 +116,9 @@ function waitForPods(until: Millis | null, bakeStartedAt: Millis | null, reason:
 }
 
 /** Why the wave reaches no pod. `Unmanaged` is what most new users meet first: pods that were made before their policy. */
-function nobodyReached(fleet: readonly TargetPod[]): Reason {
-  if (startedPods(fleet).length > 0) return { reason: 'NoMemberReady' };
-  return { reason: hearsNothing(fleet) ? 'Unmanaged' : 'NoMembers' };
+function nobodyReached(pods: readonly TargetPod[]): Reason {
+  if (startedPods(pods).length > 0) return { reason: 'NoMemberReady' };
+  return { reason: areAllUnmanaged(pods) ? 'Unmanaged' : 'NoMembers' };
 }
 
 /** The pod applied the candidate before the bake began. The wave waits only for a restart that the policy allows. */

@@ -7,16 +7,16 @@ import type { View } from '../view.ts';
 import { sentence } from '../words.ts';
 
 /** In a larger wave, so many pods stand for all. */
-const SAMPLE = 256;
+const SAMPLE_SIZE = 256;
 
 /** What to measure now: the open wave, from the start of its bake on, for as long as it is open. */
-export function measureOf(view: View, assignments: readonly Assignment[]): Measure | null {
+export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
   const { rollout, wave, candidate, bakeStartedAt: since } = view.progress;
   if (candidate === null || since === null || view.policy.gates.length === 0) return null;
-  const canary = canaryOf(view).map(({ uid }) => uid);
+  const canary = canaryPods(view).map(({ uid }) => uid);
   // Pods that this reconcile asks for the candidate run stable only for a moment longer.
   const asked = new Set(assignments.flatMap(({ uid, revision }) => (revision === candidate ? [uid] : [])));
-  const control = controlOf(view).flatMap(({ uid }) => (asked.has(uid) ? [] : [uid]));
+  const control = controlPods(view).flatMap(({ uid }) => (asked.has(uid) ? [] : [uid]));
   return { rollout, wave, since, candidate, canary, control };
 }
 
@@ -40,8 +40,8 @@ export function judgeGates(view: View): readonly GateVerdict[] {
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
   const verdict = (kind: GateVerdict['kind'], message: string): GateVerdict => ({ gate: gate.name, kind, message });
-  if (gate.kind === 'values' && gate.comparesControl && controlOf(view).length === 0)
-    return isOnEverybody(view) ? verdict('pass', 'no pod is left to compare with') : verdict('unknown', 'no pod is known to run stable');
+  if (gate.kind === 'values' && gate.comparesControl && controlPods(view).length === 0)
+    return isOnAllPods(view) ? verdict('pass', 'no pod is left to compare with') : verdict('unknown', 'no pod is known to run stable');
   const last = measurements.at(-1);
   if (last === undefined) return verdict('wait', gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured');
   if (last.kind === 'unknown') return verdict(last.mistake ? 'pause' : 'unknown', last.message);
@@ -50,7 +50,7 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
   const faults = measurements.filter(({ kind }) => kind !== 'unknown').map((measurement) => faultIn(gate, measurement, view));
   const fault = faults.at(-1) ?? null;
   if (fault === null) {
-    const missing = proofMissing(last, canaryOf(view));
+    const missing = proofMissing(last, canaryPods(view));
     return missing === null ? verdict('pass', 'holds') : verdict('wait', missing);
   }
   if (gate.kind === 'values' && gate.noData === 'Pause' && isEmpty(last)) return verdict('pause', `${fault}: mend it, promote or abort`);
@@ -90,24 +90,24 @@ function proofMissing(last: Measurement, canary: readonly TargetPod[]): string |
   if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job runs';
   if (last.kind !== 'answers') return null;
   const asked = new Set(last.asked);
-  const isSample = asked.size < canary.length && asked.size >= SAMPLE;
+  const isSample = asked.size < canary.length && asked.size >= SAMPLE_SIZE;
   const unasked = canary.filter(({ uid }) => !asked.has(uid));
   return isSample || unasked.length === 0 ? null : `yet to ask ${sentence(unasked.map(({ name }) => name))}`;
 }
 
 /** Pods of the open wave that run the candidate, in the order of the rollout. A pod that was made in the bake is asked when it has been Ready. */
-function canaryOf({ progress, reached }: View): readonly TargetPod[] {
+function canaryPods({ progress, reached }: View): readonly TargetPod[] {
   return reached.filter(({ running, pin }) => running?.revision === progress.candidate && pin?.firstReadyAt !== null);
 }
 
 /** Pods that run stable. */
-function controlOf({ fleet, progress: { stable } }: Snapshot): readonly TargetPod[] {
-  return stable === null ? [] : startedPods(fleet).filter(({ running, asked }) => running?.revision === stable && asked === null);
+function controlPods({ pods, progress: { stable } }: Snapshot): readonly TargetPod[] {
+  return stable === null ? [] : startedPods(pods).filter(({ running, asked }) => running?.revision === stable && asked === null);
 }
 
 /** Every started pod has the candidate, or is being asked for it. */
-function isOnEverybody({ fleet, progress: { candidate } }: Snapshot): boolean {
-  return candidate !== null && startedPods(fleet).every((pod) => isOn(pod, candidate));
+function isOnAllPods({ pods, progress: { candidate } }: Snapshot): boolean {
+  return candidate !== null && startedPods(pods).every((pod) => isOn(pod, candidate));
 }
 
 function isEmpty(measurement: Measurement): boolean {

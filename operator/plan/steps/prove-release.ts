@@ -3,13 +3,13 @@
 import { timeoutMs, UNREADY_MS } from '../pods/state.ts';
 import type { ProvenRelease } from '../progress.ts';
 import { joinReasons } from '../reasons.ts';
-import type { Failure, Holding, Measure, Millis, Plan, Progress, Reason, Release, Revision, Situation } from '../situation.ts';
-import { type View, viewOf } from '../view.ts';
-import { earliest, sayVerdict, sentence, timeOf } from '../words.ts';
+import type { Failure, PodHolds, Measure, Millis, Plan, Progress, Reason, Release, Revision, Situation } from '../situation.ts';
+import { type View, createView } from '../view.ts';
+import { earliest, sayVerdict, sentence, formatTime } from '../words.ts';
 import { judgeGates } from './measured-gates.ts';
 
 /** Two minutes, less what it takes to see the first pod Ready, and to let the others start. */
-export const MAX_MS: Millis = 115_000;
+export const MAX_PROVING_MS: Millis = 115_000;
 /** As many as status has room for (RELEASES_MAX in crds/release.ts). */
 const MAX_RELEASES = 10;
 
@@ -18,7 +18,7 @@ const STALE_MS: Millis = 3_000;
 /** After this time it starts as it is: another pod may have the same config. */
 const REMAKE_MS: Millis = 30_000;
 
-const OWN: readonly Reason['reason'][] = ['ReleaseStarting', 'ReleaseProving', 'ReleaseStopped', 'ReleaseUnheld'];
+const RELEASE_REASONS: readonly Reason['reason'][] = ['ReleaseStarting', 'ReleaseProving', 'ReleaseStopped', 'ReleaseUnheld'];
 
 /** Adds to the plan which new pods wait, which may start, and which failed. Changes nothing for a policy without `releases: Canary`. */
 export function proveReleases(situation: Situation, planned: Plan): Plan {
@@ -27,13 +27,13 @@ export function proveReleases(situation: Situation, planned: Plan): Plan {
   const progress = withoutOwnReasons(planned.progress);
   // Pods that still wait for such a policy are let go by restart/hold-pods.ts.
   if (releases === undefined) return { ...planned, progress: progress.releases.length === 0 ? progress : { ...progress, releases: [] } };
-  const view = viewOf(situation, progress);
+  const view = createView(situation, progress);
   const steps = releases.underWay.slice(0, MAX_RELEASES).map((release) => {
-    const before = known.find((it) => isOf(it, release));
+    const before = known.find((it) => isSameRelease(it, release));
     return { release, after: judgeRelease(view, release, before) };
   });
   const others = known
-    .filter((it) => it.state !== 'Passed' && !releases.underWay.some((release) => isOf(it, release)))
+    .filter((it) => it.state !== 'Passed' && !releases.underWay.some((release) => isSameRelease(it, release)))
     // Its Deployment went on to another version before it had proved itself.
     .map((it): ProvenRelease => (it.state === 'Failed' ? it : { ...it, state: 'Failed', since: now }));
   const current = steps.flatMap(({ after }) => after ?? []);
@@ -44,18 +44,18 @@ export function proveReleases(situation: Situation, planned: Plan): Plan {
   return {
     ...planned,
     progress: withReasons({ ...progress, releases: [...current, ...others].slice(0, MAX_RELEASES) }, current, releases.unfit),
-    measure: planned.measure ?? (baking === undefined ? null : measureOf(view, baking.release, baking.after?.readyAt ?? now)),
+    measure: planned.measure ?? (baking === undefined ? null : planMeasurement(view, baking.release, baking.after?.readyAt ?? now)),
     holding: {
       // What failed before may come once more.
       templates: [...holding.flatMap(({ templates }) => templates), ...others.map(({ template }) => template)],
       start: holding.flatMap(({ start }) => start),
       remove: holding.flatMap(({ remove }) => remove),
     },
-    wakeAt: earliest([planned.wakeAt, ...steps.map(({ release, after }) => nextLook(view, release, after))]),
+    wakeAt: earliest([planned.wakeAt, ...steps.map(({ release, after }) => nextWakeAt(view, release, after))]),
   };
 }
 
-function isOf(record: ProvenRelease, { owner, spec }: Release): boolean {
+function isSameRelease(record: ProvenRelease, { owner, spec }: Release): boolean {
   return record.owner === owner && record.spec === spec;
 }
 
@@ -63,7 +63,7 @@ function isOf(record: ProvenRelease, { owner, spec }: Release): boolean {
 function judgeRelease(view: View, release: Release, before: ProvenRelease | undefined): ProvenRelease | null {
   const { now } = view;
   const { owner, template, spec, changedAt, older, wanted, isFit, isBack, started } = release;
-  const revision = configOf(view, release);
+  const revision = releaseRevision(view, release);
   // Somebody may bring out once more what failed, retry its config, or mend its config.
   const triedAt = Math.max(changedAt, bringsConfig(view, release) ? (view.progress.startedAt ?? 0) : 0);
   if (before === undefined || (before.state === 'Failed' && (triedAt > before.since || revision !== before.revision))) {
@@ -88,9 +88,9 @@ function judgeRelease(view: View, release: Release, before: ProvenRelease | unde
       return older.pods === 0 ? null : same;
     case 'Proving': {
       const readyAt = before.readyAt ?? firstReadyAt(release, now);
-      const failure = failureOf(view, release, readyAt);
+      const failure = findFailure(view, release, readyAt);
       if (failure !== null) return { ...same, readyAt, state: 'Failed', since: now, message: failure.message };
-      const isOver = !isFit || (readyAt !== null && (now >= readyAt + MAX_MS || isProved(view, release, readyAt)));
+      const isOver = !isFit || (readyAt !== null && (now >= readyAt + MAX_PROVING_MS || isProved(view, release, readyAt)));
       return isOver ? { ...same, readyAt, state: 'Passed', since: now } : readyAt === before.readyAt ? same : { ...same, readyAt };
     }
   }
@@ -101,7 +101,7 @@ function firstReadyAt({ started }: Release, now: Millis): Millis | null {
 }
 
 /** With which its new pods start. */
-function configOf(view: View, release: Release): Revision | null {
+function releaseRevision(view: View, release: Release): Revision | null {
   return bringsConfig(view, release) ? view.progress.candidate : view.progress.stable;
 }
 
@@ -111,7 +111,7 @@ function bringsConfig({ progress }: View, release: Release): boolean {
   return candidate !== null && templates.some((it) => it.owner === release.owner && it.spec === release.spec && it.revision === candidate);
 }
 
-function failureOf(view: View, release: Release, readyAt: Millis | null): Failure | null {
+function findFailure(view: View, release: Release, readyAt: Millis | null): Failure | null {
   const { progress, policy, now } = view;
   if (bringsConfig(view, release)) return progress.failed;
   const { older, started } = release;
@@ -123,7 +123,7 @@ function failureOf(view: View, release: Release, readyAt: Millis | null): Failur
   });
   if (broken.length > 0)
     return { reason: 'MemberNotReady', message: sentence(broken.map(({ name }) => `${name} was Ready, and did not stay so`)) };
-  const failed = gatesOf(view, release, readyAt).filter(({ kind }) => kind === 'fail');
+  const failed = judgeReleaseGates(view, release, readyAt).filter(({ kind }) => kind === 'fail');
   return failed.length === 0 ? null : { reason: 'GateFailed', message: sentence(failed.map(sayVerdict)) };
 }
 
@@ -131,11 +131,13 @@ function isProved(view: View, release: Release, readyAt: Millis): boolean {
   const { progress, policy, now } = view;
   if (bringsConfig(view, release)) return progress.waves[0]?.passedAt != null;
   const isStill = release.started.some(({ ready }) => ready);
-  return isStill && now >= readyAt + bakeOf(policy) && gatesOf(view, release, readyAt).every(({ kind }) => kind === 'pass');
+  return (
+    isStill && now >= readyAt + releaseBakeMs(policy) && judgeReleaseGates(view, release, readyAt).every(({ kind }) => kind === 'pass')
+  );
 }
 
-function bakeOf({ waves }: View['policy']): Millis {
-  return Math.min(waves[0]?.bakeMs ?? 0, MAX_MS);
+function releaseBakeMs({ waves }: View['policy']): Millis {
+  return Math.min(waves[0]?.bakeMs ?? 0, MAX_PROVING_MS);
 }
 
 // ── Gates of a release without new config: there is no rollout that has them
@@ -150,27 +152,27 @@ function isMeasured(view: View, release: Release, after: ProvenRelease | null): 
   );
 }
 
-function measureOf(view: View, release: Release, since: Millis): Measure {
+function planMeasurement(view: View, release: Release, since: Millis): Measure {
   const { rollout, wave, stable } = view.progress;
   const canary = release.started.filter(({ ready }) => ready).map(({ uid }) => uid);
-  const control = view.fleet.flatMap(({ uid, ready }) => (ready && !canary.includes(uid) ? [uid] : []));
+  const control = view.pods.flatMap(({ uid, ready }) => (ready && !canary.includes(uid) ? [uid] : []));
   return { rollout, wave, since, candidate: stable ?? '', canary, control };
 }
 
-function gatesOf(view: View, release: Release, readyAt: Millis) {
-  const { progress, fleet } = view;
+function judgeReleaseGates(view: View, release: Release, readyAt: Millis) {
+  const { progress, pods } = view;
   if (progress.candidate !== null) return [];
-  const isNew = ({ uid }: View['fleet'][number]) => release.started.some((pod) => pod.uid === uid && pod.ready);
+  const isNew = ({ uid }: View['pods'][number]) => release.started.some((pod) => pod.uid === uid && pod.ready);
   const baking = { ...progress, candidate: progress.stable, bakeStartedAt: readyAt };
-  return judgeGates({ ...view, progress: baking, fleet: fleet.filter((pod) => !isNew(pod)), reached: fleet.filter(isNew) });
+  return judgeGates({ ...view, progress: baking, pods: pods.filter((pod) => !isNew(pod)), reached: pods.filter(isNew) });
 }
 
 // ── Pods
 
-function holdPods(view: View, release: Release, after: ProvenRelease | null, isSettled: boolean): Holding {
+function holdPods(view: View, release: Release, after: ProvenRelease | null, isSettled: boolean): PodHolds {
   const { template, held, started, older, startupMs } = release;
   const { policy, now, isWebhookAway = false } = view;
-  const stale = staleIn(view, release, after);
+  const stale = stalePods(view, release, after);
   const fresh = isSettled ? held.filter((pod) => !stale.includes(pod)).map(({ uid }) => uid) : [];
   const old = isSettled ? stale.filter(({ bornAt }) => now >= bornAt + STALE_MS).map(({ uid }) => uid) : [];
   if (after === null || after.state === 'Passed') return { templates: [], start: fresh, remove: old };
@@ -186,27 +188,27 @@ function holdPods(view: View, release: Release, after: ProvenRelease | null, isS
 }
 
 /** Pods that wait, and were made with other config than their release has now. */
-function staleIn(view: View, release: Release, after: ProvenRelease | null): Release['held'] {
-  const revision = configOf(view, release);
+function stalePods(view: View, release: Release, after: ProvenRelease | null): Release['held'] {
+  const revision = releaseRevision(view, release);
   if (after === null || revision === null || view.now >= after.since + REMAKE_MS) return [];
   return release.held.filter(({ on }) => on !== null && !on.includes(revision));
 }
 
-function nextLook(view: View, release: Release, after: ProvenRelease | null): Millis | null {
+function nextWakeAt(view: View, release: Release, after: ProvenRelease | null): Millis | null {
   const { policy, now } = view;
   const { startupMs } = release;
-  if (staleIn(view, release, after).length > 0) return now + 1_000;
+  if (stalePods(view, release, after).length > 0) return now + 1_000;
   if (after?.state !== 'Proving') return null;
   const { readyAt, since } = after;
-  const each = timeoutMs(policy, { startupMs });
-  if (readyAt === null) return since + each * (1 + Math.floor((now - since) / each));
-  return earliest([readyAt + bakeOf(policy), readyAt + MAX_MS, now + UNREADY_MS].map((time) => (time > now ? time : null)));
+  const tryMs = timeoutMs(policy, { startupMs });
+  if (readyAt === null) return since + tryMs * (1 + Math.floor((now - since) / tryMs));
+  return earliest([readyAt + releaseBakeMs(policy), readyAt + MAX_PROVING_MS, now + UNREADY_MS].map((time) => (time > now ? time : null)));
 }
 
 // ── What people read
 
 function withoutOwnReasons(progress: Progress): Progress {
-  const reasons = progress.reasons.filter(({ reason }) => !OWN.includes(reason));
+  const reasons = progress.reasons.filter(({ reason }) => !RELEASE_REASONS.includes(reason));
   if (reasons.length === progress.reasons.length) return progress;
   const names = progress.reasons.flatMap((it) => ('names' in it ? it.names : []));
   return { ...progress, reasons: reasons.length > 0 ? reasons : [{ reason: 'ReleaseInProgress', names }] };
@@ -221,7 +223,7 @@ function withReasons(progress: Progress, releases: readonly ProvenRelease[], unf
   const unheld = [...unfit, ...releases.flatMap(({ state, message }) => (state === 'Passed' ? (message ?? []) : []))];
   const more: readonly Reason[] = unheld.length === 0 ? [] : [{ reason: 'ReleaseUnheld', text: sentence(unheld) }];
   if (news.length + more.length === 0) return progress;
-  const others = failed.length === 0 ? progress.reasons : progress.reasons.filter((it) => !isSaidBy(failed, it));
+  const others = failed.length === 0 ? progress.reasons : progress.reasons.filter((it) => !isDuplicate(failed, it));
   return {
     ...progress,
     phase,
@@ -230,7 +232,7 @@ function withReasons(progress: Progress, releases: readonly ProvenRelease[], unf
 }
 
 /** `ReleaseStopped` says the same, and what to do: that must not be cut off. */
-function isSaidBy(failed: readonly ProvenRelease[], it: Reason): boolean {
+function isDuplicate(failed: readonly ProvenRelease[], it: Reason): boolean {
   if (it.reason === 'AwaitingRelease' || it.reason === 'ReleaseBringsConfig' || it.reason === 'ReleaseInProgress') return true;
   return 'text' in it && failed.some(({ message }) => message === it.text);
 }
@@ -239,9 +241,9 @@ function sayRelease({ owner, state, since, readyAt, message }: ProvenRelease): R
   const names = [owner];
   if (state === 'Failed') return { reason: 'ReleaseStopped', names, at: toSecond(since), text: message ?? '' };
   if (readyAt === null) return { reason: 'ReleaseStarting', names, at: toSecond(since) };
-  return { reason: 'ReleaseProving', names, at: toSecond(readyAt + MAX_MS) };
+  return { reason: 'ReleaseProving', names, at: toSecond(readyAt + MAX_PROVING_MS) };
 }
 
 function toSecond(at: Millis): string {
-  return timeOf(Math.floor(at / 1000) * 1000);
+  return formatTime(Math.floor(at / 1000) * 1000);
 }

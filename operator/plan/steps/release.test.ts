@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aRestartingFleet, type Fleet, join } from '../../../test/fleet/index.ts';
 import { plan } from '../plan.ts';
-import type { Newest, Progress, Situation } from '../situation.ts';
+import type { NewestTemplate, Progress, Situation } from '../situation.ts';
 import { templateRule } from '../pods/order.ts';
 
 /** One policy over many workloads, such as an umbrella chart with one ConfigMap: `helm upgrade` gives each another image, and the config with them. */
@@ -12,7 +12,7 @@ function anUmbrella(workloads: number): { readonly next: (progress: Progress) =>
   for (const name of names) join(fleet, name, { template: { owner: `Deployment ${name}`, spec: 'v1' } });
   const { progress: adopted } = fleet.reconcile();
   const newest = names.map(
-    (name): Newest => ({
+    (name): NewestTemplate => ({
       owner: `Deployment ${name}`,
       template: `${name}-v2`,
       spec: 'v2',

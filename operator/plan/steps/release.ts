@@ -1,6 +1,6 @@
 import { lastTemplate, MAX_TEMPLATES, TOGETHER_MS, unknownTemplates } from '../new-templates.ts';
 import { isReturning, openedWaves } from '../progress.ts';
-import type { Belonging, Failure, Newest, Progress, Revision, Snapshot, Start } from '../situation.ts';
+import type { TemplateRevision, Failure, NewestTemplate, Progress, Revision, Snapshot, StartCause } from '../situation.ts';
 import { sayStart } from '../words.ts';
 import { currentStop } from './holds.ts';
 import { failCandidate } from './roll-back.ts';
@@ -17,19 +17,19 @@ export function followTemplates(snapshot: Snapshot): Progress {
   return unknownTemplates(snapshot).reduce((progress, template) => followTemplate({ ...snapshot, progress }, template, stable), before);
 }
 
-function followTemplate(snapshot: Snapshot, newest: Newest, stable: Revision): Progress {
+function followTemplate(snapshot: Snapshot, newest: NewestTemplate, stable: Revision): Progress {
   const { progress, now } = snapshot;
   const { candidate, failed } = progress;
   const ranOn = newest.isBack ? newest.ranOn : null;
   if (candidate === null) return followFromRest(snapshot, newest, stable);
   const last = lastTemplate(progress, newest.owner);
   if (last?.revision === candidate && ranOn === stable) {
-    const undone: Failure = { reason: 'ReleaseUndone', message: sayStart(startOf(newest)) };
+    const undone: Failure = { reason: 'ReleaseUndone', message: sayStart(rollbackCause(newest)) };
     return withTemplate(failCandidate(progress, candidate, undone, now), newest, stable, stable);
   }
   if (last?.revision === candidate && ranOn !== null && ranOn !== candidate) {
     const undone = snapshot.source.kind === 'present' && snapshot.source.revision !== ranOn ? snapshot.source.revision : null;
-    const begun = startRollout(snapshot, ranOn, startOf(newest));
+    const begun = startRollout(snapshot, ranOn, rollbackCause(newest));
     return withTemplate({ ...begun, templates: progress.templates, undone }, newest, ranOn, stable);
   }
   if (last?.revision !== candidate && !cameTogether(snapshot, newest)) return withTemplate(progress, newest, stable, stable);
@@ -38,20 +38,20 @@ function followTemplate(snapshot: Snapshot, newest: Newest, stable: Revision): P
   return withTemplate({ ...begun, templates: progress.templates }, newest, candidate, stable);
 }
 
-function followFromRest(snapshot: Snapshot, newest: Newest, stable: Revision): Progress {
+function followFromRest(snapshot: Snapshot, newest: NewestTemplate, stable: Revision): Progress {
   const { source, progress } = snapshot;
   const { templates, quarantined } = progress;
   const ranOn = newest.isBack ? newest.ranOn : null;
   if (source.kind !== 'present' || isReturning(progress) || currentStop(snapshot) !== null)
     return withTemplate(progress, newest, stable, stable);
   const { revision } = source;
-  const start = (next: Revision, startedBy: Start): Progress => {
+  const start = (next: Revision, startedBy: StartCause): Progress => {
     const lifted = { ...progress, quarantined: quarantined.filter((entry) => entry.revision !== next) };
     return { ...startRollout({ ...snapshot, progress: lifted }, next, startedBy), templates };
   };
   if (ranOn !== null && ranOn !== stable && [stable, ranOn].includes(revision)) {
     const undone = revision === ranOn ? null : revision;
-    return withTemplate({ ...start(ranOn, startOf(newest)), undone }, newest, ranOn, stable);
+    return withTemplate({ ...start(ranOn, rollbackCause(newest)), undone }, newest, ranOn, stable);
   }
   // If a release was undone, its revision comes again with the next release. A revision that failed by itself does not.
   const last = quarantined.find((entry) => entry.revision === revision);
@@ -61,16 +61,21 @@ function followFromRest(snapshot: Snapshot, newest: Newest, stable: Revision): P
 }
 
 /** The first wave has not passed, and either the workload is still bringing out a template as new as the edit, or none of its pods is Ready on stable. */
-function cameTogether({ fleet, now, progress }: Snapshot, { owner, spec, changedAt, before }: Newest): boolean {
+function cameTogether({ pods, now, progress }: Snapshot, { owner, spec, changedAt, before }: NewestTemplate): boolean {
   if (openedWaves(progress) > 1) return false;
-  const isServing = fleet.some(({ template, ready }) => ready && template?.owner === owner && template.spec === spec);
+  const isServing = pods.some(({ template, ready }) => ready && template?.owner === owner && template.spec === spec);
   return (before.length > 0 && now < changedAt + TOGETHER_MS) || !isServing;
 }
 
-function withTemplate(progress: Progress, { owner, template, spec, before }: Newest, revision: Revision, stable: Revision): Progress {
+function withTemplate(
+  progress: Progress,
+  { owner, template, spec, before }: NewestTemplate,
+  revision: Revision,
+  stable: Revision,
+): Progress {
   const { templates } = progress;
   const isKnown = (other: string) => templates.some((entry) => entry.owner === owner && entry.spec === other);
-  const added: readonly Belonging[] = [
+  const added: readonly TemplateRevision[] = [
     { owner, template, spec, revision },
     ...before.filter((older) => !isKnown(older.spec)).map((older) => ({ owner, ...older, revision: stable })),
   ];
@@ -79,13 +84,13 @@ function withTemplate(progress: Progress, { owner, template, spec, before }: New
 }
 
 /** Where there are too many, a workload's older templates are forgotten first, and its newest one last. */
-function keepNewest(templates: readonly Belonging[]): readonly Belonging[] {
+function keepNewest(templates: readonly TemplateRevision[]): readonly TemplateRevision[] {
   const newest = new Set([...Map.groupBy(templates, ({ owner }) => owner).values()].map(([first]) => first));
   const olderLast = [...templates.filter((entry) => newest.has(entry)), ...templates.filter((entry) => !newest.has(entry))];
   const kept = new Set(olderLast.slice(0, MAX_TEMPLATES));
   return templates.filter((entry) => kept.has(entry));
 }
 
-function startOf({ owner, template }: Newest): Start {
+function rollbackCause({ owner, template }: NewestTemplate): StartCause {
   return { kind: 'Rollback', by: owner, reason: template };
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, type Fleet } from '../../../test/fleet/index.ts';
-import type { Request } from '../situation.ts';
+import type { RevisionRequest } from '../situation.ts';
 
-const GO_TO_R0: Request = {
+const GO_TO_R0: RevisionRequest = {
   reload: 'web-undo',
   kind: 'goTo',
   revision: 'r0',

@@ -1,6 +1,6 @@
 import { isQuarantined, isReturning } from '../progress.ts';
 import { sayReasons } from '../reasons.ts';
-import type { Failure, Plan, Progress, Request, Snapshot, Start } from '../situation.ts';
+import type { Failure, Plan, Progress, RevisionRequest, Snapshot, StartCause } from '../situation.ts';
 import { sayStart } from '../words.ts';
 import { currentStop, holdsOnlyTheEdit } from './holds.ts';
 import { addToQuarantine, failCandidate } from './roll-back.ts';
@@ -19,19 +19,19 @@ export function takeRequest(snapshot: Snapshot): { readonly progress: Progress; 
   if (progress.request === reload) return { progress, answer: { reload, refused: null } };
   // Pods on their way back to stable have to arrive first.
   if (isReturning(progress) || source.kind === 'unknown') return { progress, answer: null };
-  const refused = refusalOf(snapshot, request);
+  const refused = whyRefused(snapshot, request);
   if (refused !== null) return { progress, answer: { reload, refused } };
   const next = request.kind === 'retry' ? retry(snapshot, request) : goTo(snapshot, request);
   return { progress: { ...next, request: reload }, answer: { reload, refused: null } };
 }
 
-function refusalOf(snapshot: Snapshot, request: Request): string | null {
+function whyRefused(snapshot: Snapshot, request: RevisionRequest): string | null {
   const { source, progress } = snapshot;
   const { revision, missing } = request;
   if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.message;
   if (request.kind === 'retry') {
     if (waitsForDecision(progress, request)) return stoppedBy(snapshot);
-    if (failuresOf(progress, request).length > 0) return null;
+    if (rolloutFailures(progress, request).length > 0) return null;
     return `nothing that failed in rollout ${request.rollout} is in quarantine; the present one is ${progress.rollout}`;
   }
   const { stable, candidate } = progress;
@@ -59,14 +59,14 @@ function isSettled({ source, progress }: Snapshot): boolean {
 }
 
 /** Takes the revisions that failed in that rollout out of quarantine. If the sources still have one of them, it begins again. */
-function retry(snapshot: Snapshot, request: Request): Progress {
+function retry(snapshot: Snapshot, request: RevisionRequest): Progress {
   const { source, policy, freeze, progress } = snapshot;
   const { by, reason } = request;
-  const startedBy: Start = { kind: 'Retry', by, reason };
+  const startedBy: StartCause = { kind: 'Retry', by, reason };
   // The new try passes over the same revision of the sources as the first one.
   if (waitsForDecision(progress, request) && progress.candidate !== null)
     return { ...startRollout(snapshot, progress.candidate, startedBy), undone: progress.undone };
-  const lifted = failuresOf(progress, request);
+  const lifted = rolloutFailures(progress, request);
   const next = { ...progress, quarantined: progress.quarantined.filter((entry) => !lifted.includes(entry)) };
   const isWanted = source.kind === 'present' && lifted.some(({ revision }) => revision === source.revision);
   if (!isWanted || progress.candidate !== null || policy.paused || freeze !== null) return next;
@@ -74,10 +74,10 @@ function retry(snapshot: Snapshot, request: Request): Progress {
 }
 
 /** Goes to another revision than the sources have. Theirs is passed over until they change. */
-function goTo(snapshot: Snapshot, request: Request): Progress {
+function goTo(snapshot: Snapshot, request: RevisionRequest): Progress {
   const { source, now, progress } = snapshot;
   const { candidate, stable } = progress;
-  const startedBy: Start = { kind: 'Undo', by: request.by, reason: request.reason };
+  const startedBy: StartCause = { kind: 'Undo', by: request.by, reason: request.reason };
   const undone: Failure = { reason: 'Undone', message: sayStart(startedBy) };
   const passedOver = source.kind === 'present' && source.revision !== request.revision ? source.revision : null;
   if (request.revision === stable) {
@@ -90,10 +90,10 @@ function goTo(snapshot: Snapshot, request: Request): Progress {
 }
 
 /** The rollout failed, and `onFailure: Pause` leaves the decision to a person. */
-function waitsForDecision({ failed, rollout }: Progress, request: Request): boolean {
+function waitsForDecision({ failed, rollout }: Progress, request: RevisionRequest): boolean {
   return failed !== null && request.rollout === rollout;
 }
 
-function failuresOf({ quarantined }: Progress, request: Request): Progress['quarantined'] {
+function rolloutFailures({ quarantined }: Progress, request: RevisionRequest): Progress['quarantined'] {
   return quarantined.filter(({ rollout }) => rollout === request.rollout);
 }

@@ -55,8 +55,8 @@ export function reasonOfFailure(revision: Revision, { reason, message }: Failure
 
 /** The failure in the words of the moment when it happened, if `reasons` still has them. Elsewhere status keeps only their beginning. */
 export function recallFailure({ reasons }: Progress, failed: Failure & { readonly revision: Revision }): Reason {
-  const said = reasons.find((it) => it.reason === failed.reason && 'revision' in it && it.revision === failed.revision);
-  return said ?? reasonOfFailure(failed.revision, failed);
+  const recorded = reasons.find((it) => it.reason === failed.reason && 'revision' in it && it.revision === failed.revision);
+  return recorded ?? reasonOfFailure(failed.revision, failed);
 }
 
 export function cutFailure({ reason, message }: Failure): Failure {

@@ -1,8 +1,8 @@
 import { healthyAt } from '../pods/evidence.ts';
 import { startedPods, UNREADY_MS, unreportedPods } from '../pods/state.ts';
 import { isByPerson } from '../reasons.ts';
-import { beginning, isQuarantined, isRelease, isReturning, lastRenewal } from '../progress.ts';
-import type { Belonging, Millis, Progress, Quarantined, Reason, Revision, Snapshot, Source, Start } from '../situation.ts';
+import { INITIAL_PROGRESS, isQuarantined, isRelease, isReturning, lastRenewal } from '../progress.ts';
+import type { TemplateRevision, Millis, Progress, Quarantined, Reason, Revision, Snapshot, Source, StartCause } from '../situation.ts';
 import { awaitingPods } from '../words.ts';
 import { holdBeforeStart } from './holds.ts';
 import { addToQuarantine } from './roll-back.ts';
@@ -12,43 +12,44 @@ import { approvalNeeded, openWave } from './wave.ts';
  * Follows the sources' present content. Returns the same progress where nothing changes, and another one where a rollout begins, is superseded, or is called back.
  */
 export function followSources(snapshot: Snapshot): Progress {
-  const { source, progress, fleet, policy, now, newest } = snapshot;
+  const { source, progress, pods, policy, now, newest } = snapshot;
   // A read error is never a change. A source that is gone or unusable never rolls out.
   if (source.kind !== 'present' || isReturning(progress)) return progress;
   const { revision } = source;
   const { candidate, stable, undone, failed } = progress;
   if (candidate === null) return revision === stable ? progress : followFromRest(snapshot, revision);
-  if (revision === candidate) return stable === null && startedPods(fleet).length === 0 ? adoptUnproved(snapshot, revision) : progress;
+  if (revision === candidate) return stable === null && startedPods(pods).length === 0 ? adoptUnproved(snapshot, revision) : progress;
   if (revision === undone) return progress;
   // If the candidate failed and waited for a person, it is not tried again when the sources return to it.
   const left = failed === null ? progress : addToQuarantine(progress, candidate, failed, now);
   if (revision === stable) return callBack(left, { reason: 'SourcesWentBack', revision });
   if (isQuarantined(progress, revision)) return callBack(left, { reason: 'SourcesFailedBefore', revision });
   // With `onNewRevision: Finish` a rollout ends before the next one begins. A failed rollout has nothing to finish, and a renewal may not wait for people.
-  if (policy.onNewRevision === 'Finish' && failed === null && causeOf(source).kind === 'Edit') return progress;
+  if (policy.onNewRevision === 'Finish' && failed === null && startCause(source).kind === 'Edit') return progress;
   if (holdBeforeStart(snapshot) !== null) return progress;
   if (!allServeOn(snapshot, candidate)) {
-    const next = startRollout({ ...snapshot, progress: left }, revision, causeOf(source));
+    const next = startRollout({ ...snapshot, progress: left }, revision, startCause(source));
     return { ...next, templates: overtaken(snapshot, candidate) };
   }
   // Nobody is left on what was stable before the release: its pods have never run on that.
   const served = { ...left, stable: candidate, stableSince: now };
   // A template that a workload is bringing out may belong to the edit: it is looked at as a new one.
-  const isComing = (it: Belonging) => newest.some(({ owner, spec, before }) => before.length > 0 && it.owner === owner && it.spec === spec);
+  const isComing = (it: TemplateRevision) =>
+    newest.some(({ owner, spec, before }) => before.length > 0 && it.owner === owner && it.spec === spec);
   const templates = progress.templates.filter((it) => !isComing(it));
-  return { ...startRollout({ ...snapshot, progress: served }, revision, causeOf(source)), templates };
+  return { ...startRollout({ ...snapshot, progress: served }, revision, startCause(source)), templates };
 }
 
-function causeOf(source: Source): Start {
+function startCause(source: Source): StartCause {
   return { kind: source.kind === 'present' && source.isRenewal ? 'Renewal' : 'Edit' };
 }
 
 /** Begins a rollout of the candidate. Its first wave opens at once, unless a person has to approve it. */
-export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy: Start): Progress {
+export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy: StartCause): Progress {
   const { now, lastReload = 0, policy, progress } = snapshot;
   const { stable, stableSince, edits, quarantined, releases, renewed } = progress;
   const begun: Progress = {
-    ...beginning,
+    ...INITIAL_PROGRESS,
     stable,
     stableSince,
     quarantined,
@@ -70,9 +71,9 @@ export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy:
 }
 
 /** Templates that came with the candidate, and have a Ready pod on it. */
-function overtaken({ fleet, progress }: Snapshot, candidate: Revision): Progress['templates'] {
+function overtaken({ pods, progress }: Snapshot, candidate: Revision): Progress['templates'] {
   const isServed = ({ owner, spec }: Progress['templates'][number]) =>
-    fleet.some(
+    pods.some(
       ({ ready, running, template }) => ready && running?.revision === candidate && template?.owner === owner && template.spec === spec,
     );
   return progress.templates.flatMap((it) =>
@@ -81,17 +82,17 @@ function overtaken({ fleet, progress }: Snapshot, candidate: Revision): Progress
 }
 
 /** The candidate came with a release, and all pods serve on it. */
-function allServeOn({ fleet, progress }: Snapshot, candidate: Revision): boolean {
-  const started = startedPods(fleet);
+function allServeOn({ pods, progress }: Snapshot, candidate: Revision): boolean {
+  const started = startedPods(pods);
   if (!isRelease(progress) || progress.failed !== null || started.length === 0) return false;
   return started.every(({ ready, running }) => ready && running?.revision === candidate);
 }
 
 function followFromRest(snapshot: Snapshot, revision: Revision): Progress {
-  const { fleet, progress, bootable, now } = snapshot;
+  const { pods, progress, bootable, now } = snapshot;
   if (progress.stable !== null) return startIfAllowed(snapshot, revision);
   if (unreportedPods(snapshot).length > 0) return progress;
-  const files = startedPods(fleet).map(({ running }) => running?.revision ?? null);
+  const files = startedPods(pods).map(({ running }) => running?.revision ?? null);
   const hasOthers = files.some((running) => running !== null && running !== revision);
   const isProved = files.includes(revision) && !hasOthers;
   if (bootable === null || isProved)
@@ -110,7 +111,7 @@ function startIfAllowed(snapshot: Snapshot, revision: Revision): Progress {
     return startRollout({ ...snapshot, progress }, revision, { kind: 'SecondTry' });
   }
   if (isQuarantined(snapshot.progress, revision) || holdBeforeStart(snapshot) !== null) return snapshot.progress;
-  return startRollout(snapshot, revision, causeOf(snapshot.source));
+  return startRollout(snapshot, revision, startCause(snapshot.source));
 }
 
 /** An edit may have waited for what a machine has renewed since, such as the password of a new user. */

@@ -1,20 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
-import { bakeMsOf, nextWave, ownersOf, reachesFurther, waitingForOwner } from '../pods/order.ts';
+import { openBakeMs, nextWave, ownerNames, reachesFurther, waitingForOwner } from '../pods/order.ts';
 import { startedPods } from '../pods/state.ts';
 import { isLastWave, isQuarantined, isRelease, openedWaves } from '../progress.ts';
 import { joinReasons, sayReasons } from '../reasons.ts';
-import type { Failure, Millis, Progress, Reason, Revision, Snapshot, Step, WaveRecord } from '../situation.ts';
+import type { Failure, Millis, Progress, Reason, Revision, Snapshot, StepResult, WaveRecord } from '../situation.ts';
 import { countMissing, type View } from '../view.ts';
-import { awaitingPods, countWave, earliest, inWords } from '../words.ts';
+import { awaitingPods, countWave, earliest, formatDuration } from '../words.ts';
 import { currentHold, type Hold, holdBeforeStart } from './holds.ts';
 import { judgeWave } from './judge.ts';
 import { addToQuarantine, cutFailure, failCandidate, undoneBy } from './roll-back.ts';
-import { approverOf, promoterOf } from './actions.ts';
+import { findApprover, findPromoter } from './actions.ts';
 
 /** Moves the rollout of the candidate: judges the open wave, then opens the next one, fails, or waits. */
-export function rollForward(view: View, candidate: Revision): Step {
+export function rollForward(view: View, candidate: Revision): StepResult {
   const { progress, now } = view;
-  const step = moveWave(recording(view, { waves: countPods(view) }), candidate);
+  const step = moveWave(withProgress(view, { waves: countPods(view) }), candidate);
   // A hold has just ended. The deadline counts from now.
   const isResumed = progress.phase !== 'Progressing' && step.progress.phase === 'Progressing';
   return isResumed ? { progress: { ...step.progress, progressedAt: now }, wakeAt: now } : step;
@@ -26,7 +26,7 @@ export function openWave(snapshot: Snapshot): Progress {
   const { upTo } = nextWave(snapshot);
   const isBakeOver = reachesFurther(snapshot, { upTo }) || countMissing(snapshot) > 0;
   const wave = openedWaves(progress);
-  const record = { upTo, openedAt: now, passedAt: null, pods: 0, approvedBy: approverOf(progress) };
+  const record = { upTo, openedAt: now, passedAt: null, pods: 0, approvedBy: findApprover(progress) };
   return {
     ...progress,
     waves: [...progress.waves, record],
@@ -40,7 +40,7 @@ export function openWave(snapshot: Snapshot): Progress {
 /** Why the next wave may not open without a person; null where it may. */
 export function approvalNeeded(snapshot: Snapshot): Reason | null {
   const { progress, policy } = snapshot;
-  if (!nextWave(snapshot).approval || approverOf(progress) !== null || progress.startedBy?.kind === 'Renewal') return null;
+  if (!nextWave(snapshot).approval || findApprover(progress) !== null || progress.startedBy?.kind === 'Renewal') return null;
   return { reason: 'AwaitingApproval', ...countWave(openedWaves(progress), policy) };
 }
 
@@ -48,10 +48,10 @@ export function approvalNeeded(snapshot: Snapshot): Reason | null {
  * When the rollout fails for want of progress: `deadline` after a pod's last step, or after the end of the last hold. A bake that runs is progress. Null where
  * there is no pod that could make any.
  */
-export function deadlineOf({ policy, fleet, now, progress }: Snapshot, candidate: Revision): Millis | null {
-  const started = startedPods(fleet);
+export function progressDeadline({ policy, pods, now, progress }: Snapshot, candidate: Revision): Millis | null {
+  const started = startedPods(pods);
   if (started.length === 0) return null;
-  const baked = progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + bakeMsOf(policy, progress);
+  const baked = progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + openBakeMs(policy, progress);
   const applied = started.map(({ running }) => (running?.revision === candidate ? running.at : 0));
   // An empty fleet makes no progress. The deadline counts from when there is a pod.
   const firstBorn = started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Number.POSITIVE_INFINITY);
@@ -61,11 +61,11 @@ export function deadlineOf({ policy, fleet, now, progress }: Snapshot, candidate
   return Math.min(latest, Math.max(now, baked)) + policy.deadlineMs;
 }
 
-function moveWave(view: View, candidate: Revision): Step {
+function moveWave(view: View, candidate: Revision): StepResult {
   const { progress, policy, now } = view;
   // The first wave waits for approval: no pod is asked yet.
   if (progress.waves.length === 0) return goBeyondWave(view, candidate, false);
-  const isPromoted = promoterOf(progress) !== null;
+  const isPromoted = findPromoter(progress) !== null;
   const verdict = judgeWave(view, candidate, isPromoted);
   switch (verdict.kind) {
     case 'fail':
@@ -73,42 +73,42 @@ function moveWave(view: View, candidate: Revision): Step {
     case 'undecided':
       return setAside(view, candidate, verdict.failure);
     case 'compare':
-      return wait(recording(view, { trialStartedAt: now, bakeStartedAt: null }), {
+      return wait(withProgress(view, { trialStartedAt: now, bakeStartedAt: null }), {
         reason: { reason: 'ComparingPods', revision: candidate, text: verdict.failure.message },
         until: now,
         phase: 'Paused',
       });
     case 'pass':
-      return goBeyondWave(recording(view, { trialStartedAt: null }), candidate, !isPromoted);
+      return goBeyondWave(withProgress(view, { trialStartedAt: null }), candidate, !isPromoted);
     case 'wait': {
       const { until, bakeStartedAt, reason, stage, phase } = verdict;
       // In a bake all pods are healthy, so there is nothing to compare any more.
-      const waiting = recording(view, { bakeStartedAt, ...(stage === 'bake' && { trialStartedAt: null }) });
+      const waiting = withProgress(view, { bakeStartedAt, ...(stage === 'bake' && { trialStartedAt: null }) });
       if (isPromoted && (stage === 'bake' || !isLastWave(progress))) return goBeyondWave(waiting, candidate, false);
       const isHeld = [progress.phase, phase, currentHold(view)?.phase ?? 'Progressing'].some((each) => each !== 'Progressing');
-      const deadline = isHeld ? null : deadlineOf(waiting, candidate);
+      const deadline = isHeld ? null : progressDeadline(waiting, candidate);
       if (deadline === null || now < deadline) return wait(waiting, { reason, until: earliest([until, deadline]), phase });
-      const message = `no progress for ${inWords(policy.deadlineMs)} (deadline): ${sayReasons([reason])}`;
+      const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons([reason])}`;
       return fail(waiting, candidate, { reason: 'DeadlineExceeded', message });
     }
   }
 }
 
 /** Takes the candidate back from all pods, or waits for a person's decision, as `onFailure` says. */
-function fail(view: View, candidate: Revision, failure: Failure): Step {
+function fail(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
   // A template and the config that came with it go back together. The person who released them undoes the release.
   if (policy.onFailure === 'Rollback' && !isRelease(progress))
     return { progress: failCandidate(progress, candidate, failure, now), wakeAt: now };
   // The first failure stays: what fails while the rollout waits changes nothing.
-  return wait(recording(view, { failed: progress.failed ?? cutFailure(failure) }), null);
+  return wait(withProgress(view, { failed: progress.failed ?? cutFailure(failure) }), null);
 }
 
 /**
  * Pods on stable are as unhealthy as those on the candidate. Its pods go back, and it is tried once more. Where a failure waits for a person, or belongs to a release, the
  * pods stay: the rollout waits until pods on stable are healthy, and is judged then.
  */
-function setAside(view: View, candidate: Revision, failure: Failure): Step {
+function setAside(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
   if (policy.onFailure === 'Rollback' && !isRelease(progress))
     return { progress: failCandidate(progress, candidate, { ...failure, reason: 'Undecided' }, now), wakeAt: now };
@@ -116,10 +116,10 @@ function setAside(view: View, candidate: Revision, failure: Failure): Step {
 }
 
 /** Goes beyond the open wave, unless something holds the rollout. `bakeStartedAt` stays meanwhile, so that the next wave opens at once afterwards. */
-function goBeyondWave(view: View, candidate: Revision, isPassed: boolean): Step {
+function goBeyondWave(view: View, candidate: Revision, isPassed: boolean): StepResult {
   const { now, progress } = view;
   if (currentHold(view) !== null) return wait(view, promotionWaiting(progress));
-  const closed = isPassed ? recording(view, { waves: closeWave(progress.waves, now) }) : view;
+  const closed = isPassed ? withProgress(view, { waves: closeWave(progress.waves, now) }) : view;
   if (isLastWave(progress)) return { progress: succeed(closed.progress, candidate, now), wakeAt: now };
   const approval = approvalNeeded(view);
   if (approval !== null) return wait(view, { reason: approval, until: null, phase: 'Paused' });
@@ -148,14 +148,14 @@ function succeed(progress: Progress, candidate: Revision, now: Millis): Progress
 
 /** Promote skips gates. It does not skip holds. */
 function promotionWaiting(progress: Progress): Waiting | null {
-  const by = promoterOf(progress);
+  const by = findPromoter(progress);
   return by === null ? null : { reason: { reason: 'PromotionHeld', by }, until: null, phase: 'Progressing' };
 }
 
 type Waiting = { readonly reason: Reason; readonly until: Millis | null; readonly phase: 'Progressing' | 'Paused' };
 
 /** The rollout stays where it is. Its reasons say what holds it, what it waits for, and which revision comes next. */
-function wait(view: View, waiting: Waiting | null): Step {
+function wait(view: View, waiting: Waiting | null): StepResult {
   const hold = currentHold(view);
   const next = revisionBehind(view, hold);
   const reasons = joinReasons(hold?.reasons, releaseUnderWay(view), waiting === null ? [] : [waiting.reason], next?.reasons);
@@ -168,7 +168,7 @@ function wait(view: View, waiting: Waiting | null): Step {
 function releaseUnderWay(view: View): readonly Reason[] {
   const { candidate } = view.progress;
   if (candidate === null || !isRelease(view.progress)) return [];
-  const names = ownersOf(waitingForOwner(view));
+  const names = ownerNames(waitingForOwner(view));
   return names.length === 0 ? [] : [{ reason: 'ReleaseBringsConfig', revision: candidate, names }];
 }
 
@@ -185,7 +185,7 @@ function revisionBehind(snapshot: Snapshot, hold: Hold | null): Pick<Hold, 'reas
 }
 
 /** The same view with other records in its progress. What the pods answered stays as it was read. */
-function recording(view: View, changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed'>>): View {
+function withProgress(view: View, changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed'>>): View {
   return { ...view, progress: { ...view.progress, ...changes } };
 }
 

@@ -9,7 +9,7 @@ import { KubeError } from '../../../lib/kube/errors.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { beginning } from '../../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../plan/progress.ts';
 
 const MINUTE = 60_000;
 
@@ -198,7 +198,7 @@ test('what could not be listed is no reason to delete anything', async () => {
   for (const failing of ['/configmaps', '/pods']) await assert.rejects(collected({ failing }), /no answer/);
 });
 
-const idle = { ...beginning, rollout: 99, stable: 'r1', outcome: 'Succeeded' } as const;
+const idle = { ...INITIAL_PROGRESS, rollout: 99, stable: 'r1', outcome: 'Succeeded' } as const;
 const born = (day: number) => ({ creationTimestamp: `2026-01-${String(day).padStart(2, '0')}T00:00:00Z` });
 const ended = (name: string, day: number, outcome: ReloadStatus['outcome'] = 'Succeeded') => aReload(name, {}, { outcome }, born(day));
 const records = (outcome: ReloadStatus['outcome'], from: number, to: number) =>

@@ -2,7 +2,7 @@ import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
 import { listInPages } from '../../../lib/kube/client.ts';
 import { pathIn, pathOf, reloadsAt } from '../../../lib/kube/paths.ts';
-import { placesOf } from '../../observe/rights.ts';
+import { watchedNamespaces } from '../../observe/rights.ts';
 import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
 import { KEPT_LABEL, keptName, type SourceRef, stableName, stableNameFor } from '../../../lib/sources/revisions.ts';
@@ -63,7 +63,7 @@ const YOUNG_MS = 600_000;
 export async function collectRevisions(context: Collecting): Promise<void> {
   forgetGone(context);
   for (const kind of ['ConfigMap', 'Secret'] as const) {
-    for (const place of placesOf(context.rights, kind)) {
+    for (const place of watchedNamespaces(context.rights, kind)) {
       try {
         await collectFrom(pathIn(resourceOf(kind), place), kind, context);
       } catch (error) {

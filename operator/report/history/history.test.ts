@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Acknowledged, Plan, Progress } from '../../plan/situation.ts';
-import { beginning } from '../../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../plan/progress.ts';
 import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
@@ -12,7 +12,7 @@ const r = (n: number) => ({ name: `r${n}`, sources: madeOf(String(n)) });
 const policy = aPolicy({ revisions: [r(1), r(2)] });
 const UNDO = 'web-undo-x (uid-web-)';
 const wave = { upTo: 1, openedAt: NOW - 1000, passedAt: null, pods: 3, approvedBy: 'alice' } as const;
-const idle: Progress = { ...beginning, rollout: 2, stable: 'r1', outcome: 'Succeeded' };
+const idle: Progress = { ...INITIAL_PROGRESS, rollout: 2, stable: 'r1', outcome: 'Succeeded' };
 const rolling: Progress = {
   ...idle,
   rollout: 3,
@@ -77,7 +77,7 @@ test('whoever is to be told of an end is on record along with it, and costs no w
 test('a record names the pods that had the revision, though they went back since, and the digest of the record before', async () => {
   const on = (name: string, revision: string) => ({ name, running: { revision }, refused: null });
   const fleet = [on('web-b', 'r2'), on('web-c', 'r1'), { ...on('web-a', 'r1'), refused: { revision: 'r2' } }];
-  const situation = { fleet } as never;
+  const situation = { pods: fleet } as never;
   const failed: Progress = {
     ...rolling,
     candidate: null,
@@ -197,7 +197,7 @@ test('a record counts pods that restarted on its revision', async () => {
   const shop = aShop([aReload('web-3')]);
   const fleet = [['r2'], ['r2'], ['r1'], null].map((on) => ({ running: null, asked: null, refused: null, pin: { on } }));
   const ended = { ...rolling, candidate: null, outcome: 'Succeeded' as const };
-  await shop.pass(policy, rolling, { progress: ended, observed: { situation: { fleet, progress: rolling } } as never });
+  await shop.pass(policy, rolling, { progress: ended, observed: { situation: { pods: fleet, progress: rolling } } as never });
   assert.equal(shop.reloads.get('web-3')?.status?.podCounts?.applied, 2);
 });
 
@@ -206,7 +206,7 @@ test('a superseded record says what it reached, though its last count was never 
   const early = { ...rolling, waves: [{ ...wave, pods: 0 }] };
   const fleet = ['r2', 'r2', 'r1'].map((revision) => ({ running: { revision }, asked: null, refused: null }));
   const next = { ...rolling, rollout: 4, candidate: 'r3' };
-  await shop.pass(policy, early, { progress: next, observed: { situation: { fleet, progress: early } } as never });
+  await shop.pass(policy, early, { progress: next, observed: { situation: { pods: fleet, progress: early } } as never });
   const { outcome, message, podCounts } = shop.reloads.get('web-3')?.status ?? {};
   assert.deepEqual([outcome, message, podCounts], ['Superseded', 'superseded by web-4', { asked: 2, applied: 2, refused: 0 }]);
 });

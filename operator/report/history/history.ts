@@ -28,7 +28,7 @@ export async function keepHistory(
   context: Context,
 ): Promise<void> {
   const { namespace } = policy.metadata;
-  const { fleet, progress: before } = observed.situation;
+  const { pods: fleet, progress: before } = observed.situation;
   const reloads = reloadsOf(policy, context.reloads.list(namespace));
   const { uid } = policy.metadata;
   const turned = podsAtTurn(before, after, fleet);

@@ -9,7 +9,7 @@ import { timeOf } from '../../../crds/time.ts';
 import { acknowledgedOf, wavesOf } from '../../../lib/policy/stored-progress.ts';
 import { DUE } from '../messages/message.ts';
 import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
-import { requestOn, saidOf } from '../../observe/actions-and-requests.ts';
+import { requestName, readAttribution } from '../../observe/actions-and-requests.ts';
 
 export type TurnedPods = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
 
@@ -44,10 +44,10 @@ export function dueStatus(reload: Reload, known: ReloadStatus, turn: Turn): Relo
 }
 
 function answerTo(reload: Reload, { before, after, answer, now }: Turn): Pick<ReloadStatus, 'answer'> {
-  if (answer?.reload !== requestOn(reload)) return {};
+  if (answer?.reload !== requestName(reload)) return {};
   const { retry } = reload.spec;
   const isRequest = rolloutOf(reload) === null;
-  const reason = isRequest || retry === undefined ? null : saidOf(reload, 'retry', retry).reason;
+  const reason = isRequest || retry === undefined ? null : readAttribution(reload, 'retry', retry).reason;
   const said = { at: timeOf(now), ...(reason !== null && { reason }) };
   if (answer.refused !== null) return { answer: { ...said, refused: cut(answer.refused, MESSAGE_MAX) } };
   // A retry that only lifts a quarantine begins nothing, nor does a request to stay on what was adopted.

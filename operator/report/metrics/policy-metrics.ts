@@ -3,7 +3,7 @@ import { codeOf, type ReasonCode } from '../../plan/reasons.ts';
 import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation, TargetPod } from '../../plan/situation.ts';
 import type { ObservedEdit } from '../../plan/progress.ts';
 import { startedPods } from '../../plan/pods/state.ts';
-import { deadlineOf } from '../../plan/steps/wave.ts';
+import { progressDeadline } from '../../plan/steps/wave.ts';
 import { Counter, Gauge, type Registry } from 'prom-client';
 
 /** What metrics say of one policy after a reconcile. */
@@ -24,8 +24,8 @@ export type Standing = {
 };
 
 export function standingOf(situation: Situation, { progress, assignments, gates }: Plan): Standing {
-  const { fleet } = situation;
-  const { revisions, since } = skewOf(fleet);
+  const { pods } = situation;
+  const { revisions, since } = skewOf(pods);
   const { stable, phase, reasons, outcome } = progress;
   return {
     stable,
@@ -35,7 +35,7 @@ export function standingOf(situation: Situation, { progress, assignments, gates 
     revisionsRunning: revisions,
     skewedSince: since,
     lastStepAt: lastStepOf(situation, progress),
-    pods: countsOf({ fleet, assignments, progress }),
+    pods: countsOf({ fleet: pods, assignments, progress }),
     gates,
     edits: progress.edits.filter(({ isFirst }) => !isFirst),
     isRefusalLive: reasons.some((it) => it.reason === 'RefusedEditLive'),
@@ -63,13 +63,13 @@ export function skewOf(fleet: readonly TargetPod[]): { readonly revisions: numbe
  * pod applied, or the pods were called back. Null where there is nobody to make a step.
  */
 export function lastStepOf(situation: Situation, progress: Progress): Millis | null {
-  const { policy, fleet } = situation;
+  const { policy, pods } = situation;
   const { candidate, stableSince, quarantined } = progress;
   if (candidate !== null) {
-    const deadline = deadlineOf({ ...situation, progress }, candidate);
+    const deadline = progressDeadline({ ...situation, progress }, candidate);
     return deadline === null ? null : deadline - policy.deadlineMs;
   }
-  const started = startedPods(fleet);
+  const started = startedPods(pods);
   if (started.length === 0) return null;
   const applied = started.map(({ running }) => running?.at ?? 0);
   return applied.reduce((last, at) => Math.max(last, at), Math.max(stableSince ?? 0, quarantined.at(-1)?.at ?? 0));

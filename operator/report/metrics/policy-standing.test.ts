@@ -88,7 +88,7 @@ test('between rollouts the last step is the last pod’s; of an empty fleet ther
   change(fleet, 'pod-2', { running: { revision: 'r1', at: 4_000_000, proof: 'Confirmed' } });
   const resting: Progress = { ...progress, candidate: null, stableSince: 1000 };
   assert.equal(lastStepOf({ ...fleet.situation(), now: 5_000_000 }, resting), 4_000_000);
-  assert.equal(lastStepOf({ ...fleet.situation(), fleet: [] }, resting), null);
+  assert.equal(lastStepOf({ ...fleet.situation(), pods: [] }, resting), null);
 });
 
 function pod(its: Partial<TargetPod>): TargetPod {

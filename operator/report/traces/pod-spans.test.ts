@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
-import { beginning } from '../../plan/progress.ts';
+import { INITIAL_PROGRESS } from '../../plan/progress.ts';
 import type { TargetPod, Pin, Progress, Situation } from '../../plan/situation.ts';
 import { noteReplaced, reloadSpans, type Replaced, replaceSpans, traceparentOf } from './pod-spans.ts';
 import type { Span } from './traces.ts';
@@ -71,7 +71,7 @@ test('of 10,000 pods every canary has a span, about 100 of a large wave, and all
 });
 
 const wave = { upTo: '100%', openedAt: 10_200, passedAt: null, pods: 2, approvedBy: null } as const;
-const progress: Progress = { ...beginning, rollout: 1, stable: 'r1', candidate: 'r2', waves: [wave] };
+const progress: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: 'r1', candidate: 'r2', waves: [wave] };
 
 function aPod(name: string, bornAt: number, pin: Partial<Pin> = {}): TargetPod {
   const usual = { owner: 'Deployment web', ordinal: null, on: ['r2'], begunAt: null, firstReadyAt: null, trouble: null };
@@ -80,12 +80,12 @@ function aPod(name: string, bornAt: number, pin: Partial<Pin> = {}): TargetPod {
 
 function evict(before: Replaced | null, fleet: readonly TargetPod[], now: number, after = progress): Replaced | null {
   const replace = fleet.map(({ uid, name }) => ({ uid, pod: name, way: 'evict' as const }));
-  return noteReplaced(before, { progress: after, restarts: { slots: 1, replace, leave: [] } }, { fleet, now } as Situation);
+  return noteReplaced(before, { progress: after, restarts: { slots: 1, replace, leave: [] } }, { pods: fleet, now } as Situation);
 }
 
 function spansOf(fleet: readonly TargetPod[], replaced: Replaced | null, scheduledAt?: number): readonly Span[] {
   const pods = new Map(fleet.map(({ uid }) => [uid, scheduledAt === undefined ? {} : { scheduledAt }]));
-  return replaceSpans({ policy: { ...pod, uid: 'u' }, situation: { fleet, now: 30_000 } as Situation, replaced, pods }, progress);
+  return replaceSpans({ policy: { ...pod, uid: 'u' }, situation: { pods: fleet, now: 30_000 } as Situation, replaced, pods }, progress);
 }
 
 test('a replaced pod has its steps, from the first try to evict the old pod until the new one was Ready', () => {

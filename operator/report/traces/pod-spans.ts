@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
 import { shareOf } from '../../../lib/policy/stored-progress.ts';
-import { reach } from '../../plan/pods/limits.ts';
+import { countReached } from '../../plan/pods/limits.ts';
 import type { TargetPod, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
 import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './traces.ts';
 
@@ -73,7 +73,7 @@ function triedIn(attempt: Attempt): { readonly rollout: number; readonly isBack:
 
 /** About 100 of the pods that the open wave reaches: a canary is always sampled, also among 10,000. By the pod's uid, so that each leader picks the same ones. */
 function isSampled({ pod, pods, waves }: Asked): boolean {
-  const reached = reach(shareOf(String(waves.at(-1)?.upTo ?? '100%')), pods);
+  const reached = countReached(shareOf(String(waves.at(-1)?.upTo ?? '100%')), pods);
   return Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < PODS_MAX / reached;
 }
 
@@ -86,7 +86,7 @@ export type Replaced = { readonly rollout: number; readonly wave: number; readon
 export function noteReplaced(
   before: Replaced | null,
   { progress, restarts }: Pick<Plan, 'progress' | 'restarts'>,
-  { fleet, now }: Situation,
+  { pods, now }: Situation,
 ): Replaced | null {
   const { rollout, waves, candidate } = progress;
   if (candidate === null) return null;
@@ -94,7 +94,7 @@ export function noteReplaced(
   const added = (restarts?.replace ?? [])
     .filter(({ uid }) => !known.some((pod) => pod.uid === uid))
     .slice(0, PODS_MAX - known.length)
-    .map((it) => ({ ...it, owner: fleet.find(({ uid }) => uid === it.uid)?.pin?.owner ?? '', at: now }));
+    .map((it) => ({ ...it, owner: pods.find(({ uid }) => uid === it.uid)?.pin?.owner ?? '', at: now }));
   return { rollout, wave: waves.length, pods: [...known, ...added] };
 }
 
@@ -109,7 +109,7 @@ export type Replacing = {
 
 /** The pods that the last wave of `progress` has made, each until it was Ready, and their steps. Those that are not Ready come first. */
 export function replaceSpans({ policy, situation, replaced, pods }: Replacing, progress: Progress): readonly Span[] {
-  const { fleet, now } = situation;
+  const { pods: fleet, now } = situation;
   const { rollout, candidate, waves } = progress;
   const of: Rollout = { uid: policy.uid, rollout };
   const openedAt = waves.at(-1)?.openedAt ?? now;

@@ -1,7 +1,7 @@
 import { judgeGates } from '../../plan/steps/measured-gates.ts';
 import { codeOf, sayReasons } from '../../plan/reasons.ts';
 import type { Millis, Progress, Situation } from '../../plan/situation.ts';
-import { viewOf } from '../../plan/view.ts';
+import { createView } from '../../plan/view.ts';
 import { replaceSpans, type Replacing } from './pod-spans.ts';
 import { idsOf, type Named, NAMESPACE, type Part, type Rollout, type Span } from './traces.ts';
 
@@ -88,7 +88,7 @@ function waveSpans(
   const { now } = situation;
   const part: Part = `wave ${before.waves.length}`;
   const { candidate, bakeStartedAt } = before;
-  const gates = bakeStartedAt === null ? [] : judgeGates(viewOf(situation, before));
+  const gates = bakeStartedAt === null ? [] : judgeGates(createView(situation, before));
   return [
     {
       ...idsOf(of, part, 'rollout'),

@@ -38,7 +38,7 @@ import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { ConcernedPolicies } from './concerned-policies.ts';
 import { type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
 import type { Place, Reflectors } from '../../../lib/kube/reflectors.ts';
-import { placesOf, type Rights } from '../../observe/rights.ts';
+import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
 /** What a change in the cluster means for the leader. */
 export type Listener = {
@@ -70,7 +70,7 @@ type Metadata = KubeObject & { readonly metadata: { readonly annotations?: Label
 
 export function watchReloads({ reflectors, listener, rights, once }: Watching): Copy<Reload> {
   return reflectors.watch<KubeObject, Reload>({
-    ...listed(RELOADS, placesOf(rights)),
+    ...listed(RELOADS, watchedNamespaces(rights)),
     strip: (raw) => {
       const reload = once(stripReload(raw), 'apiVersion');
       return { ...reload, spec: once(reload.spec, 'sources', 'fromSources', 'changedBy', 'because') };
@@ -101,7 +101,7 @@ export function watchPods(
   isTraced: boolean,
 ): Copy<Pod> {
   return reflectors.watch<RawPod, Pod>({
-    ...listed({ apiVersion: 'v1', plural: 'pods' }, placesOf(rights)),
+    ...listed({ apiVersion: 'v1', plural: 'pods' }, watchedNamespaces(rights)),
     strip: (raw, before) => once(isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before), ...ALIKE),
     onChange: (change) => {
       const { kind, object } = change;
@@ -155,7 +155,7 @@ export function watchNodes({ reflectors, concerned, listener, rights }: Watching
 
 export function watchBudgets({ reflectors, concerned, listener, rights }: Watching, pods: Copy<Pod>): Copy<DisruptionBudget> {
   return reflectors.watch<RawBudget, DisruptionBudget>({
-    ...listed({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' }, placesOf(rights)),
+    ...listed({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' }, watchedNamespaces(rights)),
     strip: stripBudget,
     onChange: (change) => {
       const { kind, object } = change;
@@ -170,7 +170,7 @@ export function watchBudgets({ reflectors, concerned, listener, rights }: Watchi
 /** What they demand of a container: each new sidecar keeps to it, as the policies' status says. */
 export function watchLimitRanges({ reflectors, concerned, listener, rights }: Watching): Copy<LimitRange> {
   return reflectors.watch<RawLimitRange, LimitRange>({
-    ...listed({ apiVersion: 'v1', plural: 'limitranges' }, placesOf(rights)),
+    ...listed({ apiVersion: 'v1', plural: 'limitranges' }, watchedNamespaces(rights)),
     ifRefused: 'do without',
     strip: stripLimitRange,
     onChange: (change) => {
@@ -186,7 +186,7 @@ export function watchWorkloads({ reflectors, concerned, listener, rights }: Watc
     WORKLOADS.map(({ kind, plural }) => [
       kind as string,
       reflectors.watch<RawWorkload, Workload>({
-        ...listed({ apiVersion: 'apps/v1', plural }, placesOf(rights)),
+        ...listed({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
         ifRefused: 'do without',
         strip: (raw) => stripWorkload(kind, raw),
         onChange: (change) => {
@@ -204,7 +204,7 @@ export function watchWorkloads({ reflectors, concerned, listener, rights }: Watc
 export function watchTemplates({ reflectors, concerned, listener, rights, once }: Watching): readonly Copy<Template>[] {
   return TEMPLATES.map(({ plural }) =>
     reflectors.watch<RawTemplate, Template>({
-      ...listed({ apiVersion: 'apps/v1', plural }, placesOf(rights)),
+      ...listed({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
       ifRefused: 'do without',
       strip: (raw, before) => once(stripTemplate(raw, before), 'labels'),
       onChange: (change) => {
@@ -231,7 +231,7 @@ export type Versions = {
 /** ConfigMaps or Secrets, by their metadata only. A cluster has many, so that one string is kept of each. */
 export function watchVersions({ reflectors, concerned, listener, rights }: Watching, kind: Source['kind']): Versions {
   const copy = reflectors.watch<KubeObject, string>({
-    ...listed({ apiVersion: 'v1', plural: kinds[kind].plural }, placesOf(rights, kind)),
+    ...listed({ apiVersion: 'v1', plural: kinds[kind].plural }, watchedNamespaces(rights, kind)),
     ...(kind === 'Secret' && { ifRefused: 'do without' }),
     metadataOnly: true,
     strip: ({ metadata }) => (metadata.labels?.[KEPT_LABEL] === undefined ? '' : MARK) + metadata.resourceVersion,
@@ -250,7 +250,7 @@ export function watchVersions({ reflectors, concerned, listener, rights }: Watch
 /** Opened after all others: when the leader hears of a policy, the policy's pods are known. */
 export function watchPolicies({ reflectors, listener, rights, once, log }: Watching): Copy<PolicyEntry> {
   const policies: Copy<PolicyEntry> = reflectors.watchLast<KubeObject, PolicyEntry & { readonly uid: string }>({
-    ...listed(POLICIES, placesOf(rights)),
+    ...listed(POLICIES, watchedNamespaces(rights)),
     strip: (raw, before) => {
       const entry = readPolicy(raw, before, policies.list);
       const { namespace, name, uid } = raw.metadata;

@@ -4,8 +4,8 @@ import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { type Share, shareOf } from '../../../crds/share.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import { type Report, stated } from '../../../operator/link/report.ts';
-import { ANSWER_MS } from '../../../operator/plan/pods/state.ts';
-import { reach } from '../../../operator/plan/pods/limits.ts';
+import { ACK_GRACE_MS } from '../../../operator/plan/pods/state.ts';
+import { countReached } from '../../../operator/plan/pods/limits.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
@@ -87,7 +87,7 @@ export function isGoingBack({ candidateRevision, outcome, rollout = 0 }: ReloadP
 /** How far the open wave reaches, as it was recorded at its opening; nobody where none is open. */
 export function openReach({ waves = [] }: ReloadPolicyStatus, size: number): number {
   const last = waves.at(-1);
-  return last === undefined ? 0 : reach(shareIn(last.upTo), size);
+  return last === undefined ? 0 : countReached(shareIn(last.upTo), size);
 }
 
 export function shareIn(upTo: string): Share {
@@ -110,7 +110,7 @@ export function isAllReady({ containers }: KubePod): boolean {
 }
 
 export function timeoutOf({ spec }: ReloadPolicy): number {
-  return millis(spec.handle.timeout) + ANSWER_MS;
+  return millis(spec.handle.timeout) + ACK_GRACE_MS;
 }
 
 /** Heard, and taken up. */

@@ -1,4 +1,4 @@
-import { requestOn } from '../../../operator/observe/actions-and-requests.ts';
+import { requestName } from '../../../operator/observe/actions-and-requests.ts';
 import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
@@ -17,7 +17,7 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
     recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
       const isIn = (list: typeof before.quarantined, revision: string | undefined) => list?.some((it) => it.revision === revision) ?? false;
       const lost = (before.quarantined ?? []).filter(({ revision }) => !isIn(after.quarantined, revision));
-      const retried = [...observed.reloads.values()].find((reload) => requestOn(reload) === after.request);
+      const retried = [...observed.reloads.values()].find((reload) => requestName(reload) === after.request);
       const lifted = lost.filter(
         ({ rollout, reason }) => reason === 'Undecided' || (retried?.spec.retry !== undefined && retried.spec.rollout === rollout),
       );

@@ -1,4 +1,4 @@
-import { requestOn } from '../../../operator/observe/actions-and-requests.ts';
+import { requestName } from '../../../operator/observe/actions-and-requests.ts';
 import { policyIn, sourceText } from '../api.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
@@ -9,7 +9,7 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
   const said = new Set<string>();
   const begun = new Set<string>();
   return {
-    said: (reload) => void said.add(requestOn(reload)),
+    said: (reload) => void said.add(requestName(reload)),
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.request === undefined || after.rollout === before.rollout) return;
       check('a request begins at most one rollout', !begun.has(after.request), () => `${after.request} begins another one`);

@@ -88,7 +88,7 @@ export function aShop(
         addresses: new Map(),
         reading: { kind: 'unknown', message: '' },
         ...observed,
-        situation: { fleet: [], progress: before, ...observed.situation },
+        situation: { pods: [], progress: before, ...observed.situation },
       };
       await keepHistory(looked as unknown as Observed, policy, { progress, answer }, context as unknown as Context);
     },
