@@ -141,7 +141,7 @@ async function run(options: Options): Promise<void> {
     ...createRevisions(kube, digestKey, watches.isMarked),
     ...createStables(kube, digestKey, watches.versionOf),
   };
-  const ended = watchEndedProcesses({ kube, namespace, onChange: () => election.look(), signal, log });
+  const ended = watchEndedProcesses({ kube, namespace, onChange: () => election.poll(), signal, log });
   const election = elect({
     kube: kubeOfLease,
     namespace,

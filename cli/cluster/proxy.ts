@@ -1,4 +1,4 @@
-import type { Answer, Ask, Question } from '../../lib/http/ask.ts';
+import type { HttpAnswer, Ask, HttpRequest } from '../../lib/http/ask.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 
@@ -45,7 +45,7 @@ function askThrough(kube: Api, targetOf: (host: string) => Target): Ask {
   };
 }
 
-async function bodyOf(stream: AsyncIterable<Buffer>, maxBytes: Question['maxBytes']): Promise<Answer> {
+async function bodyOf(stream: AsyncIterable<Buffer>, maxBytes: HttpRequest['maxBytes']): Promise<HttpAnswer> {
   const pieces: Buffer[] = [];
   let bytes = 0;
   for await (const piece of stream) {
@@ -57,7 +57,7 @@ async function bodyOf(stream: AsyncIterable<Buffer>, maxBytes: Question['maxByte
 }
 
 /** Whose no it is: who was asked says none of the API server's own reasons. Throws where it is the API server's. */
-function answerIn(error: unknown): Answer {
+function answerIn(error: unknown): HttpAnswer {
   if (!(error instanceof KubeError)) throw error;
   const { status, reason } = error;
   if (status !== null && (reason === `HTTP${status}` || reason === 'UnknownKind')) return { kind: 'answer', status, body: '' };

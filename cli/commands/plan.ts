@@ -5,7 +5,7 @@ import { isOlder, conflictWith } from '../../lib/inject/claim.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
-import { faultsBySchema, questionOf } from '../../lib/preflight/schema-faults.ts';
+import { faultsBySchema, buildSchemaInput } from '../../lib/preflight/schema-faults.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -66,7 +66,7 @@ export const plan = onCluster<Options>(
     const suspicious =
       compareWithStable(from, to, policy.spec.preflight) ??
       faultsBySchema(
-        questionOf(
+        buildSchemaInput(
           to,
           jsonSchema.filter(({ source }) => ![...unread.keys()].some((its) => its.endsWith(` ${source}`))),
         ),

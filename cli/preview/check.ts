@@ -26,7 +26,7 @@ export async function checkHere(
   const check = createCheck(kube, { ...checked, name, metadata: {}, marks: {} });
   try {
     const verdict = await poll(async () => {
-      const now = await check.look();
+      const now = await check.poll();
       return now.kind === 'running' ? null : now;
     }, LONGEST_MS);
     return verdict?.kind === 'failed' ? verdict.message : null;

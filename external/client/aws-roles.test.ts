@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Answer, Question } from '../../lib/http/ask.ts';
+import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { createAssumeRole } from './aws-roles.ts';
 import { createLocate } from './locate.ts';
@@ -10,24 +10,24 @@ const S3 = 'https://s3.eu-central-1.amazonaws.com';
 const ARN = 'arn:aws:iam::123456789012:role/shop';
 const ROLE = { serviceAccount: 'reader', region: 'eu-central-1' };
 const KEYS = '<AccessKeyId>ASIA</AccessKeyId><SecretAccessKey>s3cret</SecretAccessKey><SessionToken>session</SessionToken>';
-const GRANTED: Answer = {
+const GRANTED: HttpAnswer = {
   kind: 'answer',
   status: 200,
   body: `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>${KEYS}</Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`,
 };
-const DENIED: Answer = {
+const DENIED: HttpAnswer = {
   kind: 'answer',
   status: 403,
   body: '<ErrorResponse><Error><Code>AccessDenied</Code><Message>token-of-reader</Message></Error></ErrorResponse>',
 };
 
 /** The namespace shop with the ServiceAccount reader, and an STS that gives these answers and then GRANTED. */
-function aCluster(answers: Answer[] = []) {
+function aCluster(answers: HttpAnswer[] = []) {
   const shop = aShop();
   const annotate = (annotations: object) => shop.put('serviceaccounts', 'reader', { metadata: { name: 'reader', uid: '1', annotations } });
   annotate({ 'eks.amazonaws.com/role-arn': ARN, 'fleetreload.dev/send-to': `https://sqs.eu-central-1.amazonaws.com, ${S3}` });
-  const asked: Question[] = [];
-  const ask = async (question: Question) => (asked.push(question), answers.shift() ?? GRANTED);
+  const asked: HttpRequest[] = [];
+  const ask = async (question: HttpRequest) => (asked.push(question), answers.shift() ?? GRANTED);
   const clock = { ms: 0 };
   const options = { kube: shop.kube, ask, locate: createLocate(shop.kube, []), now: () => clock.ms };
   return { shop, annotate, asked, clock, options, assumeRole: createAssumeRole(options) };
@@ -40,7 +40,7 @@ test('a token is made only for the audience of STS, and goes only to STS, by the
   assert.deepEqual(await assumeRole(ROLE, S3, 'shop'), ['ASIA', 's3cret', 'session']);
   const spec = { audiences: ['sts.amazonaws.com'], expirationSeconds: 600 };
   assert.deepEqual(shop.tokenRequests, [{ path: '/api/v1/namespaces/shop/serviceaccounts/reader/token', spec }]);
-  const [{ origin, body, headers, mayAsk }] = asked as [Question];
+  const [{ origin, body, headers, mayAsk }] = asked as [HttpRequest];
   assert.equal(origin, 'https://sts.eu-central-1.amazonaws.com');
   const form = new URLSearchParams(body);
   assert.deepEqual([form.get('RoleArn'), form.get('WebIdentityToken')], [ARN, 'token-of-reader']);

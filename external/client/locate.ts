@@ -1,11 +1,11 @@
 import { BlockList, connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { assertMayAsk, isElsewhere, lookupOf, type MayAsk, type Question, TOO_SLOW } from '../../lib/http/ask.ts';
+import { assertMayAsk, isElsewhere, lookupOf, type MayAsk, type HttpRequest, TOO_SLOW } from '../../lib/http/ask.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 
 /** Where a request goes: what `ask` needs beside path and headers. */
-export type Located = Pick<Question, 'origin' | 'mayAsk'> & { readonly headers: { readonly host: string }; readonly servername: string };
+export type Located = Pick<HttpRequest, 'origin' | 'mayAsk'> & { readonly headers: { readonly host: string }; readonly servername: string };
 
 /** A sentence where the address may not be asked, or leads nowhere. */
 export type Locate = (url: URL, namespace: string) => Promise<Located | string>;
@@ -105,7 +105,7 @@ function isIn(nets: BlockList, address: string): boolean {
 }
 
 /** For what speaks no HTTP, by the same rules for addresses. */
-export function placeOf({ origin, servername, mayAsk = isElsewhere }: Located, tls: Question['tls']) {
+export function placeOf({ origin, servername, mayAsk = isElsewhere }: Located, tls: HttpRequest['tls']) {
   assertMayAsk(origin, mayAsk);
   const { protocol, hostname, port } = new URL(origin);
   const where = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), lookup: lookupOf(mayAsk) };
@@ -125,7 +125,7 @@ function openSocket({ isPlain, ...where }: Place, signal: AbortSignal): Socket {
 /** Talks on a connection of its own, for at most so long. */
 export async function talk<T>(
   located: Located,
-  tls: Question['tls'],
+  tls: HttpRequest['tls'],
   withinMs: number,
   signal: AbortSignal,
   say: (socket: Socket, signal: AbortSignal) => Promise<T>,

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Answer, type Ask, caFault, failureOf, type Question, TOO_SLOW, type Unanswered } from '../../lib/http/ask.ts';
+import { type HttpAnswer, type Ask, caFault, failureOf, type HttpRequest, TOO_SLOW, type Unanswered } from '../../lib/http/ask.ts';
 import { readKeys, readSecretFor } from '../../lib/kube/secret-keys.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { keysOf } from '../../crds/access.ts';
@@ -70,7 +70,7 @@ export async function readServer(
   const { servername, ...where } = located;
   let answered: IncomingHttpHeaders = {};
   let isText = true;
-  const question: Question = {
+  const question: HttpRequest = {
     ...where,
     path: `${url.pathname.replace(/\/+$/, '')}${path}`,
     method,
@@ -102,7 +102,7 @@ function onlyFirst(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, Array.isArray(value) ? value[0] : value]));
 }
 
-export type Credentials = { readonly login: readonly string[]; readonly tls: Question['tls'] };
+export type Credentials = { readonly login: readonly string[]; readonly tls: HttpRequest['tls'] };
 
 async function credentialsOf(server: Reached, origin: string, namespace: string, kube: Pick<Kube, 'get'>): Promise<Credentials | Refused> {
   const secret = server.certificate?.secret;
@@ -128,7 +128,7 @@ function whatIs({ secret: { name, key } }: KeyIn): string {
 }
 
 /** Null where there is something to read, or nothing new. */
-function refusalOf(answer: Answer, url: URL, headers: IncomingHttpHeaders): Refused | null {
+function refusalOf(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders): Refused | null {
   if (answer.kind !== 'answer') return unansweredOf(answer, url);
   const { status } = answer;
   const says = `${url.host} answered ${status}`;

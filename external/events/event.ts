@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
 import type { MessagePort } from 'node:worker_threads';
 import type { z } from 'zod';
-import type { Answer, Question } from '../../lib/http/ask.ts';
+import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
 import type { HttpServer, Read, Reached } from '../presets/preset.ts';
 import type { Place } from '../client/locate.ts';
 import type { MECHANISMS } from '../../crds/external/brokers.ts';
@@ -35,7 +35,7 @@ export type RunJob = (
 
 /** The signal ends all connections of one message. */
 export type Publishing = Pick<Context, 'login' | 'placeOf' | 'runJob' | 'signal'> & {
-  readonly post: (request: Pick<Question, 'origin' | 'path' | 'headers' | 'body'>) => Promise<Answer>;
+  readonly post: (request: Pick<HttpRequest, 'origin' | 'path' | 'headers' | 'body'>) => Promise<HttpAnswer>;
 };
 
 export type Context = {

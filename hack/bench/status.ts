@@ -1,7 +1,7 @@
 import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { BY_MAX } from '../../crds/action.ts';
-import { bytesOf } from '../../lib/policy/fit-status.ts';
+import { jsonBytes } from '../../lib/policy/fit-status.ts';
 import { plan } from '../../operator/plan/plan.ts';
 import type { Acknowledged, Plan, Progress, WaveRecord } from '../../operator/plan/situation.ts';
 import { statusOf } from '../../lib/policy/status.ts';
@@ -65,12 +65,12 @@ function sizesOf({ pod, source, reason, full }: Case) {
   if (status.pods?.refused !== PODS) throw new Error('the pods did not all refuse');
   const spec = { sources: names.map((name) => ({ configMap: { name } })), ...fleet.policy };
   return {
-    status: bytesOf(status),
+    status: jsonBytes(status),
     listed: status.offenders?.length ?? 0,
-    offenders: bytesOf(status.offenders),
-    quarantined: bytesOf(status.quarantined),
-    sources: bytesOf(status.revisions) + bytesOf(status.observedSources),
-    policy: bytesOf({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'n'.repeat(63) }, spec, status }),
+    offenders: jsonBytes(status.offenders),
+    quarantined: jsonBytes(status.quarantined),
+    sources: jsonBytes(status.revisions) + jsonBytes(status.observedSources),
+    policy: jsonBytes({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'n'.repeat(63) }, spec, status }),
   };
 }
 

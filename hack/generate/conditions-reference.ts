@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { Conditions } from '../../crds/condition.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { conditionsOf } from '../../lib/policy/conditions.ts';
+import { buildConditions } from '../../lib/policy/conditions.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
 import { listReasons } from '../../operator/plan/reasons.ts';
 
@@ -49,7 +49,7 @@ type Phase = typeof INITIAL_PROGRESS.phase;
 
 function statusesIn(of: Phase): readonly string[] {
   const facts = { progress: { ...INITIAL_PROGRESS, phase: of }, fleet: [], generation: 1, now: 0 };
-  return conditionsOf(facts, []).map(({ status }) => status);
+  return buildConditions(facts, []).map(({ status }) => status);
 }
 
 /** Of `Ready: … Stalled: …`, what is said of one. */

@@ -10,28 +10,28 @@ import type { Ask, InTurn } from '../http/ask.ts';
 
 /** What the operator does for a kind of gate. The kind's fields are in crds/gates/. */
 export type GateRunner<Entry> = {
-  /** How the planner judges what is measured: by values, by answers of pods, or by a Job. */
+  /** Tells the planner how to judge the measurements: as values, as answers of pods, or as a Job. */
   readonly plan: (entry: Entry) => Planned;
-  /** What is measured in a bake, and when. */
+  /** Creates the gate that measures during one bake. */
   readonly measure: (entry: Entry, edge: Edge) => Gate;
 };
 
 /** One gate of one bake. */
 export type Gate = {
   readonly name: string;
-  /** As the policy has it: where it is edited, its measurements begin anew. */
+  /** The gate's entry in the policy. If it is edited, the measurements start again. */
   readonly spec: object;
-  /** From the start of the bake to the first measurement, */
+  /** The time from the start of the bake to the first measurement. */
   readonly firstMs: Millis;
-  /** and from the start of one to that of the next. */
+  /** The time between the starts of two measurements. */
   readonly everyMs: Millis;
-  /** What it throws is told as unknown; what comes after the signal is told to nobody. */
+  /** Takes one measurement. An error counts as `unknown`. A result after the signal has aborted is dropped. */
   readonly measure: (bake: Bake, signal: AbortSignal) => Promise<Outcome>;
-  /** The bake is over: takes away what the measurement left in the cluster. */
+  /** Called at the end of the bake. Deletes what the measurements created in the cluster. */
   readonly leave?: (bake: Bake) => Promise<void>;
 };
 
-/** What gates look at of a policy. */
+/** The part of a policy that gates read. */
 export type GatedPolicy = {
   readonly apiVersion: string;
   readonly kind: string;
@@ -44,21 +44,21 @@ export type GatedPolicy = {
   readonly status?: (QuotedStatus & { readonly stableRevision?: string | undefined }) | undefined;
 };
 
-/** As the last reconcile stated it. */
+/** The current bake, from the last reconcile. */
 export type Bake = { readonly policy: GatedPolicy; readonly measure: Measure };
 
 /** A measurement without its time. */
 export type Outcome = Measurement extends infer Each ? (Each extends unknown ? Omit<Each, 'at'> : never) : never;
 
-/** What gates need of the world. */
+/** The clients and limits that gates use. */
 export type Edge = {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
   readonly podOf: PodOf;
   readonly ask: Ask;
   readonly inTurn: InTurn;
-  /** Lets few measurements of a namespace run at once. It is for those that keep a large answer until their turn comes. */
+  /** Limits the measurements of a namespace that run at once. Gates use it if they keep a large answer in memory until `inTurn` runs. */
   readonly fewAtOnce: InTurn;
-  /** Has the sidecar of that pod ask its app: what is wrong with the answer, or null. */
+  /** Makes that pod's sidecar send a request to its app. Resolves to what is wrong with the answer, or null. */
   readonly askPod: AskPod;
 };
 
@@ -68,8 +68,8 @@ export type PodOf = (
   uid: string,
 ) => { readonly name: string; readonly ip: string | null; readonly refersTo?: readonly string[] } | undefined;
 
-/** So many pods are told to a Job or asked over HTTP: the first ones in the order of the rollout. */
-const PODS = 256;
+/** A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout. */
+const MAX_PODS = 256;
 
 /** Pods of the canary that have an address. */
 export function reachable(
@@ -80,14 +80,14 @@ export function reachable(
     const pod = podOf(uid);
     return pod && pod.ip !== null ? [{ uid, name: pod.name, ip: pod.ip }] : [];
   });
-  return found.slice(0, PODS);
+  return found.slice(0, MAX_PODS);
 }
 
 export function unknown(message: string): Outcome {
   return { kind: 'unknown', message, mistake: false };
 }
 
-/** What only a person can mend. */
+/** An unknown outcome whose cause only a person can fix, such as a missing Secret. */
 export function mistake(message: string): Outcome {
   return { kind: 'unknown', message, mistake: true };
 }

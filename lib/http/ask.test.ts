@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test } from 'node:test';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
-import { isElsewhere, createAsk, type Question } from './ask.ts';
+import { isElsewhere, createAsk, type HttpRequest } from './ask.ts';
 import { aServer } from '../gates/testing/a-bake.ts';
 
 const never = new AbortController().signal;
@@ -74,7 +74,7 @@ test('a bake that ends cuts its questions off', async (t) => {
   await assert.rejects(asking, /over/);
 });
 
-function to(port: number): Question {
+function to(port: number): HttpRequest {
   return { origin: `http://127.0.0.1:${port}`, path: '/health', method: 'GET', tls: {}, timeoutMs: 5_000, maxBytes: 64 * 1024 };
 }
 

@@ -7,7 +7,7 @@ import type { Clock } from '../process/process.ts';
 import { slots } from '../limits/limiters.ts';
 import { reasonOf } from '../text/one-line.ts';
 
-export type Question = {
+export type HttpRequest = {
   /** `http://[fd00::1]:8080`. */
   readonly origin: string;
   readonly path: string;
@@ -16,7 +16,7 @@ export type Question = {
   readonly body?: string;
   readonly tls: {
     readonly ca?: string;
-    /** In place of `ca`, which is read anew for each request. */
+    /** Replaces `ca`, which would be parsed again for each request. */
     readonly secureContext?: SecureContext;
     /** The client's own certificate, and its key. */
     readonly cert?: string;
@@ -25,66 +25,68 @@ export type Question = {
     readonly rejectUnauthorized?: boolean;
     readonly checkServerIdentity?: () => undefined;
   };
-  /** From the connection to the answer's last byte. */
+  /** The time from connecting to the last byte of the answer. */
   readonly timeoutMs: number;
   readonly maxBytes: number;
-  /** In place of what `createAsk` was told. */
+  /** Overrides the `mayAsk` of `createAsk`. */
   readonly mayAsk?: MayAsk;
   /** The lookup of the name waits for a slot here. A lookup cannot be cancelled, so it may take longer than its request. */
   readonly inLookupSlot?: InTurn;
   /** Called with the headers of the answer: lower-case names. */
   readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
-  /** Asked with how many bytes came, before more are kept. */
+  /** Called with the size so far, before more bytes are kept. False ends the request. */
   readonly fits?: (bytes: number) => boolean;
-  /** Called with the bytes of a whole answer: `body` has them as text, whatever they are. */
+  /** Called with the raw bytes of a complete answer. `body` has them decoded as UTF-8. */
   readonly onBody?: (bytes: Buffer) => void;
-  /** For an answer that goes on for ever: it is read until this holds, or for `timeoutMs`. It is asked with what came last. */
+  /** For an endless answer: reading stops when this returns true, or after `timeoutMs`. It is called with the latest bytes. */
   readonly isEnough?: (latest: string) => boolean;
 };
 
-export type Answer = { readonly kind: 'answer'; readonly status: number; readonly body: string } | Unanswered;
+export type HttpAnswer = { readonly kind: 'answer'; readonly status: number; readonly body: string } | Unanswered;
 
 export type Unanswered =
   /** `answered 200 with more than 64 KiB`. */
   | { readonly kind: 'too large'; readonly message: string }
-  /** The address is one that means something else to the operator than to who wrote the policy. */
+  /** The address is blocked: see `isElsewhere`. */
   | { readonly kind: 'never asked'; readonly message: string }
   /** `does not answer: ECONNREFUSED`. */
   | { readonly kind: 'no answer'; readonly message: string; readonly code: string | null };
 
-/** Throws nothing but the signal's reason. */
-export type Ask = (question: Question, signal: AbortSignal) => Promise<Answer>;
+/** Sends a request. Failures are returned as values. It throws only the signal's reason. */
+export type Ask = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>;
 
-/** Who has not accepted a connection by then is away, also where an answer may take longer. */
+/** The timeout for connecting. It also applies where the answer may take longer. */
 const CONNECT_MS = 8_000;
 
-/** What `isEnough` looks for may come in two pieces. */
+/** `isEnough` sees this many earlier characters again, because a match may span two chunks. */
 const OVERLAP = 100;
 
 const NEVER_ASKED = 'ERR_NEVER_ASKED';
 /** The code of an answer that did not come in time. */
 export const TOO_SLOW = 'ERR_TOO_SLOW';
 
-/** At once, over all policies: an answer takes up to 64 KiB, and the operator has more to do. */
-const AT_ONCE = 32;
+/** The most requests at once, over all policies. Each answer takes memory. */
+const MAX_CONCURRENT = 32;
 
-/** Asks others over HTTP, never ourselves, and believes nothing of them: a connection each, no redirects, bounded in time and size. */
-export function createAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, atOnce = AT_ONCE): Ask {
+/**
+ * Creates an HTTP client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size.
+ */
+export function createAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, atOnce = MAX_CONCURRENT): Ask {
   const inSlot = slots(atOnce);
-  return (question, signal) =>
+  return (request, signal) =>
     inSlot(async () => {
       signal.throwIfAborted();
-      const ours = new AbortController();
-      const onAbort = () => ours.abort();
+      const controller = new AbortController();
+      const onAbort = () => controller.abort();
       signal.addEventListener('abort', onAbort, { once: true });
-      const cancel = clock.after(question.timeoutMs, onAbort);
+      const cancel = clock.after(request.timeoutMs, onAbort);
       try {
-        const answer = await answerOf(question, question.mayAsk ?? mayAsk, ours.signal);
+        const answer = await sendRequest(request, request.mayAsk ?? mayAsk, controller.signal);
         signal.throwIfAborted();
         return answer;
       } catch (error) {
         signal.throwIfAborted();
-        if (ours.signal.aborted) return noAnswer(`does not answer within ${question.timeoutMs / 1000}s`, { code: TOO_SLOW });
+        if (controller.signal.aborted) return noAnswer(`does not answer within ${request.timeoutMs / 1000}s`, { code: TOO_SLOW });
         return failureOf(error);
       } finally {
         cancel();
@@ -93,11 +95,11 @@ export function createAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, atOnce = A
     });
 }
 
-async function answerOf(
-  { origin, path, method, headers, body, tls, timeoutMs, maxBytes, onHeaders, onBody, fits, isEnough, inLookupSlot }: Question,
+async function sendRequest(
+  { origin, path, method, headers, body, tls, timeoutMs, maxBytes, onHeaders, onBody, fits, isEnough, inLookupSlot }: HttpRequest,
   mayAsk: MayAsk,
   signal: AbortSignal,
-): Promise<Answer> {
+): Promise<HttpAnswer> {
   assertMayAsk(origin, mayAsk);
   const lookup = lookupOf(mayAsk);
   const connect = buildConnector({
@@ -106,7 +108,7 @@ async function answerOf(
     timeout: Math.min(timeoutMs, CONNECT_MS),
     lookup: inLookupSlot ? lookupInSlot(lookup, inLookupSlot, () => client.destroyed) : lookup,
   });
-  const client: Client = new Client(origin, { allowH2: false, connect: readingAtMost(connect, 1.5 * maxBytes + FRAMING_BYTES) });
+  const client: Client = new Client(origin, { allowH2: false, connect: limitBytesRead(connect, 1.5 * maxBytes + FRAMING_BYTES) });
   try {
     const response = await client.request({
       path,
@@ -117,7 +119,7 @@ async function answerOf(
       signal,
     });
     onHeaders?.(response.headers);
-    // One buffer, and no list of pieces: a piece of one byte would keep a whole read of 64 KiB in memory.
+    // Copy into one buffer. In a list of chunks, a chunk of one byte would keep a whole read of 64 KiB in memory.
     let kept = Buffer.alloc(0);
     let bytes = 0;
     let latest = '';
@@ -129,7 +131,7 @@ async function answerOf(
         if (fits?.(size) === false) return noAnswer('has to wait: too much is read at this moment');
         if (size > kept.length) kept = Buffer.concat([kept], Math.min(2 * size, maxBytes));
         bytes += piece.copy(kept, bytes);
-        // Not with the whole: an answer may come byte by byte.
+        // Pass only the end: an answer may come byte by byte, and searching all of it each time is quadratic.
         latest = latest.slice(-OVERLAP) + piece.toString('latin1');
         if (isEnough?.(latest)) break;
       }
@@ -143,11 +145,11 @@ async function answerOf(
   }
 }
 
-/** Beside the body: headers, the lengths of chunks, and what the socket has read ahead. */
+/** The bytes allowed beside the body: headers, chunk lengths, and the socket's read-ahead. */
 const FRAMING_BYTES = 512 * 1024;
 
 /** Cuts a connection that brings more bytes. A server may send gigabytes around a body of a few bytes. */
-function readingAtMost(connect: buildConnector.connector, maxBytes: number): buildConnector.connector {
+function limitBytesRead(connect: buildConnector.connector, maxBytes: number): buildConnector.connector {
   return (options, done) =>
     connect(options, (...connected) => {
       const [, socket] = connected;
@@ -158,7 +160,7 @@ function readingAtMost(connect: buildConnector.connector, maxBytes: number): bui
     });
 }
 
-/** Of a connection that could not be made, or broke. */
+/** Describes the error of a connection that could not be made, or broke. */
 export function failureOf(error: unknown): Unanswered {
   if (codeOf(error) === NEVER_ASKED) return { kind: 'never asked', message: `is never asked: ${reasonOf(error)}` };
   return noAnswer(`does not answer: ${reasonOf(error)}`, error);
@@ -173,49 +175,53 @@ function codeOf(error: unknown): string | null {
   return typeof code === 'string' ? code : null;
 }
 
-/** Lets one look at a time through, over all policies: between two of them, the operator does its other work. */
+/** Runs work when a slot is free. The operator does its other work between two such runs. */
 export type InTurn = ReturnType<typeof slots>;
 
 /** Whether a gate may ask at that IP address. */
 export type MayAsk = (address: string) => boolean;
 
 /**
- * Addresses that mean something else to the operator than to who wrote the policy: its own pod, its node, the cloud's metadata. An IPv4 address in IPv6 is that IPv4
- * address: as it is mapped (`::ffff:127.0.0.1`, which BlockList knows), compatible (`::127.0.0.1`) or translated (`64:ff9b::127.0.0.1`).
+ * Addresses that a policy must not reach through the operator: the operator's pod, its node, and the cloud's metadata service.
+ * IPv4 addresses are also blocked in their IPv6 forms: mapped (`::ffff:127.0.0.1`, which BlockList handles), compatible (`::127.0.0.1`) and
+ * translated (`64:ff9b::127.0.0.1`).
  */
-const OWN = new BlockList();
+const BLOCKED = new BlockList();
 for (const [net, bits] of [
   ['0.0.0.0', 8],
   ['127.0.0.0', 8],
   ['169.254.0.0', 16],
 ] as const) {
-  OWN.addSubnet(net, bits, 'ipv4');
-  OWN.addSubnet(`64:ff9b::${net}`, 96 + bits, 'ipv6');
+  BLOCKED.addSubnet(net, bits, 'ipv4');
+  BLOCKED.addSubnet(`64:ff9b::${net}`, 96 + bits, 'ipv6');
 }
-// Unspecified, loopback, and compatible ones.
-OWN.addSubnet('::', 96, 'ipv6');
-OWN.addSubnet('fe80::', 10, 'ipv6');
-// Where clouds tell a machine its credentials, beside 169.254.0.0/16.
+// This subnet has the unspecified, loopback and IPv4-compatible addresses.
+BLOCKED.addSubnet('::', 96, 'ipv6');
+BLOCKED.addSubnet('fe80::', 10, 'ipv6');
+// These metadata services are outside 169.254.0.0/16.
 for (const address of ['100.100.100.200', '168.63.129.16', '192.0.0.192']) {
-  OWN.addAddress(address, 'ipv4');
-  OWN.addAddress(`64:ff9b::${address}`, 'ipv6');
+  BLOCKED.addAddress(address, 'ipv4');
+  BLOCKED.addAddress(`64:ff9b::${address}`, 'ipv6');
 }
 // AWS, Google, Oracle, Scaleway, Akamai.
-OWN.addSubnet('fd00:ec2::', 32, 'ipv6');
-for (const address of ['fd20:ce::254', 'fd00:c1::a9fe:a9fe', 'fd00:42::42', 'fd00:a9fe:a9fe::1']) OWN.addAddress(address, 'ipv6');
+BLOCKED.addSubnet('fd00:ec2::', 32, 'ipv6');
+for (const address of ['fd20:ce::254', 'fd00:c1::a9fe:a9fe', 'fd00:42::42', 'fd00:a9fe:a9fe::1']) BLOCKED.addAddress(address, 'ipv6');
 
+/** Whether an IP address is outside the blocked ranges. */
 export function isElsewhere(address: string): boolean {
   const [bare = ''] = address.split('%');
-  return !OWN.check(bare, isIP(bare) === 6 ? 'ipv6' : 'ipv4');
+  return !BLOCKED.check(bare, isIP(bare) === 6 ? 'ipv6' : 'ipv4');
 }
 
-/** Throws where the host is an address that may not be asked. A name is looked at as it is resolved, by `lookupOf`. */
+/** Throws if the host is a blocked IP address. `lookupOf` checks a host name when it is resolved. */
 export function assertMayAsk(origin: string, mayAsk: MayAsk): void {
   const host = new URL(origin).hostname.replace(/^\[|\]$/g, '');
   if (isIP(host) !== 0 && !mayAsk(host)) throw neverAsked(host);
 }
 
-/** Resolves a name, for the very connection that is made: it cannot mean another address a moment later. */
+/**
+ * Returns a DNS lookup that refuses blocked addresses. The connection uses the checked address, so DNS rebinding cannot bypass the check.
+ */
 export function lookupOf(mayAsk: MayAsk): LookupFunction {
   return (name, options, done) =>
     dns.lookup(name, { ...options, all: true }, (error, found) => {
@@ -238,11 +244,11 @@ function neverAsked(host: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`${host} is a loopback, link-local, unspecified or cloud metadata address`), { code: NEVER_ASKED });
 }
 
-/** All public CAs together fit. They take 100 ms to read, and nothing else runs meanwhile. */
+/** All public CAs together fit into this size. Parsing them blocks the event loop for 100 ms. */
 const MAX_KIB = 256;
 
 /** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a message if they are too large. */
-export async function trustIn(certificates: string, inTurn: InTurn): Promise<SecureContext | string> {
+export async function loadCa(certificates: string, inTurn: InTurn): Promise<SecureContext | string> {
   return caFault(certificates) ?? (await inTurn(async () => createSecureContext({ ca: certificates })));
 }
 

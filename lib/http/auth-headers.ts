@@ -1,14 +1,23 @@
+/** Builds the headers that authenticate our requests: to an app, to AWS, and to a receiver of messages. */
+
 import type { Access } from '../../crds/access.ts';
 import { createHash, createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** The header that logs in, of the values of `loginKeys`. Its text is told to the app, and to nobody else. */
+/**
+ * Returns the value of an `Authorization` header. It is a secret: never log it.
+ * `values` has the values of the keys from `loginKeys`: [user, password] for Basic, [token] for Bearer.
+ */
 export function authorization(type: NonNullable<Access['auth']>['type'], values: readonly string[]): string {
   return type === 'Basic' ? `Basic ${Buffer.from(values.join(':')).toString('base64')}` : `Bearer ${values.join('')}`;
 }
 
-/** Who signed the certificate is checked, and not its name: nobody has one for the address of a pod. Without a CA neither is, as by a kubelet's probe. */
+/**
+ * Returns the TLS options for a request to a pod. `ca` is PEM.
+ * With a CA, the signature is checked, but not the host name: certificates do not name a pod's IP address.
+ * Without a CA, nothing is checked, as in a kubelet's probe.
+ */
 export function tlsFor(ca: string | undefined) {
   return ca === undefined ? { rejectUnauthorized: false } : { ca, checkServerIdentity: () => undefined };
 }
@@ -16,16 +25,17 @@ export function tlsFor(ca: string | undefined) {
 type Signing = {
   readonly service: 's3' | 'appconfig' | 'sqs';
   readonly region: string;
+  /** [access key ID, secret access key]. */
   readonly login: readonly string[];
   readonly at: Date;
-  /** Without it, GET, or POST where there is a body. */
+  /** Default: GET, or POST if there is a body. */
   readonly method?: 'HEAD';
 };
 
-/** The headers of a request, with its signature (AWS Signature Version 4). `headers` are signed, too. */
+/** Returns `headers` with the headers of AWS Signature Version 4 added. The signature covers all of them. */
 export function signAwsRequest(
   url: URL,
-  { service, region: where, login, at, method }: Signing,
+  { service, region, login, at, method }: Signing,
   headers: Readonly<Record<string, string>> = {},
   body?: string,
 ): Readonly<Record<string, string>> {
@@ -42,16 +52,16 @@ export function signAwsRequest(
   const query = [...url.searchParams].map(([name, value]) => `${escapeForAws(name)}=${escapeForAws(value)}`).toSorted();
   const lines = names.map((name) => `${name}:${all[name]}`);
   const path = url.pathname.split('/').map((part) => escapeForAws(decodeURIComponent(part)));
-  const verb = method ?? (body === undefined ? 'GET' : 'POST');
-  const request = [verb, path.join('/'), query.join('&'), ...lines, '', names.join(';'), sha256(body ?? '')].join('\n');
-  const scope = `${day}/${where}/${service}/aws4_request`;
-  const key = [day, where, service, 'aws4_request'].reduce<string | Buffer>((by, text) => hmac(by, text), `AWS4${secret}`);
+  const httpMethod = method ?? (body === undefined ? 'GET' : 'POST');
+  const request = [httpMethod, path.join('/'), query.join('&'), ...lines, '', names.join(';'), sha256(body ?? '')].join('\n');
+  const scope = `${day}/${region}/${service}/aws4_request`;
+  const key = [day, region, service, 'aws4_request'].reduce<string | Buffer>((by, text) => hmac(by, text), `AWS4${secret}`);
   const signature = hmac(key, ['AWS4-HMAC-SHA256', time, scope, sha256(request)].join('\n')).toString('hex');
   const parts = [`Credential=${id}/${scope}`, `SignedHeaders=${names.join(';')}`, `Signature=${signature}`];
   return { ...all, authorization: `AWS4-HMAC-SHA256 ${parts.join(', ')}` };
 }
 
-/** As AWS wants it in a path or query: all but letters, digits, -, _, . and ~. */
+/** Percent-encodes a part of a path or query for AWS: everything but letters, digits, -, _, . and ~. */
 export function escapeForAws(text: string): string {
   return encodeURIComponent(text).replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`);
 }
@@ -64,17 +74,17 @@ function sha256(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** The Secret of a receiver, and what its key signs. The program for ExternalConfigs uses both, too: it passes messages on to brokers. */
+/** The chart mounts each receiver's Secret here, in a folder with the receiver's name. */
+const RECEIVER_SECRETS = '/etc/fleet-reload/messages';
 
-/** Where the chart mounts the Secret of each receiver, in a folder of its name. */
-const SECRETS = '/etc/fleet-reload/messages';
-
-/** The values of these keys, trimmed. A key that is missing is empty. Read for each message, so that a Secret may change at any time. */
-export function readReceiverKeys(receiver: string, keys: readonly string[], folder = SECRETS): Promise<readonly string[]> {
+/** Reads keys of a receiver's Secret, trimmed. A missing key is ''. Nothing is cached, so the Secret may change at any time. */
+export function readReceiverKeys(receiver: string, keys: readonly string[], folder = RECEIVER_SECRETS): Promise<readonly string[]> {
   return Promise.all(keys.map(async (key) => (await readFile(join(folder, receiver, key), 'utf8').catch(() => '')).trim()));
 }
 
-/** As the Standard Webhooks have it, so that their libraries check it. A key `whsec_…` is base64, any other is taken as it is. */
+/**
+ * Signs a message by the Standard Webhooks specification. A key `whsec_…` is base64, and any other key is used as it is. `now` is in ms.
+ */
 export function signWebhook(
   key: string,
   id: string,

@@ -9,7 +9,7 @@ export type Endpoint = { readonly status: number; readonly type: string; readonl
 export type Endpoints = Readonly<Record<string, (authorization?: string) => Endpoint | Promise<Endpoint>>>;
 export type Http = { readonly port: number; readonly close: () => void };
 
-/** Prometheus reads for 10 s at most, unless it is told otherwise. Who takes a page and does not read it holds it in our memory. */
+/** Prometheus times out after 10 s by default. A client that reads more slowly keeps the response in our memory. */
 export const METRICS_LIMITS: Limits = {
   perSecond: 50,
   burst: 100,
@@ -21,7 +21,7 @@ export const METRICS_LIMITS: Limits = {
   unhurriedMs: 1_000,
 };
 
-/** The kubelet asks for some bytes, and waits a few seconds. */
+/** A probe has few bytes, and the kubelet waits only a few seconds. */
 export const PROBE_LIMITS: Limits = {
   perSecond: 500,
   burst: 1000,
@@ -33,45 +33,48 @@ export const PROBE_LIMITS: Limits = {
   unhurriedMs: 100,
 };
 
-/** `/healthz` and `/readyz`, for the kubelet alone: a NetworkPolicy that does not name their port keeps everybody else out. */
+/**
+ * `/healthz` and `/readyz`, for the kubelet. They have their own port, so that a NetworkPolicy can close it to everybody else.
+ * `unready` returns what the replica still waits for, or null.
+ */
 export function probeEndpoints(unready: () => string | null): Endpoints {
   const verdict = (message: string | null): Endpoint =>
     message === null ? { status: 200, type: 'text/plain', body: 'ok\n' } : { status: 503, type: 'text/plain', body: `${message}\n` };
   return {
-    // That it answers is the answer: to start a replica again cures nothing that the next pass would not.
+    // Any answer means alive. A restart would fix nothing that the next reconcile does not fix.
     '/healthz': () => verdict(null),
-    // Null, or what it still waits for. Does not depend on leading: the other replica is ready to take over.
+    // Readiness does not depend on leading: the other replica is ready to take over.
     '/readyz': () => verdict(unready()),
   };
 }
 
-/** `token`: what Prometheus has to send as its bearer token. Without one, whoever reaches the port may read the names of all policies. */
+/** `token` is the bearer token that Prometheus must send. Without one, any client can read the names of all policies. */
 export function metricsEndpoints(
   { text, contentType }: { readonly text: () => Promise<string>; readonly contentType: string },
   now: () => number,
   token: string | null = null,
 ): Endpoints {
-  const frugal = atMostATenth(text, now);
+  const cachedText = limitCpuShare(text, now);
   return {
     '/metrics': async (authorization = '') => {
-      if (token !== null && !isSame(authorization, `Bearer ${token}`))
+      if (token !== null && !isSameSecret(authorization, `Bearer ${token}`))
         return { status: 401, type: 'text/plain', body: 'a bearer token is needed\n' };
-      return { status: 200, type: contentType, body: await frugal() };
+      return { status: 200, type: contentType, body: await cachedText() };
     },
   };
 }
 
-/** By digests, so that the time it takes tells nothing of the token. */
-function isSame(a: string, b: string): boolean {
+/** Compares digests in constant time, so that the timing reveals nothing about the token. */
+function isSameSecret(a: string, b: string): boolean {
   const [one, other] = [a, b].map((text) => createHash('sha256').update(text).digest()) as [Buffer, Buffer];
   return timingSafeEqual(one, other);
 }
 
-/** Whoever reaches the port may ask, and hold none of it for long. Nothing of it can change anything. Each connection has one answer. */
+/** Serves read-only endpoints to any client. Each connection gets one answer, within `limits`. */
 export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<Http> {
-  const says = `there is ${Object.keys(endpoints).join(' and ')}\n`;
+  const notFound = `there is ${Object.keys(endpoints).join(' and ')}\n`;
   const answer = async (path: string, authorization?: string): Promise<Endpoint> =>
-    (await endpoints[path]?.(authorization)) ?? { status: 404, type: 'text/plain', body: says };
+    (await endpoints[path]?.(authorization)) ?? { status: 404, type: 'text/plain', body: notFound };
   const server = createServer((request, response) => {
     answer((request.url ?? '').replace(/\?.*/, ''), request.headers.authorization).then(
       ({ status, type, body }) => response.writeHead(status, { 'content-type': type, connection: 'close' }).end(body),
@@ -87,8 +90,8 @@ export async function serveHttp(port: number, endpoints: Endpoints, limits: Limi
   return { port: listener.port, close: () => void listener.close() };
 }
 
-/** The same again, for nine times as long as it took: so it costs a tenth of a core at most, however many ask. */
-function atMostATenth(make: () => Promise<string>, now: () => number): () => Promise<string> {
+/** Caches the result for nine times as long as `make` took. So `make` uses at most a tenth of a core, however many clients ask. */
+function limitCpuShare(make: () => Promise<string>, now: () => number): () => Promise<string> {
   let made: Promise<string> | null = null;
   let freshUntil = Infinity;
   return () => {

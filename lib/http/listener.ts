@@ -7,11 +7,11 @@ import { Server as TlsServer } from 'node:tls';
 export type ListenerOptions = {
   /** Default: all addresses. */
   readonly host?: string | undefined;
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly limits: Limits;
   readonly clock: Clock;
-  /** The connection has its turn, and belongs to a server from now on. Nothing was read of it so far. */
+  /** Hands an admitted connection to the server. No byte of it has been read yet. */
   readonly enter: (socket: Socket) => void;
   /** A connection was cut, since too many wait already. */
   readonly onBusy?: (() => void) | undefined;
@@ -19,7 +19,7 @@ export type ListenerOptions = {
 
 export type Listener = {
   readonly port: number;
-  /** The connection has done what it came for, and is not timed any more. */
+  /** Marks a connection's handshake as complete, which stops its timeout. */
   readonly entered: Admission['entered'];
   /** Lets no connection in any more, and cuts those that have not entered. */
   readonly shut: () => void;
@@ -27,17 +27,17 @@ export type Listener = {
   readonly close: () => Promise<void>;
 };
 
-/** Connections that wait in the kernel. When a whole fleet redials, the usual 511 are too few, and a refused dial costs the sidecar a second. */
+/** The kernel's backlog. The default of 511 is too small when all sidecars dial at once, and a refused dial costs a second. */
 const BACKLOG = 4096;
 
-/** TCP asks a silent peer whether it is there: first after this time, then each second, ten times. */
+/** TCP keepalive probes start after this time. Then ten probes follow, one a second. */
 export const KEEPALIVE_MS = 16_000;
 
 const TCP = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE_MS, allowHalfOpen: true, pauseOnConnect: true } as const;
 
 /**
- * Listens on a port that strangers reach, and hands connections to the server behind it. Every port of the operator has one.
- * Connections are limited before TLS, so that a refused connection costs no handshake.
+ * Listens on a port that untrusted clients can reach, and hands connections to a server. Every port of the operator has a listener.
+ * Connections are limited before TLS, so a refused connection costs no handshake.
  */
 export async function createListener({ host, port, limits, clock, enter, onBusy }: ListenerOptions): Promise<Listener> {
   const admission = createAdmission(clock, limits);
@@ -71,16 +71,16 @@ export async function createListener({ host, port, limits, clock, enter, onBusy 
 }
 
 /**
- * A line of connections that wait for their handshake. Each pod of a fleet that dials at once costs one handshake, and not one for each try.
- * Addresses take turns, so that nobody waits for the crowd of another address.
- * Two things are limited: connections in a second, and handshakes under way. One address may have fewer than all together.
+ * A queue of connections that wait for their handshake. When all pods dial at once, waiting is cheaper than refusing and redialling.
+ * Addresses take turns, so many connections from one address do not delay the others.
+ * The queue limits connections per second, and handshakes under way. One address gets only a part of the handshakes.
  */
 export type Admission = {
   /** Calls `enter` when the connection has its turn, now or later. False: too many wait already, and the caller destroys the socket. */
   readonly admit: (socket: Socket, enter: () => void) => boolean;
   /** The connection has become a stream, and is not timed any more. */
   readonly entered: (socket: Address) => void;
-  /** Cuts all that wait or shake hands, and lets nobody in any more. */
+  /** Cuts all connections that wait or are in a handshake, and admits no more. */
   readonly shut: () => void;
 };
 
@@ -95,13 +95,13 @@ export type Limits = Rate & {
   readonly waitingFromOne: number;
   /** A handshake that takes longer is cut. */
   readonly withinMs: number;
-  /** A handshake that has had less time is not cut to make room for another address. */
+  /** A younger handshake is not cut to free a slot for another address. */
   readonly unhurriedMs: number;
 };
 
 /**
- * For the sidecars' port. Behind a NAT all pods of a node share an address, so one address has room for a node's pods.
- * As many may wait as have their turn within 30 s: then a sidecar gives up its dial.
+ * The limits of the sidecars' port. Behind a NAT all pods of a node share an address, so the limits for one address fit a node's pods.
+ * `waiting` is the number that can be admitted in 30 s. After that time a sidecar gives up its dial.
  */
 export const LISTENER_LIMITS: Limits = {
   perSecond: 400,
@@ -111,45 +111,45 @@ export const LISTENER_LIMITS: Limits = {
   waiting: 12_000,
   waitingFromOne: 500,
   withinMs: 5_000,
-  /** Most handshakes take less, also while a whole fleet dials. One that is cut half done would be done again. */
+  /** Most handshakes are faster, even when all pods dial. A handshake that is cut has to be repeated. */
   unhurriedMs: 1_000,
 };
 
-/** While the limits are reached, the line is looked at this often. */
-const AGAIN_MS = 20;
+/** While a limit is reached, the queue is checked at this interval. */
+const RETRY_MS = 20;
 
 export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS): Admission {
   const take = createBucket(limits, clock);
-  const handshakes = createHandshakes(clock, limits, () => letIn());
-  /** By address, the next one first: its connections that wait, each with what happens at its turn. */
+  const handshakes = createHandshakes(clock, limits, () => admitWaiting());
+  /** The waiting connections and their callbacks, by address. The first address is served next. */
   const lines = new Map<string, Map<Socket, () => void>>();
   let waiting = 0;
-  let again: Cancel | null = null;
+  let cancelRetry: Cancel | null = null;
   let isShut = false;
 
-  const lookAgain = (): void => {
-    again ??= clock.after(AGAIN_MS, () => {
-      again = null;
-      letIn();
+  const retryLater = (): void => {
+    cancelRetry ??= clock.after(RETRY_MS, () => {
+      cancelRetry = null;
+      admitWaiting();
     });
   };
 
   /** Lets in every connection whose turn it is. */
-  function letIn(): void {
+  function admitWaiting(): void {
     if (isShut) return;
     for (const [from, line] of lines) {
       const underWay = handshakes.countFrom(from);
       if (underWay >= limits.atOnceFromOne) continue;
       if (handshakes.isFull()) {
-        if (!handshakes.hasSlow()) return lookAgain();
-        if (!handshakes.makeRoom(underWay + 1)) {
-          lookAgain();
+        if (!handshakes.hasSlow()) return retryLater();
+        if (!handshakes.freeSlot(underWay + 1)) {
+          retryLater();
           // If one address without handshakes cannot enter, no other can.
           if (underWay === 0) return;
           continue;
         }
       }
-      if (!take()) return lookAgain();
+      if (!take()) return retryLater();
       const [first] = line;
       lines.delete(from);
       if (first === undefined) continue;
@@ -172,7 +172,7 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
         if (line.delete(socket)) waiting -= 1;
         if (line.size === 0 && lines.get(from) === line) lines.delete(from);
       };
-      // A stream lives for weeks, and must not keep the line in memory that it waited in.
+      // A stream lives for weeks. Its listener must not keep the queue in memory.
       const turn = () => {
         socket.off('close', leave);
         enter();
@@ -180,7 +180,7 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
       lines.set(from, line.set(socket, turn));
       waiting += 1;
       socket.once('close', leave);
-      letIn();
+      admitWaiting();
       return true;
     },
     entered: handshakes.end,
@@ -217,12 +217,12 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
   };
 
   return {
-    end: (socket: Address): void => end(nameOf(socket)),
+    end: (socket: Address): void => end(addressKey(socket)),
     countFrom: (address: string): number => byAddress.get(address)?.size ?? 0,
     isFull: (): boolean => underWay.size >= limits.atOnce,
     hasSlow: (): boolean => isSlow(underWay.values().next().value),
     begin: (socket: Socket, from: string): void => {
-      const name = nameOf(socket);
+      const name = addressKey(socket);
       const late = clock.after(limits.withinMs, () => socket.destroy());
       const onClose = () => {
         if (underWay.get(name) === handshake) end(name);
@@ -232,19 +232,19 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
         socket.off('close', onClose);
       };
       const handshake: Handshake = { socket, from, cancel, since: clock.now() };
-      // An ended connection had the same port, and we have not been told of its end yet.
+      // A closed connection may have had the same port, with its close event still pending.
       forget(name);
       underWay.set(name, handshake);
       byAddress.set(from, (byAddress.get(from) ?? new Set()).add(socket));
       socket.once('close', onClose);
     },
-    /** Cuts the oldest handshake of the address that has the most: if it is slow, and the address has more than `count`. */
-    makeRoom: (count: number): boolean => {
+    /** Cuts the oldest handshake of the address with the most handshakes, if it is slow and the address has more than `count`. */
+    freeSlot: (count: number): boolean => {
       let max: Set<Socket> = new Set();
       for (const sockets of byAddress.values()) if (sockets.size > max.size) max = sockets;
       const [oldest] = max;
-      if (oldest === undefined || max.size <= count || !isSlow(underWay.get(nameOf(oldest)))) return false;
-      forget(nameOf(oldest));
+      if (oldest === undefined || max.size <= count || !isSlow(underWay.get(addressKey(oldest)))) return false;
+      forget(addressKey(oldest));
       oldest.destroy();
       return true;
     },
@@ -254,7 +254,7 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
   };
 }
 
-function nameOf({ remoteAddress, remotePort }: Address): string {
+function addressKey({ remoteAddress, remotePort }: Address): string {
   return `${remoteAddress} ${remotePort}`;
 }
 

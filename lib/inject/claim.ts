@@ -19,12 +19,12 @@ export function replacingPolicy(labels: Readonly<Record<string, string>>, polici
   return claimsOf(labels, policies).find(replacesPods) ?? null;
 }
 
-/** The first new pod of a release has to prove itself, and the others wait for it. */
+/** Whether new pods of a release wait until its first pod has proved itself. */
 export function provesReleases(policy: ReloadPolicy): boolean {
   return policy.spec.releases === 'Canary' && !takesNoPods(policy);
 }
 
-/** The policy whose releases a pod of these labels may wait for: the oldest such one. */
+/** Returns the oldest policy that selects these labels and proves releases. */
 export function provingPolicy(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
   return claimsOf(labels, policies).find(provesReleases) ?? null;
 }
@@ -52,8 +52,8 @@ export function isReplacing({ spec }: ReloadPolicy): boolean {
 }
 
 /**
- * The policy leaves: its pods are being replaced by pods without a sidecar or a pin. Until that begins, new pods get them as before. It does not begin while a
- * bad edit is in quarantine.
+ * Whether the policy has begun to leave: its pods are being replaced by pods without a sidecar or a pin.
+ * Until then, new pods still get them. Leaving does not begin while a bad edit is in quarantine.
  */
 export function isLeaving({ spec, status }: ReloadPolicy): boolean {
   return spec.leave === true && (status?.reasons ?? []).some(({ reason }) => reason === 'Leaving' || reason === 'Left');
@@ -66,8 +66,8 @@ export function takesNoPods(policy: ReloadPolicy): boolean {
 
 export function isOlder({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPolicy): boolean {
   if (a.uid === b.uid) return false;
-  const [bornA, bornB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
-  return bornA < bornB || (bornA === bornB && a.name < b.name);
+  const [createdA, createdB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
+  return createdA < createdB || (createdA === createdB && a.name < b.name);
 }
 
 /** The sources of all older policies, such as `ConfigMap/web`. */
@@ -77,8 +77,9 @@ export function sourcesOfOlder(policy: ReloadPolicy, policies: readonly ReloadPo
 }
 
 /**
- * The object that a new pod reads in place of the source, until the operator answers its sidecar. A policy that has no stable yet has written none of its own: it
- * may wait for the new pods, where older ones belong to another policy. Their config is that of the older policy.
+ * Returns the name of the object that a new pod reads in place of a source, until the operator answers its sidecar.
+ * A policy without a stable revision has written no object of its own, and may be waiting for these very pods. They start on the older
+ * policy's object.
  */
 export function startsOn(policy: ReloadPolicy, policies: readonly ReloadPolicy[]): (source: Pick<Source, 'kind' | 'name'>) => string {
   const shared = policy.status?.stableRevision === undefined ? new Set() : sourcesOfOlder(policy, policies);
@@ -111,7 +112,7 @@ export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 's
   };
 }
 
-/** Why the older policy keeps this one from these pods; null where each has its own part of them. */
+/** Returns why the older policy keeps this policy from these pods. Returns null if both can share the pods. */
 export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: readonly Pod[]): string | null {
   const { metadata, spec } = older;
   if (metadata.deletionTimestamp !== undefined || takesNoPods(older)) return null;
@@ -129,7 +130,7 @@ export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: re
   for (const pod of shared) {
     const container = isReplacing(policy) ? null : ofPolicy(pod);
     const isOne = container !== null && !isReplacing(older) && container === ofOlder(pod);
-    // With a sidecar of its own it has volumes of its own.
+    // A policy with its own sidecar has its own volumes too.
     const source = container === null || isOne ? both.find(isShownIn(pod)) : undefined;
     if (source !== undefined)
       return message(pod, `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${metadata.name}`);

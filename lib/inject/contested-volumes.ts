@@ -4,10 +4,10 @@ import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { pathOf, shownBy } from './filled-volumes.ts';
-import { foundIn } from './filled-volumes.ts';
+import { findSidecar } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';
 import { allContainers, type Pod, type Volume } from './pod-spec.ts';
-import { wordFor } from './eligibility.ts';
+import { describeSource } from './eligibility.ts';
 
 /** Volumes that show sources of this policy and belong to another one: the volume's name, and the other policy's. */
 export type Contested = ReadonlyMap<string, string>;
@@ -50,7 +50,7 @@ export function contestedIn(pod: Pod, policies: readonly ReloadPolicy[]): (polic
     );
 }
 
-/** A pod has one for each policy. One that is said to have thousands keeps nobody waiting. */
+/** A real pod has one sidecar for each policy. The limit keeps a forged pod with thousands from blocking the webhook. */
 const MAX_SIDECARS = 64;
 
 /** By volume: the containers of the app that mount it. */
@@ -66,14 +66,14 @@ function usersIn(pod: Pod): ReadonlyMap<string, ReadonlySet<string>> {
 }
 
 /** Why the policy cannot have one of its sources: another policy owns all volumes that show it. Null where it can have them all. */
-export function lostIn(pod: Pod, sources: readonly Source[], contested: Contested): string | null {
+export function checkContested(pod: Pod, sources: readonly Source[], contested: Contested): string | null {
   if (contested.size === 0) return null;
   const shown = shownIn(pod);
   for (const source of sources) {
     const volumes = [...shown].flatMap(([volume, paths]) => (paths.includes(pathOf(source)) ? volume : []));
     const [lost] = volumes;
     if (lost === undefined || !volumes.every((volume) => contested.has(volume))) continue;
-    return `volume ${lost} shows ${wordFor(source)}, which belongs to policy ${contested.get(lost)} in this pod: give each app a volume of its own for it, or let one policy have the sources of both`;
+    return `volume ${lost} shows ${describeSource(source)}, which belongs to policy ${contested.get(lost)} in this pod: give each app a volume of its own for it, or let one policy have the sources of both`;
   }
   return null;
 }
@@ -104,7 +104,7 @@ function shownIn(pod: Pod): ShownIn {
   for (const volume of pod.spec.volumes ?? []) for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOf(it));
   const sidecars = new Set(allContainers(pod).flatMap(({ name }) => (isSidecar(name) ? name : [])));
   for (const name of [...sidecars].slice(0, MAX_SIDECARS)) {
-    const found = foundIn(pod, name);
+    const found = findSidecar(pod, name);
     if (found.kind === 'injected') for (const volume of found.filled) for (const { source } of volume.sources) add(volume.name, source);
   }
   return shown;

@@ -1,8 +1,20 @@
+/** Decides whether a pod can get the sidecar. Each `check…` function returns a message for the user, or null if the pod passes. */
+
 import { posix } from 'node:path';
 import { handleKindIn, targetOf } from '../../crds/handles/handle.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { aloneIn, FILLED_KIB, filledBy, type Found, type Shown, shownBy, sourceIn, withAlone, withMountPoints } from './filled-volumes.ts';
-import { type Own, ownVolumes } from './own-volumes.ts';
+import {
+  singlePathOf,
+  FILLED_KIB,
+  filledBy,
+  type FoundSidecar,
+  type Shown,
+  shownBy,
+  sourceIn,
+  withAlone,
+  withMountPoints,
+} from './filled-volumes.ts';
+import { type SidecarConfig, ownVolumes } from './own-volumes.ts';
 import { allContainers, type Container, type Pod, type Volume } from './pod-spec.ts';
 import { filledVariable } from './sidecar-container.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -11,34 +23,34 @@ import type { Source } from '../../crds/source.ts';
 import { templateOf } from '../kube/workloads.ts';
 
 /** The first reason why the sidecar cannot own this pod's files, with what to do about it. Null where it can. */
-export function refusalOf(question: Question): string | null {
+export function refusalOf(input: InjectionInput): string | null {
   return (
-    tooMuchIn(question) ??
-    ofNode(question) ??
-    ofNames(question) ??
-    readBeforeIn(question) ??
-    unshownIn(question) ??
-    readOnceIn(question) ??
-    misplacedIn(question) ??
-    tooLongIn(question) ??
-    ofModels(question) ??
-    ofProcesses(question) ??
-    ofNetwork(question)
+    checkPodSize(input) ??
+    checkNode(input) ??
+    checkNames(input) ??
+    checkInitOnlyReaders(input) ??
+    checkVolumes(input) ??
+    checkReadOnce(input) ??
+    checkMountPoints(input) ??
+    checkVariableSize(input) ??
+    checkModelVolume(input) ??
+    checkProcesses(input) ??
+    checkDns(input)
   );
 }
 
-function ofNode({ pod: { spec } }: Question): string | null {
+function checkNode({ pod: { spec } }: InjectionInput): string | null {
   const windows = spec.os?.name === 'windows' || spec.nodeSelector?.['kubernetes.io/os'] === 'windows';
   return windows ? 'the pod is for Windows nodes, and the sidecar is a Linux program: let a policy with no such pods select it' : null;
 }
 
 /** Containers and volumes of ours are known by their names alone, so nobody else may use these names. */
-function ofNames(question: Question): string | null {
-  const { pod, found, container } = question;
+function checkNames(input: InjectionInput): string | null {
+  const { pod, found, container } = input;
   if (found.kind === 'stranger')
     return `the pod has a container ${container} that is not ours, and ours is known by that name: give it another one`;
   if (found.kind === 'injected') return null;
-  const own = new Set(ownVolumes(question).map(({ name }) => name));
+  const own = new Set(ownVolumes(input).map(({ name }) => name));
   // Several sidecars of one pod share the volumes of the token and the CA.
   const shared = new Set(
     allContainers(pod)
@@ -49,7 +61,7 @@ function ofNames(question: Question): string | null {
   return taken ? `the pod has a volume ${taken.name}, and the sidecar brings one of that name: give it another one` : null;
 }
 
-function ofModels({ pod: { spec }, writes }: Question): string | null {
+function checkModelVolume({ pod: { spec }, writes }: InjectionInput): string | null {
   if (writes === null) return null;
   const volume = spec.volumes?.find(({ name }) => name === writes);
   if (volume === undefined) return `the pod has no volume ${writes}, which handle.model.fetch names: add one, such as an emptyDir`;
@@ -57,7 +69,7 @@ function ofModels({ pod: { spec }, writes }: Question): string | null {
   return isReadOnly ? `volume ${writes} cannot be written, and handle.model.fetch names it: name another one, such as an emptyDir` : null;
 }
 
-function ofProcesses({ pod: { spec }, handle }: Question): string | null {
+function checkProcesses({ pod: { spec }, handle }: InjectionInput): string | null {
   if (spec.hostPID === true) return 'the pod has hostPID: true, with which the sidecar would see every process of the node: take it out';
   if (targetOf(handle) !== null && spec.shareProcessNamespace === false)
     return 'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: take it out, or reload by http';
@@ -65,7 +77,7 @@ function ofProcesses({ pod: { spec }, handle }: Question): string | null {
 }
 
 /** Only the cluster's DNS knows the operator's name. */
-function ofNetwork({ pod: { spec }, operator }: Question): string | null {
+function checkDns({ pod: { spec }, operator }: InjectionInput): string | null {
   const { hostNetwork = false, dnsPolicy = 'ClusterFirst' } = spec;
   if (!operator.includes('.svc') || !(dnsPolicy === 'Default' || (hostNetwork && dnsPolicy === 'ClusterFirst'))) return null;
   return `the pod asks its node's DNS (${hostNetwork ? 'hostNetwork: true, ' : ''}dnsPolicy: ${dnsPolicy}), which does not know ${operator}: set dnsPolicy to ${hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'}`;
@@ -74,24 +86,24 @@ function ofNetwork({ pod: { spec }, operator }: Question): string | null {
 /** Ten times the size of 400 files with an item and a mount each. The API server allows 3 MiB. */
 const MAX_KIB = 256;
 
-/** Why a pod is too large to be looked at: it would keep other pods waiting for their review. */
-export function tooMuchIn({ pod, found }: Question): string | null {
-  const looked = [pod.spec.volumes, allContainers(pod).map(({ volumeMounts }) => volumeMounts), found];
-  const kib = Math.ceil(JSON.stringify(looked).length / 1024);
+/** Refuses a pod that is so large that its review would delay other pods. */
+export function checkPodSize({ pod, found }: InjectionInput): string | null {
+  const relevant = [pod.spec.volumes, allContainers(pod).map(({ volumeMounts }) => volumeMounts), found];
+  const kib = Math.ceil(JSON.stringify(relevant).length / 1024);
   return kib <= MAX_KIB
     ? null
     : `the pod's volumes and mounts are ${kib} KiB of JSON, and ${MAX_KIB} is the most: mount whole folders, without items`;
 }
 
-/** Why the sidecar cannot make the folder for something that is mounted inside a volume: the name is taken. */
-function misplacedIn({ pod, sources, found }: Question): string | null {
+/** Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name is taken. */
+function checkMountPoints({ pod, sources, found }: InjectionInput): string | null {
   const filled = [...(found.kind === 'injected' ? found.filled : []), ...filledBy(sources, pod)];
   for (const { name, sources: shown, mountPoints = [] } of withMountPoints(filled, pod)) {
-    const items = new Map(shown.flatMap(({ items = [] }) => items.map(({ path }) => [firstOf(posix.normalize(path)), path])));
+    const items = new Map(shown.flatMap(({ items = [] }) => items.map(({ path }) => [firstSegment(posix.normalize(path)), path])));
     for (const at of mountPoints) {
       const inside = `the pod mounts something at ${at} inside volume ${name}`;
       if (at.startsWith('..')) return `${inside}, and names that begin with '..' are the sidecar's there: mount it elsewhere`;
-      const hidden = items.get(firstOf(at));
+      const hidden = items.get(firstSegment(at));
       if (hidden !== undefined)
         return `${inside}, which hides the volume's item ${hidden}: mount it elsewhere, or give the item another path`;
     }
@@ -99,12 +111,12 @@ function misplacedIn({ pod, sources, found }: Question): string | null {
   return null;
 }
 
-function firstOf(path: string): string | undefined {
+function firstSegment(path: string): string | undefined {
   return path.split('/', 1)[0];
 }
 
-/** Why the list of volumes is too long for the sidecar's variable. */
-export function tooLongIn({ pod, sources, found }: Question): string | null {
+/** Refuses a pod whose list of volumes is too long for the sidecar's environment variable. */
+export function checkVariableSize({ pod, sources, found }: InjectionInput): string | null {
   const before = found.kind === 'injected' ? found.filled : [];
   const all = withMountPoints([...before, ...filledBy(sources, pod)], pod);
   const kib = Math.ceil(Buffer.byteLength(filledVariable(withAlone(all, pod, new Set(before.map(({ name }) => name))))) / 1024);
@@ -113,34 +125,34 @@ export function tooLongIn({ pod, sources, found }: Question): string | null {
     : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${FILLED_KIB} KiB: mount whole folders, without items`;
 }
 
-/** A pod and the sidecar that it is to get: can the sidecar own the pod's files? */
-export type Question = Own & {
+/** A pod, and the sidecar that it would get. */
+export type InjectionInput = SidecarConfig & {
   readonly pod: Pod;
   readonly handle: ReloadPolicy['spec']['handle'];
-  readonly found: Found;
+  readonly found: FoundSidecar;
   /** HOST:PORT */
   readonly operator: string;
 };
 
-/** Why no reload would bring the app an edit: only an init container reads the sources, and makes of them what the app reads. */
-export function readBeforeIn(question: Question): string | null {
-  const { pod, found } = question;
+/** Refuses a pod in which only init containers read the sources. No reload would bring an edit to the app. */
+export function checkInitOnlyReaders(input: InjectionInput): string | null {
+  const { pod, found } = input;
   if (found.kind === 'injected') return null;
-  const readers = readersIn(question);
+  const readers = readersIn(input);
   const apps = new Set(appsOf(pod));
   const [first] = readers;
   if (first === undefined || readers.some((container) => apps.has(container))) return null;
   return `only init container ${first.name} reads the sources of the policy, and it ends before the app starts, so that no reload brings the app an edit: let the policy restart the pods (handle.restart)`;
 }
 
-/** Why a container would not see an edit: it reads a source only as it starts. */
-export function readOnceIn({ pod, sources, handle, found }: Question): string | null {
+/** Refuses a pod with a container that reads a source only as it starts. */
+export function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string | null {
   const shows = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
   const filled = new Set(found.kind === 'injected' ? found.filled.map(({ name }) => name) : []);
   const names = new Set([...shows.map(({ name }) => name), ...filled]);
   for (const { name, volumeMounts = [], ...container } of allContainers(pod)) {
     for (const mount of volumeMounts.filter((each) => names.has(each.name))) {
-      const alone = mount.subPathExpr || aloneIn(mount, filled.has(mount.name));
+      const alone = mount.subPathExpr || singlePathOf(mount, filled.has(mount.name));
       if (!alone) continue;
       const part = `container ${name} mounts volume ${mount.name} with subPath ${alone}`;
       if (mount.subPathExpr || alone.startsWith('..')) return `${part}, which shows a running container no edit: mount the folder whole`;
@@ -148,22 +160,22 @@ export function readOnceIn({ pod, sources, handle, found }: Question): string | 
       if (handleKind?.kind.swapTells)
         return `${part}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the folder whole`;
     }
-    const message = handle.restartOn?.variables ? null : variableIn({ name, ...container }, sources);
+    const message = handle.restartOn?.variables ? null : checkVariables({ name, ...container }, sources);
     if (message !== null) return message;
   }
   return null;
 }
 
 /** The containers that mount a source, or take a variable from one. */
-export function readersIn({ pod, sources }: Question): readonly Container[] {
+export function readersIn({ pod, sources }: InjectionInput): readonly Container[] {
   const shows = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
   const names = new Set(shows.map(({ name }) => name));
   return allContainers(pod).filter(
-    (container) => container.volumeMounts?.some(({ name }) => names.has(name)) || variableIn(container, sources) !== null,
+    (container) => container.volumeMounts?.some(({ name }) => names.has(name)) || checkVariables(container, sources) !== null,
   );
 }
 
-function variableIn({ name, env = [], envFrom = [] }: Container, sources: readonly Source[]): string | null {
+function checkVariables({ name, env = [], envFrom = [] }: Container, sources: readonly Source[]): string | null {
   for (const { name: variable, valueFrom } of env) {
     for (const [kind, ref] of [
       ['ConfigMap', valueFrom?.configMapKeyRef],
@@ -184,54 +196,56 @@ function variableIn({ name, env = [], envFrom = [] }: Container, sources: readon
 }
 
 function unchanging(what: string, source: Source): string {
-  return `${what} from ${wordFor(source)}, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables`;
+  return `${what} from ${describeSource(source)}, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables`;
 }
 
-/** Why a volume would lose something: the sidecar can fill it with the policy's sources only. */
-export function unshownIn({ pod: { spec }, sources, found }: Question): string | null {
+/** Refuses a pod without a volume for the sources, or with a volume that shows more than the sidecar can fill in. */
+export function checkVolumes({ pod: { spec }, sources, found }: InjectionInput): string | null {
   const volumes = (spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
   if (volumes.length === 0 && found.kind !== 'injected')
-    return `no volume of the pod shows a source of its policy (${sources.map(wordFor).join(', ')}): mount one, or let the policy not select the pod`;
+    return `no volume of the pod shows a source of its policy (${sources.map(describeSource).join(', ')}): mount one, or let the policy not select the pod`;
   for (const volume of volumes) {
-    const message = mixed(volume, sources) ?? lacking(volume, sources);
+    const message = checkProjection(volume, sources) ?? checkVolumeKeys(volume, sources);
     if (message !== null) return message;
   }
   return null;
 }
 
 /** `ConfigMap web-config` */
-export function wordFor({ kind, name }: Pick<Source, 'kind' | 'name'>): string {
+export function describeSource({ kind, name }: Pick<Source, 'kind' | 'name'>): string {
   return `${kind} ${name}`;
 }
 
-function mixed({ name, projected }: Volume, sources: readonly Source[]): string | null {
+function checkProjection({ name, projected }: Volume, sources: readonly Source[]): string | null {
   const shown = shownBy({ name, projected } as Volume);
   const at = shown.findIndex((each) => !sourceIn(sources, each));
   if (at === -1) return null;
-  const other = shown[at] ? wordFor(shown[at]) : `a ${Object.keys(projected?.sources?.[at] ?? {}).join()}`;
+  const other = shown[at] ? describeSource(shown[at]) : `a ${Object.keys(projected?.sources?.[at] ?? {}).join()}`;
   return `the projected volume ${name} shows ${other} beside the policy's sources, and the sidecar has these only: split it into two volumes`;
 }
 
-/** Why a volume shows keys that the policy does not take; null where it shows none. */
-export function lacking({ name, ...volume }: Volume, sources: readonly Source[]): string | null {
+/** Refuses a volume that shows keys which the policy does not take. */
+export function checkVolumeKeys({ name, ...volume }: Volume, sources: readonly Source[]): string | null {
   for (const shown of shownBy({ name, ...volume })) {
     const keys = sourceIn(sources, shown)?.keys ?? null;
     if (shown === null || keys === null) continue;
-    const lacks = lackingOf(shown, keys);
+    const lacks = missingKeys(shown, keys);
     if (lacks !== null)
-      return `volume ${name} shows ${lacks} of ${wordFor(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or let the policy take more keys`;
+      return `volume ${name} shows ${lacks} of ${describeSource(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or let the policy take more keys`;
   }
   return null;
 }
 
 /** The keys that a volume shows and the policy does not take; null where there are none. A volume without items shows every key. */
-function lackingOf({ items = [] }: Shown, keys: readonly string[]): string | null {
+function missingKeys({ items = [] }: Shown, keys: readonly string[]): string | null {
   if (items.length === 0) return 'every key';
   const missing = items.find(({ key }) => !keys.includes(key));
   return missing ? `the key ${missing.key}` : null;
 }
 
-/** Why pods of this template come without the sidecar, or the pin: with it the first one did not start, or was refused. */
+/**
+ * Returns why pods of this template get no sidecar or pin, or null. The reason is that the first such pod did not start, or was refused.
+ */
 export function exemptedBy({ status }: ReloadPolicy, { metadata = {} }: Pod, part: 'sidecar' | 'pin'): string | null {
   const template = templateOf(metadata);
   const exemption = status?.exemptions?.find((it) => it.template === template && it.verdict !== 'Cleared');

@@ -73,9 +73,10 @@ function itemsOf({ items = [] }: Shown, modeOf: (mode: number) => number): { rea
 }
 
 /**
- * With an fsGroup the kubelet makes files of read-only volumes readable to their owner and group, whatever their mode says. The kubelet's files are root's. PostgreSQL,
- * libpq and OpenSSH take a key of root's that its group may read (0640), but a key of their own user only if nobody else may read it (0600). So a file that is not for
- * everybody loses its group's rights where its owner is the only reader.
+ * Returns a function that adjusts a file's mode. With an fsGroup, the kubelet makes files readable to owner and group, and so do we.
+ * But the kubelet's files belong to root, and ours to the app's user. PostgreSQL, libpq and OpenSSH accept root's key with mode 0640, and
+ * their own user's key only with 0600.
+ * So a file that is not world-readable loses its group's rights if its owner is the only reader.
  */
 function modeFor(fsGroup: number | undefined, isReadByOwnerAlone: boolean): (mode: number) => number {
   return (mode) => {
@@ -84,7 +85,7 @@ function modeFor(fsGroup: number | undefined, isReadByOwnerAlone: boolean): (mod
   };
 }
 
-/** Of the containers that mount a volume, each runs as the owner of its files. Root is left out: its files are as the kubelet's. */
+/** Whether all containers that mount a volume run as the owner of its files. It is false for root, whose files keep the kubelet's modes. */
 function readByOwnerAlone(pod: Pod, owner: number | undefined): (volume: string) => boolean {
   if (owner === undefined || owner === 0) return () => false;
   // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
@@ -98,7 +99,7 @@ function readByOwnerAlone(pod: Pod, owner: number | undefined): (volume: string)
 }
 
 /** The container that has the name of the policy's sidecar in a new pod. */
-export type Found =
+export type FoundSidecar =
   | { readonly kind: 'nothing' }
   /** We injected it before. `filled`: the volumes that it fills. */
   | { readonly kind: 'injected'; readonly sidecar: Container; readonly filled: readonly FilledVolume[] }
@@ -106,7 +107,7 @@ export type Found =
   | { readonly kind: 'byHand' }
   | { readonly kind: 'stranger' };
 
-export function foundIn(pod: Pod, container: string): Found {
+export function findSidecar(pod: Pod, container: string): FoundSidecar {
   const sidecar = allContainers(pod).find(({ name }) => name === container);
   if (!sidecar) return { kind: 'nothing' };
   const text = sidecar.env?.find(({ name }) => name === FILLED)?.value;
@@ -118,7 +119,7 @@ export function foundIn(pod: Pod, container: string): Found {
 
 /** The volumes in a sidecar's variable; null where the text is no such list. */
 export function filledVolumesIn(text: string): readonly FilledVolume[] | null {
-  // We write no longer one. The limit on the weight of a review does not see JSON inside a text.
+  // We never write a longer text. The weight limit of a review does not cover JSON inside a string.
   if (text.length > FILLED_KIB * 1024) return null;
   try {
     const filled: unknown = JSON.parse(text);
@@ -141,7 +142,7 @@ export const WHOLE = 'files';
 const ALONE = 'alone/';
 
 /** The one path of a volume that is mounted; null where all files are. `isFilled`: a sidecar fills the volume already, so the subPath has our folder. */
-export function aloneIn({ subPath }: Mount, isFilled: boolean): string | null {
+export function singlePathOf({ subPath }: Mount, isFilled: boolean): string | null {
   if (!subPath || (isFilled && subPath === WHOLE)) return null;
   return posix.normalize(isFilled && subPath.startsWith(ALONE) ? subPath.slice(ALONE.length) : subPath);
 }
@@ -150,7 +151,7 @@ export function aloneIn({ subPath }: Mount, isFilled: boolean): string | null {
 export function withAlone(volumes: readonly FilledVolume[], pod: Pod, filled: ReadonlySet<string>): readonly FilledVolume[] {
   const alone = Map.groupBy(
     allContainers(pod).flatMap(({ volumeMounts = [] }) =>
-      volumeMounts.flatMap((mount) => ({ volume: mount.name, path: aloneIn(mount, filled.has(mount.name)) })),
+      volumeMounts.flatMap((mount) => ({ volume: mount.name, path: singlePathOf(mount, filled.has(mount.name)) })),
     ),
     ({ volume }) => volume,
   );
@@ -161,10 +162,10 @@ export function withAlone(volumes: readonly FilledVolume[], pod: Pod, filled: Re
 }
 
 /** Makes mounts of filled volumes read-only, since only the sidecar writes there. */
-export function reading(container: Container, volumes: ReadonlySet<string>, filled: ReadonlySet<string>): Container {
+export function withReadOnlyMounts(container: Container, volumes: ReadonlySet<string>, filled: ReadonlySet<string>): Container {
   const read = (mount: Mount): Mount => {
     if (!volumes.has(mount.name)) return mount;
-    const alone = aloneIn(mount, filled.has(mount.name));
+    const alone = singlePathOf(mount, filled.has(mount.name));
     const subPath = alone === null ? WHOLE : ALONE + alone;
     if (mount.readOnly === true && mount.subPath === subPath) return mount;
     return { ...mount, readOnly: true, subPath };

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { type RawPod, stripPod } from '../kube/pods.ts';
 import { inject } from './inject.ts';
-import { unsharedIn, usersOf } from './identity.ts';
+import { checkProcessSharing, usersOf } from './identity.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from './pod-spec.ts';
@@ -104,6 +104,6 @@ for (const [title, pod, handle, mayShare] of [
   ],
 ] as const)
   test(`a pod of ${title} ${mayShare ? 'gets' : 'is asked before it gets'} the sidecar`, () => {
-    const message = unsharedIn(parse(pod) as Pod, parse(handle) as ReloadPolicy['spec']['handle']);
+    const message = checkProcessSharing(parse(pod) as Pod, parse(handle) as ReloadPolicy['spec']['handle']);
     assert.equal(message === null, mayShare, message ?? '');
   });

@@ -31,10 +31,10 @@ export function identityOf(pod: Pod, handle: ReloadPolicy['spec']['handle'], rep
     );
   const users = targets.map((each) => userOf(pod, each));
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
-  const found = annotation === undefined ? identityAmong(users) : annotated(annotation);
+  const found = annotation === undefined ? identityAmong(users) : parseUser(annotation);
   // Without a signal the sidecar can run as another user.
   const identity = found ?? (target ? reportedFor(targets, users, reported) : null);
-  if (identity === null) return target ? unreached(targets, users, target.handle) : inherited(pod);
+  if (identity === null) return target ? refuseSignal(targets, users, target.handle) : inherited(pod);
   if (identity.kind === 'known' && !identity.user.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
     return refused('the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out');
   return identity;
@@ -44,7 +44,7 @@ export function identityOf(pod: Pod, handle: ReloadPolicy['spec']['handle'], rep
 function reportedFor(targets: readonly Container[], users: readonly User[], reported: Reported): Identity | null {
   const all = new Set(users.map(({ runAsUser }, i) => (runAsUser === undefined ? reported(targets[i]?.name ?? '') : undefined)));
   const [first] = all;
-  return all.size === 1 && first !== undefined ? annotated(first) : null;
+  return all.size === 1 && first !== undefined ? parseUser(first) : null;
 }
 
 /** The one user of these containers, or root where one may be root. Null where there are several users, or only the image knows. */
@@ -61,7 +61,7 @@ export function appsOf({ spec }: Pod): readonly Container[] {
   return [...spec.containers, ...stay];
 }
 
-function unreached(targets: readonly Container[], users: readonly User[], handle: string): Identity {
+function refuseSignal(targets: readonly Container[], users: readonly User[], handle: string): Identity {
   const other = users.findIndex(({ runAsUser }) => runAsUser !== users[0]?.runAsUser);
   if (other > 0)
     return refused(
@@ -72,7 +72,7 @@ function unreached(targets: readonly Container[], users: readonly User[], handle
   );
 }
 
-function annotated(annotation: string): Identity {
+function parseUser(annotation: string): Identity {
   const [, uid, gid] = /^(\d{1,10})(?::(\d{1,10}))?$/.exec(annotation) ?? [];
   if (uid === undefined || Math.max(Number(uid), Number(gid ?? 0)) > MAX_ID)
     return refused(
@@ -102,7 +102,7 @@ function refused(message: string): Identity {
 
 type ContainerUsers = NonNullable<ReloadPolicyStatus['users']>;
 
-/** The users of containers whose image alone says them, for the policy's status. The newest pod of each owner decides. */
+/** Returns the users of containers whose user is set only in the image, for the policy's status. The newest pod of each owner decides. */
 export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): ContainerUsers {
   const target = targetOf(spec.handle);
   if (target === null) return [];
@@ -124,11 +124,13 @@ export function userSeen({ status }: ReloadPolicy, { metadata }: Pod, container:
 export const SHARES = 'fleetreload.dev/share-processes';
 
 /**
- * Why the pod's containers may not see each other's processes, which a signal needs; null where they may.
- * Containers of one user could then read each other's environment and Secrets. So a pod of several containers has to agree, by its annotation or spec.
- * It need not where no container has a Secret, or each has another user. One of them may leave its user to its image, as an app beside a service mesh does.
+ * Returns why the pod's containers may not share their processes, which a signal needs. Returns null if they may.
+ * Containers of one user could read each other's environment and Secrets. So a pod with several containers must agree, by annotation or
+ * spec.
+ * It need not agree if no container has a Secret, or if all users differ. One container may leave its user to its image, as an app beside a
+ * service mesh does.
  */
-export function unsharedIn(pod: Pod, { signal }: ReloadPolicy['spec']['handle']): string | null {
+export function checkProcessSharing(pod: Pod, { signal }: ReloadPolicy['spec']['handle']): string | null {
   const { spec, metadata } = pod;
   if (!signal || spec.shareProcessNamespace === true || metadata?.annotations?.[SHARES] === 'true') return null;
   if (!appsOf(pod).some((app) => hasSecret(pod, app))) return null;

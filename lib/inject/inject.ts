@@ -6,26 +6,26 @@ import { isJob } from '../kube/pods.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
 import { claimsOf, isReplacing, sidecarOf, type SidecarOf, startsOn as stableOf } from './claim.ts';
-import { type Contested, contestedIn, lostIn, withoutVolumes } from './contested-volumes.ts';
-import { filledBy, type Found, foundIn, reading, withAlone, withMountPoints } from './filled-volumes.ts';
-import { identityOf, unsharedIn, userSeen } from './identity.ts';
-import { inMemory, type Own, ownVolumes, type StartsOn } from './own-volumes.ts';
+import { type Contested, contestedIn, checkContested, withoutVolumes } from './contested-volumes.ts';
+import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withAlone, withMountPoints } from './filled-volumes.ts';
+import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
+import { inMemory, type SidecarConfig, ownVolumes, type StartsOn } from './own-volumes.ts';
 import { allContainers, type Container, type Pod, type User } from './pod-spec.ts';
 import { exemptedBy, refusalOf } from './eligibility.ts';
-import { fillingToo, type InjectOptions, sidecarFor } from './sidecar-container.ts';
+import { withMoreVolumes, type InjectOptions, sidecarFor } from './sidecar-container.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
 
 export type { Pod } from './pod-spec.ts';
 export type { InjectOptions } from './sidecar-container.ts';
 
 export type Injection =
-  /** The pod stays as it is, and that is as it should be. */
+  /** The pod needs no sidecar. */
   | { readonly kind: 'none'; readonly message: string }
   /** A policy reloads the pod, but the sidecar cannot own its files. */
   | { readonly kind: 'refused'; readonly policy: string; readonly message: string }
   | { readonly kind: 'injected'; readonly policy: string; readonly pod: Pod };
 
-/** A pod has at most so many, for the oldest policies that reload it. */
+/** A pod gets sidecars for at most this many policies, the oldest first. */
 const MAX_SIDECARS = 8;
 
 const JOB =
@@ -69,7 +69,7 @@ export function injectEach(pod: Pod, policies: readonly ReloadPolicy[], options:
   return [injectNext(oldest), ...others.map(injectNext)];
 }
 
-/** The same in one answer: the pod with all its sidecars, or why it gets none. */
+/** Like `injectEach`, with one result: the pod with all its sidecars, or why it gets none. */
 export function inject(pod: Pod, policies: readonly ReloadPolicy[], options: InjectOptions): Injection {
   const each = injectEach(pod, policies, options);
   return each.findLast(({ kind }) => kind === 'injected') ?? each.find(({ kind }) => kind === 'refused') ?? each[0];
@@ -88,13 +88,14 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
   const { handle } = policy.spec;
   const { name } = policy.metadata;
   const container = sidecarOf(policy)(sidecarsOf(pod)) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
-  const found = foundIn(pod, container);
+  const found = findSidecar(pod, container);
   if (found.kind === 'byHand') return { kind: 'none', message: `the manifest has the container ${container} already, written by hand` };
 
   const sources = sourcesOf(policy.spec.sources);
   const refused = (message: string): Injection => ({ kind: 'refused', policy: name, message });
   const lost =
-    lostIn(pod, sources, contested) ?? (found.kind === 'injected' ? null : (tooLargeFor(policy) ?? exemptedBy(policy, pod, 'sidecar')));
+    checkContested(pod, sources, contested) ??
+    (found.kind === 'injected' ? null : (tooLargeFor(policy) ?? exemptedBy(policy, pod, 'sidecar')));
   if (lost !== null) return refused(lost);
   const { pod: ownPart, restore } = withoutVolumes(pod, contested);
   const own = {
@@ -110,7 +111,7 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
   if (message !== null) return refused(message);
   const identity = identityOf(ownPart, handle, (each) => userSeen(policy, pod, each));
   if (identity.kind === 'refused') return refused(identity.message);
-  const unshared = unsharedIn(ownPart, handle);
+  const unshared = checkProcessSharing(ownPart, handle);
   if (unshared !== null) return refused(unshared);
   const signals = targetOf(handle) !== null;
   return { kind: 'injected', policy: name, pod: restore(withSidecar({ pod: ownPart, own, found, user: identity.user, signals, options })) };
@@ -145,8 +146,8 @@ function sidecarsOf({ spec }: Pod): Parameters<SidecarOf>[0] {
 
 type Injected = {
   readonly pod: Pod;
-  readonly own: Own;
-  readonly found: Found;
+  readonly own: SidecarConfig;
+  readonly found: FoundSidecar;
   readonly user: User;
   readonly signals: boolean;
   readonly options: InjectOptions;
@@ -158,11 +159,11 @@ function withSidecar({ pod, own, found, user, signals, options }: Injected): Pod
   const before = found.kind === 'injected' ? found.filled : [];
   const ours = new Set(before.map(({ name }) => name));
   const all = withAlone(withMountPoints([...before, ...filled], pod), pod, ours);
-  const sidecar = found.kind === 'injected' ? fillingToo(found, all) : sidecarFor({ own, pod, filled: all, user, signals, options });
+  const sidecar = found.kind === 'injected' ? withMoreVolumes(found, all) : sidecarFor({ own, pod, filled: all, user, signals, options });
   const names = new Set(all.map(({ name }) => name));
   const newNames = new Set(filled.map(({ name }) => name));
   const present = new Set((spec.volumes ?? []).map(({ name }) => name));
-  const mayRead = (container: Container) => reading(container, names, ours);
+  const mayRead = (container: Container) => withReadOnlyMounts(container, names, ours);
   return {
     ...pod,
     spec: {

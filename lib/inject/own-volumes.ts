@@ -9,14 +9,14 @@ import { FEW_FILES } from '../sources/content.ts';
 
 /** Replaces a volume's ConfigMap or Secret by memory, which the sidecar fills. The kubelet keeps a Secret's files in memory, too. */
 export function inMemory({ name }: Volume, files: number): Volume {
-  return { name, emptyDir: { medium: 'Memory', sizeLimit: `${roomFor(files)}Mi` } };
+  return { name, emptyDir: { medium: 'Memory', sizeLimit: `${volumeSizeMib(files)}Mi` } };
 }
 
 /** The object that the pod starts on in place of the source. */
 export type StartsOn = (source: Source) => string;
 
-/** The part in which one of several sidecars in a pod differs from the others. */
-export type Own = {
+/** The settings that differ between the sidecars of one pod. */
+export type SidecarConfig = {
   /** The container's name. */
   readonly container: string;
   readonly sources: readonly Source[];
@@ -32,17 +32,21 @@ export type Own = {
 };
 
 /** The volumes that the pod gets for the sidecar itself. */
-export function ownVolumes({ container, sources, files, startsOn, logins }: Own): readonly Volume[] {
+export function ownVolumes({ container, sources, files, startsOn, logins }: SidecarConfig): readonly Volume[] {
   return [
     ...sources.map((source) => bootstrapVolume(nameFor(source, sources, container), source, startsOn(source))),
     // The journal has digests of Secrets, so it must not be on a node's disk.
-    { name: volumeOf(container, 'state'), emptyDir: { medium: 'Memory', sizeLimit: `${journalRoomFor(files)}Mi` } },
+    { name: volumeOf(container, 'state'), emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` } },
     ...SHARED_VOLUMES,
     ...(logins.length === 0 ? [] : [loginVolume(volumeOf(container, 'logins'), logins)]),
   ];
 }
 
-export function ownMounts({ spec }: Pod, filled: readonly FilledVolume[], { container, sources, logins, writes }: Own): readonly Mount[] {
+export function ownMounts(
+  { spec }: Pod,
+  filled: readonly FilledVolume[],
+  { container, sources, logins, writes }: SidecarConfig,
+): readonly Mount[] {
   return [
     ...filled.map(fileMount),
     ...sources.map((source) => ({
@@ -120,24 +124,24 @@ function digestOf(text: string): string {
 
 /** A filled volume has up to five revisions: the present one, the last one, the next one, and two that the app sees. */
 const COPIES = 5;
-/** One more revision's room is for the unused ends of pages. */
-const ROOM_MIB = ((COPIES + 1) * MAX_REVISION_BYTES) / 2 ** 20;
+/** The size of one more revision is added, because files take whole pages. */
+const BASE_SIZE_MIB = ((COPIES + 1) * MAX_REVISION_BYTES) / 2 ** 20;
 const PAGE_BYTES = 4096;
 
-/** The MiB of a filled volume. `files`: how many the largest revision in use has. Each takes at least a page. */
-export function roomFor(files: number): number {
-  return ROOM_MIB + mibOf(COPIES * many(files) * PAGE_BYTES);
+/** Returns the size of a filled volume. `files` is the file count of the largest revision in use. Each file takes at least a page. */
+export function volumeSizeMib(files: number): number {
+  return BASE_SIZE_MIB + mibOf(COPIES * countIfMany(files) * PAGE_BYTES);
 }
 
 /** The MiB of the sidecar's own volume. It has the journal, and the next journal while that is written. Each names the files of three revisions. */
-export function journalRoomFor(files: number): number {
-  return 8 + mibOf(many(files) * 2 * 3 * LONGEST_ENTRY_BYTES);
+export function journalSizeMib(files: number): number {
+  return 8 + mibOf(countIfMany(files) * 2 * 3 * LONGEST_ENTRY_BYTES);
 }
 
 /** The longest entry of a file in the journal. */
 const LONGEST_ENTRY_BYTES = 700;
 
-function many(files: number): number {
+function countIfMany(files: number): number {
   return files > FEW_FILES ? files : 0;
 }
 

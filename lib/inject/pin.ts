@@ -6,7 +6,7 @@ import { SLOT_ANNOTATION, RENEWED_ANNOTATION } from '../kube/pod-marks.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Renewed } from '../sources/read.ts';
 import { sourceIn } from './filled-volumes.ts';
-import { lacking, wordFor } from './eligibility.ts';
+import { checkVolumeKeys, describeSource } from './eligibility.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
 export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
@@ -15,7 +15,7 @@ export type Pinned = {
   readonly revision: string;
   readonly sources: readonly SourceRef[];
   readonly slot: string;
-  /** What machines renew. The pod reads it live, and remembers what it started with. */
+  /** The sources that a controller renews. The pod reads them live, and an annotation records the digests that it started with. */
   readonly renewed?: readonly Renewed[] | undefined;
   /** The policy's sidecar fills the pod's files: the sidecar then starts on this revision in place of `<source>-stable`. */
   readonly sidecar?: { readonly policy: string; readonly variables: boolean };
@@ -41,7 +41,7 @@ export function pinned(pod: Pod, { revision, sources, slot, renewed = [], sideca
     const source = meant.find(
       ({ source, names, pinPrefix }) => source.kind === kind && (pinPrefix === prefix || names.includes(name)),
     )?.source;
-    // It may be made before the next rollout: a pod that cannot start without it waits for it.
+    // A required source that is absent keeps its name. The pod then waits for it, and starts as soon as it is created.
     if (source === undefined || (source.digest == null && !optional.has(`${kind}/${name}`))) return null;
     return pinnedName(source.name, source.digest);
   });
@@ -117,17 +117,17 @@ function withSecretName(secretName: string | undefined): { readonly secretName?:
 /** Why a pod cannot be pinned; null where it can. A source with `keys` is kept with these keys only, and the pod must read no others. */
 export function unkeptIn(pod: Pod, sources: readonly Source[]): string | null {
   for (const volume of pod.spec.volumes ?? []) {
-    const message = lacking(volume, sources);
+    const message = checkVolumeKeys(volume, sources);
     if (message !== null) return message;
   }
   for (const container of allContainers(pod)) {
-    const message = variableIn(container, sources);
+    const message = checkVariableKeys(container, sources);
     if (message !== null) return message;
   }
   return null;
 }
 
-function variableIn({ name, env = [], envFrom = [] }: Container, sources: readonly Source[]): string | null {
+function checkVariableKeys({ name, env = [], envFrom = [] }: Container, sources: readonly Source[]): string | null {
   const variables = env.flatMap(({ name: variable, valueFrom: { configMapKeyRef, secretKeyRef } = {} }) => [
     { what: `variable ${variable}`, kind: 'ConfigMap', ref: configMapKeyRef, key: configMapKeyRef?.key },
     { what: `variable ${variable}`, kind: 'Secret', ref: secretKeyRef, key: secretKeyRef?.key },
@@ -140,7 +140,7 @@ function variableIn({ name, env = [], envFrom = [] }: Container, sources: readon
     const source = ref && sourceIn(sources, { kind, name: ref.name ?? '' });
     if (!source?.keys || (key !== undefined && source.keys.includes(key))) continue;
     const read = key === undefined ? 'every key' : `the key ${key}`;
-    return `container ${name} takes its ${what} from ${read} of ${wordFor(source)}, and the policy takes only ${source.keys.join(', ')} of it: let the policy take more keys`;
+    return `container ${name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: let the policy take more keys`;
   }
   return null;
 }

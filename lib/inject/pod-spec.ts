@@ -27,7 +27,7 @@ export type PodSpec = {
   readonly schedulingGates?: readonly { readonly name: string }[] | undefined;
   readonly nodeSelector?: Readonly<Record<string, string>> | undefined;
   readonly os?: { readonly name: string } | undefined;
-  /** Of all containers together. */
+  /** The resources of all containers together. */
   readonly resources?: Resources | undefined;
 };
 

@@ -1,5 +1,5 @@
 import { FILLED, type FilledVolume } from './filled-volumes.ts';
-import { fileMount, type Own, ownMounts, roomFor } from './own-volumes.ts';
+import { fileMount, type SidecarConfig, ownMounts, volumeSizeMib } from './own-volumes.ts';
 import { allContainers, type Container, type Pod, type Resources, type User } from './pod-spec.ts';
 import { SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
 import type { Bounds, ContainerBounds } from '../kube/namespace-limits.ts';
@@ -12,8 +12,8 @@ export type InjectOptions = {
 };
 
 /**
- * The command waits until the app may start, or 10 s, and prints what it waits for. A probe by HTTP would need a port, which is open to other pods, and taken on
- * the host's network.
+ * The command waits up to 10 s until the app may start, and prints what it waits for.
+ * An HTTP probe would need a port. That port would be open to other pods, and may be taken on the host's network.
  */
 const STARTUP_PROBE = {
   exec: { command: ['/usr/bin/node', '--disable-sigusr1', '--jitless', '/app/sidecar.cjs', 'startup'] },
@@ -22,8 +22,8 @@ const STARTUP_PROBE = {
   failureThreshold: 86_400,
 };
 
-export type Wanted = {
-  readonly own: Own;
+export type SidecarInput = {
+  readonly own: SidecarConfig;
   readonly pod: Pod;
   readonly filled: readonly FilledVolume[];
   readonly user: User;
@@ -33,7 +33,7 @@ export type Wanted = {
 };
 
 /** The sidecar for a pod in which the policy has none. */
-export function sidecarFor({ own, pod, filled, user, signals, options }: Wanted) {
+export function sidecarFor({ own, pod, filled, user, signals, options }: SidecarInput) {
   const { container: name } = own;
   return {
     name,
@@ -63,7 +63,7 @@ export function sidecarFor({ own, pod, filled, user, signals, options }: Wanted)
 type Injected = { readonly sidecar: Container; readonly filled: readonly FilledVolume[] };
 
 /** Lets a sidecar that is there fill more volumes. All its other fields stay as they are. */
-export function fillingToo({ sidecar, filled }: Injected, all: readonly FilledVolume[]): Container {
+export function withMoreVolumes({ sidecar, filled }: Injected, all: readonly FilledVolume[]): Container {
   if (filledVariable(all) === filledVariable(filled)) return sidecar;
   return {
     ...sidecar,
@@ -80,11 +80,11 @@ export function filledVariable(filled: readonly FilledVolume[]): string {
 /** The memory of the sidecar's program, and of its own volume. */
 const PROGRAM_MIB = 80;
 
-/** In thousandths. The sidecar's work takes far less CPU than this. */
+/** The CPU limit, in millicores. The sidecar needs far less. */
 const CPU = 200;
 
 /** CPU in thousandths, memory in MiB. `limit`: null where the container has none. */
-type Asked = { readonly request: number; readonly limit: number | null };
+type RequestAndLimit = { readonly request: number; readonly limit: number | null };
 
 /**
  * The sidecar's requests and limits. A pod of the class Guaranteed stays in it. The sidecar has a CPU limit where all other containers have one, since a quota
@@ -93,7 +93,7 @@ type Asked = { readonly request: number; readonly limit: number | null };
 export function resourcesFor(pod: Pod, filled: readonly FilledVolume[], files: number, bounds: ContainerBounds): Resources {
   // The pod has resources as a whole. The requests of its containers have to fit into these.
   if (pod.spec.resources !== undefined) return {};
-  const max = PROGRAM_MIB + roomFor(files) * timesShown(filled);
+  const max = PROGRAM_MIB + volumeSizeMib(files) * timesShown(filled);
   const isFixed = isGuaranteed(pod);
   const cpu = withinBounds({ request: isFixed ? CPU : 5, limit: isFixed || hasCpuLimits(pod) ? CPU : null }, bounds.cpu, CPU);
   const memory = withinBounds({ request: isFixed ? max : 24, limit: max }, bounds.memory, max);
@@ -104,14 +104,18 @@ export function resourcesFor(pod: Pod, filled: readonly FilledVolume[], files: n
 }
 
 /** A maximum and a ratio demand a limit. `usual`: the limit of a sidecar that has none otherwise. */
-function withinBounds({ request, limit }: Asked, { min = 0, max = Infinity, ratio = Infinity }: Bounds = {}, usual: number): Asked {
+function withinBounds(
+  { request, limit }: RequestAndLimit,
+  { min = 0, max = Infinity, ratio = Infinity }: Bounds = {},
+  usual: number,
+): RequestAndLimit {
   const wanted = limit ?? (max < Infinity || ratio < Infinity ? usual : null);
   if (wanted === null) return { request: Math.max(request, min), limit: null };
   const highest = Math.min(max, Math.max(min, wanted));
   return { request: Math.min(highest, Math.max(request, min, Math.ceil(highest / ratio))), limit: highest };
 }
 
-/** How often the most shown source is shown. Files in memory count as the sidecar's memory, and a source in two volumes is there twice. */
+/** Returns the most volumes that show one source. Each volume has its own copy, which counts as the sidecar's memory. */
 function timesShown(filled: readonly FilledVolume[]): number {
   const times = new Map<string, number>();
   let max = 0;

@@ -27,8 +27,11 @@ type Kept<T> = { readonly uid: string; readonly version: string; readonly object
  * The stripped objects of one reflector. An object that comes again with the same uid and resourceVersion is no change. `before`: what was kept of the same
  * object.
  */
-export function createCache<R extends KubeObject, T>(strip: (object: R, before?: T) => T, tell: (change: Change<T>) => void): Cache<R, T> {
-  // By namespace, then by key, so that a namespace is listed without a look at all others.
+export function createCache<R extends KubeObject, T>(
+  strip: (object: R, before?: T) => T,
+  onChange: (change: Change<T>) => void,
+): Cache<R, T> {
+  // Objects are kept by namespace, so that listing one namespace does not scan the others.
   const kept = new Map<string, Map<string, Kept<T>>>();
   const find = (key: string) => kept.get(namespaceOf(key))?.get(key);
 
@@ -39,7 +42,7 @@ export function createCache<R extends KubeObject, T>(strip: (object: R, before?:
     if (!objects || !last) return;
     objects.delete(key);
     if (objects.size === 0) kept.delete(namespace);
-    tell({ kind: 'removed', key, object: last.object });
+    onChange({ kind: 'removed', key, object: last.object });
   };
 
   return {
@@ -60,7 +63,7 @@ export function createCache<R extends KubeObject, T>(strip: (object: R, before?:
       const namespace = namespaceOf(key);
       const objects = kept.get(namespace) ?? new Map<string, Kept<T>>();
       kept.set(namespace, objects.set(key, { uid, version, object }));
-      tell(last?.uid === uid ? { kind: 'changed', key, object, before: last.object } : { kind: 'added', key, object });
+      onChange(last?.uid === uid ? { kind: 'changed', key, object, before: last.object } : { kind: 'added', key, object });
     },
     drop: (raw) => {
       const key = keyOf(raw);
@@ -80,30 +83,30 @@ function namespaceOf(key: string): string {
 /** Lets objects share equal values in these fields, to save memory: the labels of a Deployment's pods are kept once. */
 export type Once = <T extends object>(object: T, ...fields: readonly (keyof T)[]) => T;
 
-/** So many values are remembered. Lists are ordered by namespace and name, so equal values follow each other closely. */
-const MET_LATELY = 500;
-/** Of their text. What pods say can be long, and different for each. */
-const MET_CHARS = 500_000;
+/** This many values are remembered. Lists are ordered by namespace and name, so equal values follow each other closely. */
+const MAX_RECENT_VALUES = 500;
+/** Limits the total JSON of the remembered values. A pod's messages can be long, and differ from pod to pod. */
+const MAX_RECENT_CHARS = 500_000;
 
 /** Values are compared as JSON, and must not be changed. A value is freed with the last object that has it. */
-export function createOnce(metLately = MET_LATELY): Once {
-  let met = new Map<string, unknown>();
+export function createOnce(maxRecent = MAX_RECENT_VALUES): Once {
+  let recent = new Map<string, unknown>();
   let before = new Map<string, unknown>();
   let chars = 0;
 
   return (object, ...fields) => {
     const kept = { ...object };
-    for (const field of fields) if (field in object) kept[field] = one(object[field]);
+    for (const field of fields) if (field in object) kept[field] = intern(object[field]);
     return kept;
   };
 
-  function one<V>(value: V): V {
-    const said = JSON.stringify(value ?? null);
-    const known = (met.get(said) ?? before.get(said) ?? value) as V;
-    if (met.has(said)) return known;
-    if (met.size >= metLately || chars >= MET_CHARS) [met, before, chars] = [new Map(), met, 0];
-    met.set(said, known);
-    chars += said.length;
+  function intern<V>(value: V): V {
+    const json = JSON.stringify(value ?? null);
+    const known = (recent.get(json) ?? before.get(json) ?? value) as V;
+    if (recent.has(json)) return known;
+    if (recent.size >= maxRecent || chars >= MAX_RECENT_CHARS) [recent, before, chars] = [new Map(), recent, 0];
+    recent.set(json, known);
+    chars += json.length;
     return known;
   }
 }

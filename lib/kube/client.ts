@@ -1,24 +1,24 @@
 import type { Readable } from 'node:stream';
 import { type Credentials, findCredentials } from './credentials.ts';
 import { isKube } from './errors.ts';
-import { answerOf, type CallOptions, createTransport, type Sent, streamOf } from './transport.ts';
+import { requestJson, type CallOptions, createTransport, type RawRequest, openWatch } from './transport.ts';
 
 export type { CallOptions, Query } from './transport.ts';
 
 export type ConnectOptions = {
-  /** Ours, for the user agent `fleet-reload/<version>`, which is the default fieldManager too. */
+  /** Our version, for the user agent `fleet-reload/<version>`. The API server derives the default fieldManager from it. */
   readonly version: string;
-  /** A file; without it $KUBECONFIG, the pod's ServiceAccount, or ~/.kube/config. */
+  /** The path of a kubeconfig. Default: $KUBECONFIG, the pod's ServiceAccount, or ~/.kube/config. */
   readonly kubeconfig?: string | undefined;
-  /** In place of the kubeconfig's, for tests behind a proxy: `https://127.0.0.1:PORT`. */
+  /** Overrides the kubeconfig's server, for tests behind a proxy: `https://127.0.0.1:PORT`. */
   readonly server?: string | undefined;
-  /** For one call from first to last byte. */
+  /** The timeout of one request, from the first to the last byte. Default: 10 s. */
   readonly timeoutMs?: number | undefined;
   /** `maxWeight` of each list that names none. Set it in a program that reads the objects of all tenants. */
   readonly listWeight?: number | undefined;
 };
 
-/** Thin verbs: JSON as the server sends it, so that a field we do not know survives read, change and replace. All throw KubeError. */
+/** A thin client for the API server. Objects stay plain JSON, so unknown fields survive a read and replace. All methods throw KubeError. */
 export type Kube = {
   /** `https://HOST:PORT`. */
   readonly server: string;
@@ -53,7 +53,7 @@ const PATCHES = {
   apply: 'application/apply-patch+yaml',
 } as const;
 
-/** Finds out where and who; no request is made yet. */
+/** Finds the API server and the credentials. It sends no request yet. */
 export async function connect(options: ConnectOptions): Promise<Kube> {
   const found = await findCredentials(options.kubeconfig, process.env);
   return connectAs(options.server ? { ...found, server: new URL(options.server) } : found, options);
@@ -64,20 +64,20 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
   const timeoutMs = options.timeoutMs ?? 10_000;
 
   const bounded = (given: CallOptions = {}) => ({ ...given, timeoutMs: given.timeoutMs ?? timeoutMs });
-  const call = <T>(method: Sent['method'], path: string, given?: CallOptions, body?: object, type = 'application/json') =>
-    answerOf<T>(transport, bounded(given), { method, path, body, type, as: 'PartialObjectMetadata' });
+  const call = <T>(method: RawRequest['method'], path: string, given?: CallOptions, body?: object, type = 'application/json') =>
+    requestJson<T>(transport, bounded(given), { method, path, body, type, as: 'PartialObjectMetadata' });
 
   return {
     server: credentials.server.origin,
     namespace: credentials.namespace,
     get: (path, given) => call<never>('GET', path, given).catch(nullWhereMissing),
     list: async <T>(path: string, given?: CallOptions) => {
-      const list = await answerOf<List<T>>(transport, bounded({ maxWeight: options.listWeight, ...given }), {
+      const list = await requestJson<List<T>>(transport, bounded({ maxWeight: options.listWeight, ...given }), {
         method: 'GET',
         path,
         as: 'PartialObjectMetadataList',
       });
-      // Of metadata alone, an empty list says `items: null`.
+      // An empty PartialObjectMetadataList has `items: null`.
       return { ...list, items: list.items ?? [] };
     },
     create: (path, body, given) => call('POST', path, given, body),
@@ -87,7 +87,7 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
       return call('PATCH', path, { ...given, query }, body, PATCHES[kind]);
     },
     remove: async (path, body, given) => (await call('DELETE', path, given, body).catch(nullWhereMissing)) !== null,
-    watch: (path, given) => streamOf(transport, path, given),
+    watch: (path, given) => openWatch(transport, path, given),
     close: transport.close,
   };
 }
@@ -100,7 +100,10 @@ function nullWhereMissing(error: unknown): null {
 /** The memory limit of one list, in bytes by `weighJson`. 500 usual pods fit. 50 objects of a hostile tenant can take a gigabyte. */
 export const LIST_WEIGHT = 32 << 20;
 
-/** A collection in pages of at most `most` objects. A page that is too heavy is asked for again with fewer objects. One object alone is always read. */
+/**
+ * Lists a collection in pages of at most `max` objects. A page that is too heavy is requested again with fewer objects. A single object is
+ * always read.
+ */
 export async function* listInPages<T>(
   kube: Pick<Kube, 'list'>,
   path: string,

@@ -4,15 +4,15 @@ import { isSidecar } from './pod-marks.ts';
 export type Container = {
   readonly name: string;
   readonly ready: boolean;
-  /** Without the runtime's prefix; null where it does not run. */
+  /** The container ID without the runtime's prefix. Null if the container does not run. */
   readonly id: string | null;
-  /** When it started, in ascending order, as far as we saw: a pod's status names the last two, the ones before are kept as they are told. */
+  /** The start times that we saw, in ascending order. A pod's status has only the last two, so earlier ones come from the cache. */
   readonly starts: readonly number[];
-  /** Where it does not run: when it ended. Null where it runs, or never did. */
+  /** When the container ended. Null if it runs, or never ran. */
   readonly endedAt: number | null;
 };
 
-/** More of them are no news: a policy forgives 100 restarts at most. */
+/** More starts change no decision: a policy forgives at most 100 restarts. */
 const MAX_STARTS = 101;
 
 export type ContainerStatus = {
@@ -24,7 +24,7 @@ export type ContainerStatus = {
   readonly lastState?: ContainerState;
 };
 
-/** A container that waits to be started again says only in its lastState when that was. */
+/** A container that waits for a restart has its last start time only in `lastState`. */
 type ContainerState = State & {
   readonly running?: { readonly startedAt?: string };
   readonly terminated?: { readonly startedAt?: string; readonly finishedAt?: string };
@@ -48,25 +48,31 @@ function idOf(containerID: string | undefined, state: ContainerState | undefined
 }
 
 export function startsOf(states: readonly (ContainerState | undefined)[], before: readonly number[] = []): readonly number[] {
-  const told = states.flatMap((state) => state?.running?.startedAt ?? state?.terminated?.startedAt ?? []).map((time) => Date.parse(time));
-  return [...new Set([...before, ...told])]
+  const reported = states
+    .flatMap((state) => state?.running?.startedAt ?? state?.terminated?.startedAt ?? [])
+    .map((time) => Date.parse(time));
+  return [...new Set([...before, ...reported])]
     .filter((at) => at > 0)
     .sort((a, b) => a - b)
     .slice(-MAX_STARTS);
 }
 
-/** A pod may have 20,000 containers: none is looked for in a list of them. */
+/** Indexes containers by name. A pod may have 20,000 containers, so searching a list for each would be too slow. */
 export function byName<T extends { readonly name: string }>(containers: readonly T[] = []): ReadonlyMap<string, T> {
   return new Map(containers.map((container) => [container.name, container]));
 }
 
 /** Why a pod does not run. */
 export type Trouble = {
-  /** `ended`: a container ended. `config`: one cannot start, and its config can be the reason. `outside`: it cannot, such as a missing node or image. */
+  /**
+   * - `ended`: a container exited with an error.
+   * - `config`: a container cannot start, and its config may be the cause.
+   * - `outside`: the cause is not the config, such as a missing node or image.
+   */
   readonly cause: 'ended' | 'config' | 'outside';
-  /** Without a word of the app: `container app ended with exit code 1`. */
+  /** A message that quotes nothing from the app: `container app ended with exit code 1`. */
   readonly message: string;
-  /** What the app, or the kubelet, said. It may quote the config; null where nothing was said. */
+  /** The message of the app or the kubelet, or null. It may quote the config. */
   readonly words: string | null;
   /** The image of our own sidecar is not there. */
   readonly isSidecar?: true;
@@ -84,7 +90,7 @@ export type State = {
   readonly terminated?: { readonly exitCode?: number; readonly reason?: string; readonly message?: string };
 };
 
-const IMAGE = new Set([
+const IMAGE_REASONS = new Set([
   'ErrImagePull',
   'ImagePullBackOff',
   'ErrImageNeverPull',
@@ -92,40 +98,45 @@ const IMAGE = new Set([
   'ImageInspectError',
   'RegistryUnavailable',
 ]);
-/** Waiting is normal with these. */
-const USUAL = new Set(['ContainerCreating', 'PodInitializing', undefined]);
+/** A container that starts normally waits with these reasons. */
+const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing', undefined]);
 /** A busy kubelet has not read a new ConfigMap or Secret within a second. It tries again, and the content is not the reason. */
 const SLOW_CACHE = /^failed to sync (configmap|secret) cache: /;
 const WORDS_MAX = 120;
 
-/** Null while the pod runs, or is only starting. */
+/** Returns why a pod does not run. Returns null while it runs or starts normally. */
 export function troubleOf({ conditions = [], initContainerStatuses = [], containerStatuses = [] }: Troubled): Trouble | null {
   const unscheduled = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
-  if (unscheduled) return { cause: 'outside', message: `no node takes it (${unscheduled.reason})`, words: said(unscheduled.message) };
-  const troubles = [...initContainerStatuses, ...containerStatuses].flatMap((status) => inContainer(status) ?? []);
+  if (unscheduled)
+    return { cause: 'outside', message: `no node takes it (${unscheduled.reason})`, words: cleanMessage(unscheduled.message) };
+  const troubles = [...initContainerStatuses, ...containerStatuses].flatMap((status) => containerTrouble(status) ?? []);
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;
 }
 
-function inContainer({ name, state, lastState }: Status): Trouble | null {
+function containerTrouble({ name, state, lastState }: Status): Trouble | null {
   const { waiting } = state ?? {};
-  if (waiting && IMAGE.has(waiting.reason ?? ''))
+  if (waiting && IMAGE_REASONS.has(waiting.reason ?? ''))
     return {
       cause: 'outside',
       message: `the image of container ${name} is not there (${waiting.reason})`,
-      words: said(waiting.message),
+      words: cleanMessage(waiting.message),
       ...(isSidecar(name) && { isSidecar: true }),
     };
   const ended = state?.terminated ?? (waiting ? lastState?.terminated : undefined);
   if (ended && ended.exitCode !== 0) {
     const why = ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;
-    return { cause: 'ended', message: `container ${name} ended with exit code ${ended.exitCode}${why}`, words: said(ended.message) };
+    return {
+      cause: 'ended',
+      message: `container ${name} ended with exit code ${ended.exitCode}${why}`,
+      words: cleanMessage(ended.message),
+    };
   }
-  if (!waiting || USUAL.has(waiting.reason) || SLOW_CACHE.test(waiting.message ?? '')) return null;
-  return { cause: 'config', message: `container ${name} does not start (${waiting.reason})`, words: said(waiting.message) };
+  if (!waiting || STARTING_REASONS.has(waiting.reason) || SLOW_CACHE.test(waiting.message ?? '')) return null;
+  return { cause: 'config', message: `container ${name} does not start (${waiting.reason})`, words: cleanMessage(waiting.message) };
 }
 
-/** On one line, and nothing that steers a terminal. */
-function said(message: string | undefined): string | null {
+/** Returns the message as one short line without control characters, or null if it is empty. */
+function cleanMessage(message: string | undefined): string | null {
   const line = (message ?? '').replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim();
   return line === '' ? null : cut(line, WORDS_MAX);
 }

@@ -8,7 +8,7 @@ export type Credentials = {
   readonly server: URL;
   /** The pod's own namespace, or that of the kubeconfig's context. */
   readonly namespace: string;
-  /** Read again now and then, since tokens and certificates change under us. */
+  /** Reads the current token or certificate. The client calls it regularly, because both are rotated. */
   readonly read: () => Promise<Credential>;
 };
 
@@ -28,7 +28,7 @@ export type Tls = {
 
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** A kubeconfig that is named, else $KUBECONFIG, else the pod's ServiceAccount, else ~/.kube/config. */
+/** Uses the first that exists: the given kubeconfig, $KUBECONFIG, the pod's ServiceAccount, ~/.kube/config. Throws if there is none. */
 export async function findCredentials(kubeconfig: string | undefined, env: NodeJS.ProcessEnv): Promise<Credentials> {
   const named = kubeconfig || env['KUBECONFIG'];
   if (!named && env['KUBERNETES_SERVICE_HOST']) return serviceAccount(env);

@@ -33,7 +33,12 @@ export type Status = {
 const TOO_LARGE = 'ResourceVersionTooLarge';
 const ENDING = 'NamespaceTerminating';
 
-type Told = { readonly status: number | null; readonly reason: Reason; readonly retryAfterMs?: number | null; readonly cause?: unknown };
+type ErrorDetails = {
+  readonly status: number | null;
+  readonly reason: Reason;
+  readonly retryAfterMs?: number | null;
+  readonly cause?: unknown;
+};
 
 /** The error that all requests throw. Only an abort by the caller's own signal throws that signal's reason. */
 export class KubeError extends Error {
@@ -46,12 +51,12 @@ export class KubeError extends Error {
   /** The server's Retry-After, in ms. */
   readonly retryAfterMs: number | null;
 
-  constructor(message: string, told: Told) {
-    super(message, { cause: told.cause });
-    this.kind = told.status === null || told.status === 429 || told.status >= 500 ? 'outage' : 'refusal';
-    this.status = told.status;
-    this.reason = told.reason;
-    this.retryAfterMs = told.retryAfterMs ?? null;
+  constructor(message: string, details: ErrorDetails) {
+    super(message, { cause: details.cause });
+    this.kind = details.status === null || details.status === 429 || details.status >= 500 ? 'outage' : 'refusal';
+    this.status = details.status;
+    this.reason = details.reason;
+    this.retryAfterMs = details.retryAfterMs ?? null;
   }
 }
 
@@ -70,12 +75,12 @@ export function isExpired(error: unknown): boolean {
   return error instanceof KubeError && (error.status === 410 || error.reason === TOO_LARGE);
 }
 
-/** `what` is the request, such as `GET /api/v1/pods`; `retryAfter` is the header of that name. */
-export function refusalOf(what: string, httpStatus: number, status: Status | null, retryAfter?: string | null): KubeError {
+/** Builds the error for an error response. `request` is such as `GET /api/v1/pods`. `retryAfter` is the Retry-After header. */
+export function refusalOf(request: string, httpStatus: number, status: Status | null, retryAfter?: string | null): KubeError {
   const code = status?.code ?? httpStatus;
   const reason = reasonOf(code, status);
   const seconds = status?.details?.retryAfterSeconds ?? Number(retryAfter || Number.NaN);
-  return new KubeError(`${what}: ${code} ${reason}${wordsOf(what, code, status)}`, {
+  return new KubeError(`${request}: ${code} ${reason}${safeMessage(request, code, status)}`, {
     // An ERROR line without a code of 400 or more says nothing, so it counts as an outage.
     status: code >= 400 ? code : null,
     reason,
@@ -87,15 +92,15 @@ function reasonOf(code: number, status: Status | null): Reason {
   const cause = [TOO_LARGE, ENDING].find((known) => status?.details?.causes?.some(({ reason }) => reason === known));
   if (cause !== undefined) return cause;
   if (code === 404 && !status?.details?.name) return 'UnknownKind';
-  // A `test` of a JSON patch failed. What breaks the schema names the object.
+  // A `test` of a JSON patch failed. A schema violation is a 422 too, but it names the object.
   if (code === 422 && !status?.details?.name && !status?.details?.causes) return 'Conflict';
   return status?.reason || `HTTP${code}`;
 }
 
 /** The network failed: refused, reset, timed out, or a wrong certificate. */
-export function outageOf(what: string, error: unknown): KubeError {
+export function outageOf(request: string, error: unknown): KubeError {
   const { code, message } = error as { code?: string; message?: string };
-  return new KubeError(`${what}: no answer: ${message || code || String(error)}`, {
+  return new KubeError(`${request}: no answer: ${message || code || String(error)}`, {
     status: null,
     reason: code ?? 'NoAnswer',
     cause: error,
@@ -105,10 +110,10 @@ export function outageOf(what: string, error: unknown): KubeError {
 /** The part of a denial that names the webhook or policy. The rest may quote the object. */
 const DENIAL = /admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request/;
 
-/** The server's message. One about a Secret may quote it: then only the names of wrong fields are kept, or who denied the request. */
-function wordsOf(what: string, code: number, status: Status | null): string {
+/** Returns the server's message. A message about a Secret may quote it, so only the invalid fields or the denying webhook are named. */
+function safeMessage(request: string, code: number, status: Status | null): string {
   const message = status?.message ?? '';
-  if (!/\/secrets(\/|\?|$)/.test(what)) return message && `: ${message}`;
+  if (!/\/secrets(\/|\?|$)/.test(request)) return message && `: ${message}`;
   const denial = DENIAL.exec(message);
   if (denial) return `: ${denial[0]}`;
   if (code !== 400 && code !== 422) return message && `: ${message.replace(/(denied (?:the )?request|failed calling webhook).*$/s, '$1')}`;

@@ -23,23 +23,23 @@ type Condition = { readonly type: string; readonly status: string; readonly reas
 
 export const JOBS = { apiVersion: 'batch/v1', plural: 'jobs' };
 
-/** Which content and which template a Job was made for: a Job of that name that was made for others is replaced. */
+/** This annotation identifies the content and template that a Job was created for. A Job with another value is replaced. */
 export const MADE_FOR = 'fleetreload.dev/made-for';
 export const POLICY = 'fleetreload.dev/policy';
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 
-/** How it ended; null while it runs. */
+/** Returns the Job's final condition, or null while it runs. */
 export function endOf({ status }: Job): Condition | null {
   return status?.conditions?.find((it) => it.status === 'True' && (it.type === 'Complete' || it.type === 'Failed')) ?? null;
 }
 
-/** A retry of a test proves nothing; a pod that lost its node is no failure of what it tested. */
+/** A failed test is not retried. A pod that is disrupted, for example by a drain, does not count as a failure and runs again. */
 export const ONE_TRY = {
   backoffLimit: 0,
   podFailurePolicy: { rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }] },
 };
 
-/** The name of a policy in front of a Job's: its pod's name and labels begin with that, and have 63 characters. */
+/** Shortens a policy's name to 40 characters, for the start of a Job's name. A Job's name becomes a label, which has at most 63. */
 export function shortened(policy: string): string {
   // Two long names may begin alike.
   return policy.length <= 40 ? policy : `${policy.slice(0, 31).replace(/[-.]+$/, '')}-${digest(policy).slice(0, 8)}`;
@@ -59,7 +59,7 @@ type Pod = {
 type Status = { readonly name: string; readonly state?: { readonly terminated?: Terminated } };
 type Terminated = { readonly exitCode: number; readonly reason?: string; readonly message?: string };
 
-/** What a failed Job's container said last, from its pod's status, or how it ended; null where no pod is left that failed. */
+/** Returns the last output of a failed Job's container if `isQuoted`, else its exit code. Returns null if no failed pod is left. */
 export async function lastWordsOf(kube: Pick<Kube, 'list'>, { metadata }: Job, isQuoted: boolean): Promise<string | null> {
   const { items } = await kube.list<Pod>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: metadata.namespace }), {
     query: { labelSelector: `batch.kubernetes.io/controller-uid=${metadata.uid}` },
@@ -75,7 +75,7 @@ export async function lastWordsOf(kube: Pick<Kube, 'list'>, { metadata }: Job, i
   );
 }
 
-/** As many of the last lines as fit; null where nothing was said. */
+/** Returns as many of the last lines as fit, or null for an empty text. */
 export function lastLines(text: string): string | null {
   const lines = text
     .split(/[\r\n]+/)
@@ -86,18 +86,18 @@ export function lastLines(text: string): string | null {
   return lines.length === 0 ? null : cut(lines.join(' | '), WORDS_MAX);
 }
 
-/** Why the API server will not take a Job, and what to do; null where it may take it the next time. */
+/** Returns why the API server refuses a Job, and what to do. Returns null if a retry may succeed. */
 export function refusalIn(error: KubeError): string | null {
   if (isNoRight(error)) return 'the operator may not make Jobs here: set jobGate: true in the values of its Helm release';
   return error.status === 400 || error.status === 403 || error.status === 422 ? `its Job is refused: ${wordsIn(error)}` : null;
 }
 
-/** Whoever asks may make no Jobs. */
+/** Whether RBAC denied the request for a Job. */
 export function isNoRight({ status, message }: KubeError): boolean {
   return status === 403 && /cannot \w+ resource "jobs"/.test(message);
 }
 
-/** Without `POST /apis/…: 403 Forbidden: `, which is for developers. */
+/** Returns the error's message without the prefix `POST /apis/…: 403 Forbidden: `, which users do not need. */
 export function wordsIn({ message }: KubeError): string {
   return firstLine(message.replace(/^[A-Z]+ \S+: (\d{3} \w+: )?/, ''), WORDS_MAX);
 }

@@ -1,34 +1,34 @@
-/** Of memory, for each object, list and further value. Measured: an empty object in a list takes 62 bytes. */
+/** The memory for each object, list and further value. Measured: an empty object in a list takes 62 bytes. */
 const VALUE_BYTES = 32;
-/** For each key. Measured: a key that no other object has takes a hidden class of V8. */
+/** The memory for each key. Measured: a key that no other object has costs a hidden class in V8. */
 const KEY_BYTES = 64;
-/** For a key that may be a number. Measured: V8 keeps a list of 35 places for `{"34":0}`. */
+/** The memory for a key that may be a number. Measured: V8 allocates 35 elements for `{"34":0}`. */
 const INDEX_BYTES = 320;
 const [OBJECT, LIST, COMMA, COLON, QUOTE, BACKSLASH] = Buffer.from('{[,:"\\');
 const [ZERO, NINE] = [0x30, 0x39];
 
-/** About how many bytes of memory a JSON text takes when it is parsed. Its length does not tell: a megabyte of `{},` takes twenty. */
+/** Estimates the bytes of memory that a JSON text takes when parsed. Its length is not enough: a megabyte of `{},` takes twenty. */
 export function weighJson(json: Uint8Array): number {
   return createWeighing()(json);
 }
 
-/** The same for a text that comes in pieces. Answers with the weight of all pieces so far. */
+/** Like `weighJson`, for a text that comes in pieces. Each call returns the weight of all pieces so far. */
 export function createWeighing(): (piece: Uint8Array) => number {
   let weight = 0;
-  let place: 'outside' | 'first' | 'inside' | 'escaped' = 'outside';
+  let position: 'outside' | 'first' | 'inside' | 'escaped' = 'outside';
   let mayBeIndex = false;
   return (piece) => {
     weight += piece.length;
     for (let at = 0; at < piece.length; at++) {
       const byte = piece[at] ?? 0;
-      if (place === 'outside') {
-        if (byte === QUOTE) place = 'first';
+      if (position === 'outside') {
+        if (byte === QUOTE) position = 'first';
         else if (byte === COLON) weight += mayBeIndex ? INDEX_BYTES : KEY_BYTES;
         else if (byte === COMMA || byte === OBJECT || byte === LIST) weight += VALUE_BYTES;
-      } else if (place === 'escaped') place = 'inside';
+      } else if (position === 'escaped') position = 'inside';
       else {
-        if (place === 'first') mayBeIndex = byte === BACKSLASH || (byte >= ZERO && byte <= NINE);
-        place = byte === QUOTE ? 'outside' : byte === BACKSLASH ? 'escaped' : 'inside';
+        if (position === 'first') mayBeIndex = byte === BACKSLASH || (byte >= ZERO && byte <= NINE);
+        position = byte === QUOTE ? 'outside' : byte === BACKSLASH ? 'escaped' : 'inside';
       }
     }
     return weight;

@@ -1,4 +1,4 @@
-/** The API server refuses the pods of a StatefulSet or a DaemonSet: only Events say so. The status of a Deployment has it. */
+/** Writes Events, and reads FailedCreate Events to learn why a workload has too few pods. */
 
 import type { Kube } from './client.ts';
 import { KubeError } from './errors.ts';
@@ -6,12 +6,19 @@ import { pathOf } from './paths.ts';
 import type { Pod } from './pods.ts';
 import { stuckFor, type Workload } from './workloads.ts';
 
+/**
+ * Finds out why the API server refuses a workload's new pods, for example because of a quota.
+ * A Deployment has the reason in its status. For a StatefulSet or DaemonSet, only FailedCreate Events have it.
+ */
 export type Refusals = {
-  /** The workload, and why it is stuck. `pods`: those that it has. Asks the API server at most every 10 s. */
-  readonly completed: (workload: Workload, pods: readonly Pod[]) => Promise<Workload>;
+  /**
+   * Returns the workload, with `stuck` and `stuckSince` set if a recent Event is newer than all of its `pods`.
+   * It asks the API server at most every 10 s for each workload.
+   */
+  readonly withStuckReason: (workload: Workload, pods: readonly Pod[]) => Promise<Workload>;
 };
 
-type Refusal = {
+type FailedCreateEvent = {
   readonly message?: string;
   readonly firstTimestamp?: string;
   readonly lastTimestamp?: string;
@@ -20,48 +27,48 @@ type Refusal = {
 /** The time and the reason of the newest Event. */
 type Newest = { readonly at: number; readonly why: ReturnType<typeof stuckFor> };
 
-export const LOOK_AGAIN_MS = 10_000;
-/** The controller tries again after a growing time, and Events that repeat themselves are written every 5 minutes. */
+export const EVENT_POLL_MS = 10_000;
+/** Older Events are ignored. A controller retries with backoff, and a repeated Event is written only every 5 minutes. */
 const RECENT_MS = 600_000;
-const MAX = 1_000;
-/** A controller repeats one Event. A tenant can write thousands, of a megabyte each. */
+const MAX_CACHED = 1_000;
+/** A controller repeats one Event, so a small list is enough. A tenant could write thousands, of a megabyte each. */
 const LIST = { limit: 50, maxWeight: 1 << 20 };
 
-/** It could make a pod now, and has not. A StatefulSet makes the next one when the others are Ready. */
-export function isShort({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
-  const isSilent = owner.startsWith('StatefulSet ') || owner.startsWith('DaemonSet ');
-  return isSilent && pods.length < wanted && pods.every(({ readySince }) => readySince !== undefined);
+/** Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits until its other pods are Ready. */
+export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
+  const hasNoFailureCondition = owner.startsWith('StatefulSet ') || owner.startsWith('DaemonSet ');
+  return hasNoFailureCondition && pods.length < wanted && pods.every(({ readySince }) => readySince !== undefined);
 }
 
 export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now): Refusals {
-  const known = new Map<string, { readonly at: number; readonly newest: Newest | null }>();
+  const cache = new Map<string, { readonly at: number; readonly newest: Newest | null }>();
   return {
-    completed: async (workload, pods) => {
+    withStuckReason: async (workload, pods) => {
       const key = `${workload.namespace}/${workload.owner}`;
-      const last = known.get(key);
-      const isFresh = last !== undefined && now() < last.at + LOOK_AGAIN_MS;
-      const newest = isFresh ? last.newest : await read(workload);
+      const last = cache.get(key);
+      const isFresh = last !== undefined && now() < last.at + EVENT_POLL_MS;
+      const newest = isFresh ? last.newest : await readNewest(workload);
       if (!isFresh) {
-        if (known.size >= MAX) known.clear();
-        known.set(key, { at: now(), newest });
+        if (cache.size >= MAX_CACHED) cache.clear();
+        cache.set(key, { at: now(), newest });
       }
-      const madeAt = Math.max(0, ...pods.map(({ bornAt }) => bornAt));
-      return newest !== null && newest.at > Math.max(madeAt, now() - RECENT_MS) ? { ...workload, ...newest.why } : workload;
+      const newestPodAt = Math.max(0, ...pods.map(({ bornAt }) => bornAt));
+      return newest !== null && newest.at > Math.max(newestPodAt, now() - RECENT_MS) ? { ...workload, ...newest.why } : workload;
     },
   };
 
-  async function read({ namespace, owner }: Workload): Promise<Newest | null> {
+  async function readNewest({ namespace, owner }: Workload): Promise<Newest | null> {
     const [kind, name] = owner.split(' ');
     const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`;
     try {
-      const { items } = await kube.list<Refusal>(pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace }), {
+      const { items } = await kube.list<FailedCreateEvent>(pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace }), {
         query: { fieldSelector, limit: LIST.limit },
         maxWeight: LIST.maxWeight,
       });
       const all = items.map((it) => ({ at: Date.parse(it.lastTimestamp ?? '') || 0, why: stuckFor(it.message, it.firstTimestamp) }));
       return all.toSorted((a, b) => b.at - a.at)[0] ?? null;
     } catch (error) {
-      // No reconcile may fail for want of an explanation: it may be one that rolls back.
+      // A missing explanation must not fail the reconcile, which may be a rollback.
       if (error instanceof KubeError) return null;
       throw error;
     }
@@ -70,7 +77,7 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
 
 export type Event = { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string };
 
-type Regarding = {
+type InvolvedObject = {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: { readonly name: string; readonly namespace: string; readonly uid: string };
@@ -79,7 +86,7 @@ type Regarding = {
 /** Writes an Event. Events are for people, so there are few: never one for each pod. */
 export async function emit(
   kube: Pick<Kube, 'create'>,
-  { apiVersion, kind, metadata }: Regarding,
+  { apiVersion, kind, metadata }: InvolvedObject,
   event: Event,
   now: number,
   reporter: string,

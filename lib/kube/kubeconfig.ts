@@ -1,7 +1,10 @@
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import type { Credential, Credentials, Tls } from './credentials.ts';
 
-/** The current context, or the one that is named, of `file`, or of $KUBECONFIG, or of ~/.kube/config: token, client certificate, or an exec plugin. */
+/**
+ * Loads a context of a kubeconfig. It may use a token, a client certificate or an exec plugin. Throws if the context is unusable.
+ * `file` defaults to $KUBECONFIG or ~/.kube/config, and `context` to the current context.
+ */
 export function loadKubeconfig(file?: string, context?: string): Credentials {
   const config = new KubeConfig();
   if (file) config.loadFromFile(file);
@@ -24,9 +27,9 @@ export function loadKubeconfig(file?: string, context?: string): Credentials {
 }
 
 async function readCredential(config: KubeConfig): Promise<Credential> {
-  const told: Tls & { headers?: Record<string, string>; auth?: string } = {};
-  await config.applyToHTTPSOptions(told as Parameters<KubeConfig['applyToHTTPSOptions']>[0]);
-  const { ca, cert, key, servername, rejectUnauthorized, headers, auth } = told;
+  const options: Tls & { headers?: Record<string, string>; auth?: string } = {};
+  await config.applyToHTTPSOptions(options as Parameters<KubeConfig['applyToHTTPSOptions']>[0]);
+  const { ca, cert, key, servername, rejectUnauthorized, headers, auth } = options;
   return {
     headers: { ...(auth && { authorization: `Basic ${Buffer.from(auth).toString('base64')}` }), ...headers },
     tls: {

@@ -31,17 +31,17 @@ export type Durations = {
 };
 
 /** The state of this process in an election. */
-export type Seat = ElectOptions & {
+export type Elector = ElectOptions & {
   readonly path: string;
   readonly identity: string;
   readonly durations: Durations;
-  leadership: Reign | null;
+  leadership: Leadership | null;
   holder: string | null;
-  /** Ends the wait for the next look. */
+  /** Ends the wait in `waitForRetry`. */
   wake: () => void;
 };
 
-export type Reign = {
+export type Leadership = {
   lease: Lease;
   transitions: number;
   /** Until when we lead, on the monotonic clock. It counts from the start of the last successful write. */
@@ -53,35 +53,35 @@ export type Reign = {
 
 const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
 
-export function createSeat(options: ElectOptions, durations: Durations): Seat {
+export function createElector(options: ElectOptions, durations: Durations): Elector {
   const { namespace, name } = options;
   const identity = `${options.identity}_${randomUUID()}`;
   return { ...options, path: pathOf(LEASES, { namespace, name }), identity, durations, leadership: null, holder: null, wake: () => {} };
 }
 
 /** `askedAt`: when the write began, since the server may count from then on. */
-export function createLeadership({ durations }: Seat, lease: Lease, askedAt: number): Reign {
+export function createLeadership({ durations }: Elector, lease: Lease, askedAt: number): Leadership {
   const heldUntil = askedAt + durations.renewDeadlineMs;
   return { lease, transitions: lease.spec?.leaseTransitions ?? 0, heldUntil, over: new AbortController(), writing: Promise.resolve() };
 }
 
 /** Compares with the clock, since timers are late in a process that was frozen. */
-export function isHeld(reign: Reign | null): reign is Reign {
-  return reign !== null && !reign.over.signal.aborted && performance.now() < reign.heldUntil;
+export function isHeld(leadership: Leadership | null): leadership is Leadership {
+  return leadership !== null && !leadership.over.signal.aborted && performance.now() < leadership.heldUntil;
 }
 
 /** A call has half of the deadline, so that one that hangs does not lose the Lease. */
-export function callOptions({ durations }: Seat, signal?: AbortSignal): CallOptions {
+export function callOptions({ durations }: Elector, signal?: AbortSignal): CallOptions {
   return { signal, timeoutMs: durations.renewDeadlineMs / 2 };
 }
 
-/** Waits for the next look, or until `wake`. The time is random in part, so that candidates do not look all at once. */
-export async function rest(seat: Seat, signal: AbortSignal): Promise<void> {
+/** Waits for `retryMs`, or until `wake`. The time has jitter, so that candidates do not all poll at once. */
+export async function waitForRetry(elector: Elector, signal: AbortSignal): Promise<void> {
   const { promise, resolve: wake } = Promise.withResolvers<void>();
-  const timer = setTimeout(wake, seat.durations.retryMs * (1 + Math.random() / 5));
+  const timer = setTimeout(wake, elector.durations.retryMs * (1 + Math.random() / 5));
   const onAbort = () => wake();
   signal.addEventListener('abort', onAbort);
-  seat.wake = wake;
+  elector.wake = wake;
   if (!signal.aborted) await promise;
   signal.removeEventListener('abort', onAbort);
   clearTimeout(timer);
@@ -103,15 +103,15 @@ export type LeaseSpec = {
 };
 
 /** The last change of the Lease that we saw, by our own monotonic clock. The times in the Lease are not used, since clocks differ. */
-export type Observed = { readonly mark: string; readonly at: number };
+export type LeaseObservation = { readonly mark: string; readonly at: number };
 
-export function observe(before: Observed | null, { spec = {} }: Lease, now: number): Observed {
+export function observe(before: LeaseObservation | null, { spec = {} }: Lease, now: number): LeaseObservation {
   const mark = JSON.stringify([spec.holderIdentity, spec.renewTime, spec.leaseTransitions]);
   return before?.mark === mark ? before : { mark, at: now };
 }
 
 /** Whether we may take the Lease. It was released, or not renewed in time, or it is ours already, since the answer to our write was lost. */
-export function isFree({ spec = {} }: Lease, identity: string, observed: Observed, now: number, leaseMs: number): boolean {
+export function isFree({ spec = {} }: Lease, identity: string, observed: LeaseObservation, now: number, leaseMs: number): boolean {
   if (!spec.holderIdentity || spec.holderIdentity === identity) return true;
   const promisedMs = spec.leaseDurationSeconds ? spec.leaseDurationSeconds * 1000 : leaseMs;
   return now - observed.at >= promisedMs;

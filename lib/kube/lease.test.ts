@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { type TestContext, test } from 'node:test';
 import type { CallOptions, Kube } from './client.ts';
 import { elect } from './lease.ts';
-import { isHeld, type Lease, createLeadership, createSeat } from './lease-state.ts';
+import { isHeld, type Lease, createLeadership, createElector } from './lease-state.ts';
 
 test('a leader whose renewal hangs has lost at its deadline, not when the call ends', { timeout: 10_000 }, async (t) => {
   const { leading, election } = stand(t, { hang: true, renewDeadlineMs: 50 });
@@ -43,7 +43,7 @@ test('the Lease of a process that has ended is taken at once, and no other', { t
   const ended = new Set<string>();
   const { leading, election, writes } = stand(t, { heldBy: 'other', hasEnded: (identity) => ended.has(identity) });
   const look = async () => {
-    election.look();
+    election.poll();
     for (let i = 0; i < 20; i++) await turn();
   };
   await look();
@@ -90,7 +90,7 @@ function stand(t: TestContext, { hang = false, renewDeadlineMs = 60_000, work = 
     writes,
     leading: leading.promise,
     election: elect(options),
-    seat: createSeat(options, options.durations),
+    seat: createElector(options, options.durations),
     stop: () => ours.abort(),
   };
 }

@@ -6,14 +6,14 @@ import {
   isHeld,
   type Lease,
   observe,
-  type Observed,
+  type LeaseObservation,
   createLeadership,
-  createSeat,
-  type Reign,
+  createElector,
+  type Leadership,
   released,
   renewed,
-  rest,
-  type Seat,
+  waitForRetry,
+  type Elector,
   taken,
 } from './lease-state.ts';
 import { isKube } from './errors.ts';
@@ -28,8 +28,8 @@ export type Election = {
   readonly holder: () => string | null;
   /** Raises this leadership's number to at least `transitions`, and answers with the new number. Throws where we do not lead. */
   readonly raise: (transitions: number) => Promise<number>;
-  /** Looks at the Lease now: `hasEnded` may have another answer. */
-  readonly look: () => void;
+  /** Reads the Lease now. Call it when the result of `hasEnded` may have changed. */
+  readonly poll: () => void;
   /** Resolves when the election has ended. Rejects if onLead or onLost throws. */
   readonly ended: Promise<void>;
 };
@@ -38,164 +38,164 @@ const DURATIONS: Durations = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs
 
 /** Elects one leader at a time, by the rules of client-go: each process trusts its own clock only. */
 export function elect(options: ElectOptions): Election {
-  const seat = createSeat(options, options.durations ?? DURATIONS);
+  const elector = createElector(options, options.durations ?? DURATIONS);
   return {
-    identity: seat.identity,
-    isLeading: () => isHeld(seat.leadership),
-    holder: () => seat.holder,
-    raise: (transitions) => raise(seat, transitions),
-    look: () => seat.wake(),
-    ended: run(seat),
+    identity: elector.identity,
+    isLeading: () => isHeld(elector.leadership),
+    holder: () => elector.holder,
+    raise: (transitions) => raise(elector, transitions),
+    poll: () => elector.wake(),
+    ended: run(elector),
   };
 }
 
-async function run(seat: Seat): Promise<void> {
-  while (!seat.signal.aborted) {
-    const reign = await campaign(seat);
-    if (reign) await rule(seat, reign);
+async function run(elector: Elector): Promise<void> {
+  while (!elector.signal.aborted) {
+    const leadership = await acquire(elector);
+    if (leadership) await lead(elector, leadership);
   }
 }
 
 /** Tries to take the Lease until we have it; null if the signal comes first. */
-export async function campaign(seat: Seat): Promise<Reign | null> {
-  let observed: Observed | null = null;
-  while (!seat.signal.aborted) {
+export async function acquire(elector: Elector): Promise<Leadership | null> {
+  let observed: LeaseObservation | null = null;
+  while (!elector.signal.aborted) {
     const startedAt = performance.now();
     try {
-      const lease = await seat.kube.get<Lease>(seat.path, callOptions(seat, seat.signal));
+      const lease = await elector.kube.get<Lease>(elector.path, callOptions(elector, elector.signal));
       if (lease) observed = observe(observed, lease, performance.now());
-      seat.holder = lease?.spec?.holderIdentity ?? null;
-      const hasEnded = seat.holder !== null && seat.hasEnded?.(seat.holder) === true;
-      if (!lease || !observed || hasEnded || isFree(lease, seat.identity, observed, performance.now(), seat.durations.leaseMs)) {
-        return createLeadership(seat, await take(seat, lease), startedAt);
+      elector.holder = lease?.spec?.holderIdentity ?? null;
+      const hasEnded = elector.holder !== null && elector.hasEnded?.(elector.holder) === true;
+      if (!lease || !observed || hasEnded || isFree(lease, elector.identity, observed, performance.now(), elector.durations.leaseMs)) {
+        return createLeadership(elector, await take(elector, lease), startedAt);
       }
     } catch (error) {
-      if (!seat.signal.aborted) explain(seat, error);
+      if (!elector.signal.aborted) logFailure(elector, error);
     }
-    await rest(seat, seat.signal);
+    await waitForRetry(elector, elector.signal);
   }
   return null;
 }
 
-async function take(seat: Seat, lease: Lease | null): Promise<Lease> {
-  const { kube, path, identity, durations } = seat;
-  const ours = taken(lease ?? { metadata: { name: seat.name, namespace: seat.namespace } }, identity, durations.leaseMs, Date.now());
-  const options = callOptions(seat, seat.signal);
+async function take(elector: Elector, lease: Lease | null): Promise<Lease> {
+  const { kube, path, identity, durations } = elector;
+  const ours = taken(lease ?? { metadata: { name: elector.name, namespace: elector.namespace } }, identity, durations.leaseMs, Date.now());
+  const options = callOptions(elector, elector.signal);
   return lease ? kube.replace(path, ours, options) : kube.create(path.slice(0, path.lastIndexOf('/')), ours, options);
 }
 
-function explain({ log, path }: Seat, error: unknown): void {
+function logFailure({ log, path }: Elector, error: unknown): void {
   const level = isKube(error, 'Conflict') || isKube(error, 'AlreadyExists') ? 'debug' : 'warn';
   log[level]({ path, err: error }, level === 'debug' ? 'another took the Lease first' : 'the Lease could not be read or taken');
 }
 
 /** Leads until the Lease is lost or released. */
-export async function rule(seat: Seat, reign: Reign): Promise<void> {
-  const { signal, log, path } = seat;
-  const onStop = () => reign.over.abort(signal.reason);
+export async function lead(elector: Elector, leadership: Leadership): Promise<void> {
+  const { signal, log, path } = elector;
+  const onStop = () => leadership.over.abort(signal.reason);
   signal.addEventListener('abort', onStop, { once: true });
   if (signal.aborted) onStop();
-  const disarm = armExpiry(seat, reign);
-  [seat.leadership, seat.holder] = [reign, seat.identity];
-  log.info({ path, transitions: reign.transitions }, 'we lead');
+  const disarm = armExpiry(elector, leadership);
+  [elector.leadership, elector.holder] = [leadership, elector.identity];
+  log.info({ path, transitions: leadership.transitions }, 'we lead');
   try {
-    seat.onLead(reign.transitions, reign.over.signal);
-    await renewUntilOver(seat, reign);
+    elector.onLead(leadership.transitions, leadership.over.signal);
+    await renewUntilOver(elector, leadership);
   } finally {
     signal.removeEventListener('abort', onStop);
     disarm();
-    reign.over.abort(lapsed(seat));
-    seat.leadership = null;
-    log.info({ path, transitions: reign.transitions, message: String(reign.over.signal.reason) }, 'we lead no more');
-    await seat.onLost();
-    if (signal.aborted && reign.over.signal.reason === signal.reason) await release(seat, reign);
+    leadership.over.abort(expiryError(elector));
+    elector.leadership = null;
+    log.info({ path, transitions: leadership.transitions, message: String(leadership.over.signal.reason) }, 'we lead no more');
+    await elector.onLost();
+    if (signal.aborted && leadership.over.signal.reason === signal.reason) await release(elector, leadership);
   }
 }
 
 /** Raises this leadership's number. A sidecar may have seen a higher one, if the Lease was deleted or restored. */
-export async function raise(seat: Seat, transitions: number): Promise<number> {
-  const { leadership: reign } = seat;
-  if (!isHeld(reign)) throw new Error('only the leader may raise the transitions of the Lease');
-  await write(seat, reign, transitions);
-  return reign.transitions;
+export async function raise(elector: Elector, transitions: number): Promise<number> {
+  const { leadership } = elector;
+  if (!isHeld(leadership)) throw new Error('only the leader may raise the transitions of the Lease');
+  await write(elector, leadership, transitions);
+  return leadership.transitions;
 }
 
-async function renewUntilOver(seat: Seat, reign: Reign): Promise<void> {
+async function renewUntilOver(elector: Elector, leadership: Leadership): Promise<void> {
   for (;;) {
-    await rest(seat, reign.over.signal);
-    if (!isHeld(reign)) return;
-    await write(seat, reign, 0).catch((error: unknown) => {
-      if (isHeld(reign)) seat.log.warn({ path: seat.path, err: error }, 'the Lease could not be renewed');
+    await waitForRetry(elector, leadership.over.signal);
+    if (!isHeld(leadership)) return;
+    await write(elector, leadership, 0).catch((error: unknown) => {
+      if (isHeld(leadership)) elector.log.warn({ path: elector.path, err: error }, 'the Lease could not be renewed');
     });
   }
 }
 
-function write(seat: Seat, reign: Reign, atLeast: number): Promise<void> {
-  const written = reign.writing.then(() => swap(seat, reign, atLeast, 3));
-  reign.writing = written.catch(() => {});
+function write(elector: Elector, leadership: Leadership, atLeast: number): Promise<void> {
+  const written = leadership.writing.then(() => renew(elector, leadership, atLeast, 3));
+  leadership.writing = written.catch(() => {});
   return written;
 }
 
-async function swap(seat: Seat, reign: Reign, atLeast: number, tries: number): Promise<void> {
+async function renew(elector: Elector, leadership: Leadership, atLeast: number, tries: number): Promise<void> {
   const askedAt = performance.now();
-  const next = renewed(reign.lease, Math.max(atLeast, reign.transitions), Date.now());
+  const next = renewed(leadership.lease, Math.max(atLeast, leadership.transitions), Date.now());
   try {
-    reign.lease = await seat.kube.replace<Lease>(seat.path, next, callOptions(seat, reign.over.signal));
-    reign.transitions = reign.lease.spec?.leaseTransitions ?? reign.transitions;
-    reign.heldUntil = askedAt + seat.durations.renewDeadlineMs;
+    leadership.lease = await elector.kube.replace<Lease>(elector.path, next, callOptions(elector, leadership.over.signal));
+    leadership.transitions = leadership.lease.spec?.leaseTransitions ?? leadership.transitions;
+    leadership.heldUntil = askedAt + elector.durations.renewDeadlineMs;
   } catch (error) {
     if (tries === 1 || !(isKube(error, 'Conflict') || isKube(error, 'NotFound'))) throw error;
-    await readAgain(seat, reign);
-    await swap(seat, reign, atLeast, tries - 1);
+    await readAgain(elector, leadership);
+    await renew(elector, leadership, atLeast, tries - 1);
   }
 }
 
 /** Somebody changed or deleted the Lease. Another holder ends this leadership. Any other change is kept. */
-async function readAgain(seat: Seat, reign: Reign): Promise<void> {
-  const options = callOptions(seat, reign.over.signal);
-  const lease = await seat.kube.get<Lease>(seat.path, options);
+async function readAgain(elector: Elector, leadership: Leadership): Promise<void> {
+  const options = callOptions(elector, leadership.over.signal);
+  const lease = await elector.kube.get<Lease>(elector.path, options);
   if (lease === null) {
-    const { name, namespace } = seat;
-    reign.lease = await seat.kube.create(
-      seat.path.slice(0, seat.path.lastIndexOf('/')),
-      { ...reign.lease, metadata: { name, namespace } },
+    const { name, namespace } = elector;
+    leadership.lease = await elector.kube.create(
+      elector.path.slice(0, elector.path.lastIndexOf('/')),
+      { ...leadership.lease, metadata: { name, namespace } },
       options,
     );
-  } else if (lease.spec?.holderIdentity === seat.identity) {
-    reign.lease = lease;
+  } else if (lease.spec?.holderIdentity === elector.identity) {
+    leadership.lease = lease;
   } else {
-    seat.holder = lease.spec?.holderIdentity ?? null;
-    reign.over.abort(new Error(`the Lease is held by ${seat.holder ?? 'nobody'}`));
-    reign.over.signal.throwIfAborted();
+    elector.holder = lease.spec?.holderIdentity ?? null;
+    leadership.over.abort(new Error(`the Lease is held by ${elector.holder ?? 'nobody'}`));
+    leadership.over.signal.throwIfAborted();
   }
 }
 
 /** Ends the leadership at `heldUntil`, which each renewal moves. Returns how to cancel this. */
-function armExpiry(seat: Seat, reign: Reign): () => void {
+function armExpiry(elector: Elector, leadership: Leadership): () => void {
   let timer: NodeJS.Timeout;
   const check = () => {
-    const leftMs = reign.heldUntil - performance.now();
-    if (leftMs <= 0) reign.over.abort(lapsed(seat));
+    const leftMs = leadership.heldUntil - performance.now();
+    if (leftMs <= 0) leadership.over.abort(expiryError(elector));
     else timer = setTimeout(check, Math.ceil(leftMs));
   };
   check();
   return () => clearTimeout(timer);
 }
 
-function lapsed({ durations }: Seat): Error {
+function expiryError({ durations }: Elector): Error {
   return new Error(`the Lease could not be renewed for ${durations.renewDeadlineMs} ms`);
 }
 
 /** Clears the holder, so that the next leader need not wait. If this fails, it only waits longer. */
-async function release(seat: Seat, reign: Reign): Promise<void> {
+async function release(elector: Elector, leadership: Leadership): Promise<void> {
   try {
     // The last renewal may have been written, though it was cut off.
-    await reign.writing;
-    const lease = await seat.kube.get<Lease>(seat.path, callOptions(seat));
-    if (lease?.spec?.holderIdentity !== seat.identity) return;
-    await seat.kube.replace(seat.path, released(lease, Date.now()), callOptions(seat));
-    seat.holder = null;
+    await leadership.writing;
+    const lease = await elector.kube.get<Lease>(elector.path, callOptions(elector));
+    if (lease?.spec?.holderIdentity !== elector.identity) return;
+    await elector.kube.replace(elector.path, released(lease, Date.now()), callOptions(elector));
+    elector.holder = null;
   } catch (error) {
-    seat.log.warn({ path: seat.path, err: error }, 'the Lease could not be released; the next leader waits until it runs out');
+    elector.log.warn({ path: elector.path, err: error }, 'the Lease could not be released; the next leader waits until it runs out');
   }
 }

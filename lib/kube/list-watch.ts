@@ -37,7 +37,7 @@ export type Tuning = {
 };
 
 /** The state of one reflector. */
-export type State = {
+export type ReflectorState = {
   /** The resourceVersion of the copy; null: a list is due. */
   version: string | null;
   /** Tries in a row that failed. */
@@ -50,7 +50,7 @@ export type State = {
 export type Run<R extends KubeObject, T> = ReflectOptions<R, T> & {
   readonly tuning: Tuning;
   readonly cache: Cache<R, T>;
-  readonly state: State;
+  readonly state: ReflectorState;
   /** Called after each list. */
   readonly onWhole: () => void;
 };
@@ -82,14 +82,14 @@ export async function watchOnce<R extends KubeObject, T>(run: Run<R, T>): Promis
     const query = { ...run.query, ...start, allowWatchBookmarks: true, timeoutSeconds: timeoutSeconds(run.tuning) };
     const body = await run.kube.watch(path, { query, metadataOnly: run.metadataOnly, signal: watchdog.signal });
     for await (const event of eventsOf<R>(`WATCH ${path}`, body, run.metadataOnly)) {
-      watchdog.heard();
+      watchdog.reset();
       state.lastHeardAt = Date.now();
       state.failing = null;
       if (event.kind === 'too long') skip(run);
-      else take(run, event, state.version === null ? seen : null);
+      else applyEvent(run, event, state.version === null ? seen : null);
     }
   } catch (error) {
-    if (watchdog.barked()) throw interrupted(path, 'Stalled', `silent for ${run.tuning.stallMs} ms`);
+    if (watchdog.hasFired()) throw interrupted(path, 'Stalled', `silent for ${run.tuning.stallMs} ms`);
     throw error;
   } finally {
     watchdog.end();
@@ -108,7 +108,7 @@ function timeoutSeconds({ stallMs, random }: Tuning): number {
 }
 
 /** `seen` collects the keys of a list under way. */
-function take<R extends KubeObject, T>(run: Run<R, T>, event: WatchEvent<R>, seen: Set<string> | null): void {
+function applyEvent<R extends KubeObject, T>(run: Run<R, T>, event: WatchEvent<R>, seen: Set<string> | null): void {
   switch (event.kind) {
     case 'put':
       put(run, event.object, seen);
@@ -155,20 +155,20 @@ function interrupted(path: string, reason: string, message: string): KubeError {
   return new KubeError(`WATCH ${path}: ${message}`, { status: null, reason });
 }
 
-/** Aborts its signal when nothing was heard for `ms`, or when `outer` aborts. */
+/** Aborts its signal if `reset` is not called for `ms`, or when `outer` aborts. */
 export type Watchdog = {
   readonly signal: AbortSignal;
-  readonly heard: () => void;
-  /** The silence was the reason, and not `outer`. */
-  readonly barked: () => boolean;
+  readonly reset: () => void;
+  /** Whether the timeout aborted the signal, and not `outer`. */
+  readonly hasFired: () => boolean;
   readonly end: () => void;
 };
 
 export function createWatchdog(ms: number, outer: AbortSignal): Watchdog {
   const controller = new AbortController();
-  let barked = false;
+  let hasFired = false;
   const timer = setTimeout(() => {
-    barked = true;
+    hasFired = true;
     controller.abort(new Error(`nothing was heard for ${ms} ms`));
   }, ms);
   const onOuter = () => controller.abort(outer.reason);
@@ -176,8 +176,8 @@ export function createWatchdog(ms: number, outer: AbortSignal): Watchdog {
   outer.addEventListener('abort', onOuter, { once: true });
   return {
     signal: controller.signal,
-    heard: () => void timer.refresh(),
-    barked: () => barked,
+    reset: () => void timer.refresh(),
+    hasFired: () => hasFired,
     end: () => {
       clearTimeout(timer);
       outer.removeEventListener('abort', onOuter);

@@ -1,3 +1,5 @@
+/** LimitRanges and PodDisruptionBudgets: the limits that a namespace sets for its pods. */
+
 import type { KubeObject } from './watch-events.ts';
 import { conditionsIn, matches, type Selector } from './selector.ts';
 
@@ -24,11 +26,11 @@ const RESOURCES = { cpu: 1 / 1000, memory: 2 ** 20 } as const;
 
 export function stripLimitRange({ metadata, spec }: RawLimitRange): LimitRange {
   const items = (spec?.limits ?? []).filter(({ type }) => type === 'Container');
-  const ofItem = (what: keyof typeof RESOURCES) =>
+  const ofItem = (resource: keyof typeof RESOURCES) =>
     items.map(({ min, max, maxLimitRequestRatio }) => ({
-      min: Math.ceil(amountIn(min?.[what]) / RESOURCES[what]),
-      max: Math.floor(amountIn(max?.[what]) / RESOURCES[what]),
-      ratio: Math.floor(amountIn(maxLimitRequestRatio?.[what])),
+      min: Math.ceil(parseQuantity(min?.[resource]) / RESOURCES[resource]),
+      max: Math.floor(parseQuantity(max?.[resource]) / RESOURCES[resource]),
+      ratio: Math.floor(parseQuantity(maxLimitRequestRatio?.[resource])),
     }));
   return {
     namespace: metadata.namespace ?? '',
@@ -36,9 +38,9 @@ export function stripLimitRange({ metadata, spec }: RawLimitRange): LimitRange {
   };
 }
 
-/** Every LimitRange of a namespace has to hold. */
+/** Returns the tightest bounds, because a container must satisfy every LimitRange of its namespace. */
 export function joinBounds(ranges: readonly LimitRange[]): ContainerBounds {
-  const each = (what: keyof typeof RESOURCES) => tightest(ranges.flatMap(({ bounds }) => bounds[what] ?? []));
+  const each = (resource: keyof typeof RESOURCES) => tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
   return withoutEmpty({ cpu: each('cpu'), memory: each('memory') });
 }
 
@@ -53,7 +55,7 @@ function tightest(all: readonly Bounds[]): Bounds {
 }
 
 function withoutEmpty(bounds: { readonly cpu: Bounds; readonly memory: Bounds }): ContainerBounds {
-  return Object.fromEntries(Object.entries(bounds).filter(([, its]) => Object.keys(its).length > 0));
+  return Object.fromEntries(Object.entries(bounds).filter(([, limits]) => Object.keys(limits).length > 0));
 }
 
 const UNITS: Readonly<Record<string, number>> = {
@@ -68,8 +70,8 @@ const UNITS: Readonly<Record<string, number>> = {
   Ti: 2 ** 40,
 };
 
-/** Of a quantity such as `50m` or `64Mi`; 0 where there is none. */
-function amountIn(quantity: string | number = 0): number {
+/** Parses a quantity such as `50m` or `64Mi`. Returns 0 if it is absent or invalid. */
+function parseQuantity(quantity: string | number = 0): number {
   const [, number = '0', unit = ''] = /^([0-9.]+(?:e[0-9]+)?)([a-zA-Z]*)$/.exec(String(quantity)) ?? [];
   return Number(number) * (UNITS[unit] ?? 1) || 0;
 }

@@ -5,7 +5,7 @@ export const SIDECAR_CONTAINER = 'fleet-reload';
 
 /** Where several policies reload a pod, each has a sidecar with its own name: `fleet-reload-for-proxy`. */
 const FOR = `${SIDECAR_CONTAINER}-for-`;
-const LONGEST_MARK = 63;
+const MAX_CONTAINER_NAME = 63;
 
 export function isSidecar(container: string): boolean {
   return container === SIDECAR_CONTAINER || container.startsWith(FOR);
@@ -14,14 +14,14 @@ export function isSidecar(container: string): boolean {
 /** The name of a policy's own sidecar. It has a digest where the policy's name is too long, or has dots. */
 export function sidecarNameFor(policy: string): string {
   const plain = `${FOR}${policy}`;
-  if (plain.length <= LONGEST_MARK && !policy.includes('.')) return plain;
+  if (plain.length <= MAX_CONTAINER_NAME && !policy.includes('.')) return plain;
   const digest = createHash('sha256').update(policy).digest('hex').slice(0, 8);
-  return `${plain.replaceAll('.', '-').slice(0, LONGEST_MARK - 9)}-${digest}`;
+  return `${plain.replaceAll('.', '-').slice(0, MAX_CONTAINER_NAME - 9)}-${digest}`;
 }
 
 /** A label of a pod, or of a Namespace for all its pods. `true`: pods take part. `false` on a pod: it stays as it is. */
 export const INJECT_LABEL = 'fleetreload.dev/inject';
-/** An annotation of a pinned pod with its place. The pod is on the revision whose objects it refers to. */
+/** An annotation of a pinned pod with its slot. The pod's revision is the one whose objects it refers to. */
 export const SLOT_ANNOTATION = 'fleetreload.dev/place';
 /** An annotation with the digests of what machines renew, as the pod started with them: `Secret/app-tls=3f2a9c01d2e4b6a8`, joined by commas. */
 export const RENEWED_ANNOTATION = 'fleetreload.dev/renewed';
@@ -41,28 +41,28 @@ export const HELD_LABEL = 'fleetreload.dev/held';
 export const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
 
 /**
- * How much is kept of what a pod may have without a bound. Whoever makes pods can fill 1.5 MB of each, and make thousands. Real pods have a tenth of these
- * sizes at most.
+ * The limits below bound what the operator caches of a pod. A tenant can create thousands of pods of 1.5 MB each.
+ * Real pods reach a tenth of these limits at most.
  */
 
 /** No object of Kubernetes has a longer name. */
 export const LONGEST_NAME = 253;
-/** Of the reasons that the webhook writes into annotations. */
+/** The longest reason that is read from the webhook's annotations. */
 export const LONGEST_REASON = 2_048;
-/** The app's containers. */
+/** The most app containers that are cached. */
 export const MAX_CONTAINERS = 64;
 /** This limit holds for our sidecars, and separately for the user's native sidecars. */
 export const MAX_SIDECARS = 16;
 
 /** The bound of a list. Each item takes memory, however short it is: 2,000 labels with 4,000 characters in all took 100 KB. */
-type Room = { readonly items: number; readonly bytes: number };
-const LABELS: Room = { items: 100, bytes: 4_096 };
+type ListLimit = { readonly items: number; readonly bytes: number };
+const LABELS: ListLimit = { items: 100, bytes: 4_096 };
 /** 64 sources with names of 100 characters fit. */
-const REFERENCES: Room = { items: 256, bytes: 8_192 };
+const REFERENCES: ListLimit = { items: 256, bytes: 8_192 };
 
 type Owner = { readonly apiVersion?: string; readonly kind: string; readonly name: string; readonly controller?: boolean };
 
-/** The controller that the object names. Nothing has longer names, and the API server lets in any. */
+/** Returns the owner that is the controller. An owner with an overlong name is ignored: it cannot exist, but the API server accepts it. */
 export function controllerIn<T extends Owner>(owners: readonly T[]): T | undefined {
   const isShort = ({ apiVersion = '', kind, name }: T) => Math.max(apiVersion.length, kind.length, name.length) <= LONGEST_NAME;
   return owners.find((it) => it.controller === true && isShort(it));
@@ -84,14 +84,16 @@ export function boundLabels(labels: Readonly<Record<string, string>> = {}): Read
   return Object.fromEntries(takeFitting(shortestFirst, sizeOf, LABELS));
 }
 
-/** `references`: `ConfigMap/web`. Secrets come first where not all fit: a pod that has one is quoted nowhere. */
+/** Limits a list of references such as `ConfigMap/web`. Secrets are kept first, because a pod with a Secret must never be quoted. */
 export function boundReferences(references: readonly string[]): readonly string[] {
   if (fitsAll(references, sizeOfText, REFERENCES)) return references;
   const { secrets = [], others = [] } = Object.groupBy(references, (it) => (it.startsWith('Secret/') ? 'secrets' : 'others'));
   return takeFitting([...secrets, ...others], sizeOfText, REFERENCES);
 }
 
-/** `variables`: `ConfigMap/web/LEVEL`. Where they are too many, all keys of these objects are meant: `ConfigMap/web/*`. */
+/**
+ * Limits a list of variables such as `ConfigMap/web/LEVEL`. If they are too many, each object stands for all its keys: `ConfigMap/web/*`.
+ */
 export function boundVariables(variables: readonly string[]): readonly string[] {
   if (fitsAll(variables, sizeOfText, REFERENCES)) return variables;
   const objects = new Set(variables.map((it) => `${it.slice(0, it.lastIndexOf('/'))}/*`));
@@ -103,17 +105,17 @@ export function sizeOfText(text: string): number {
   return /[\u0100-\uffff]/.test(text) ? 2 * text.length : text.length;
 }
 
-function fitsAll<T>(items: readonly T[], sizeOf: (item: T) => number, room: Room): boolean {
-  return items.length <= room.items && items.reduce((sum, item) => sum + sizeOf(item), 0) <= room.bytes;
+function fitsAll<T>(items: readonly T[], sizeOf: (item: T) => number, limit: ListLimit): boolean {
+  return items.length <= limit.items && items.reduce((sum, item) => sum + sizeOf(item), 0) <= limit.bytes;
 }
 
-/** What is too long by itself is left out, and does not keep out what comes after it. */
-function takeFitting<T>(items: readonly T[], sizeOf: (item: T) => number, room: Room): readonly T[] {
-  let left = room.bytes;
+/** Takes the items that fit. An item that is too long is skipped, and later items may still fit. */
+function takeFitting<T>(items: readonly T[], sizeOf: (item: T) => number, limit: ListLimit): readonly T[] {
+  let left = limit.bytes;
   const fitting = items.filter((item) => {
     const isFitting = sizeOf(item) <= left;
     if (isFitting) left -= sizeOf(item);
     return isFitting;
   });
-  return fitting.slice(0, room.items);
+  return fitting.slice(0, limit.items);
 }

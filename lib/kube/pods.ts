@@ -41,23 +41,23 @@ export type Pod = {
   readonly labels: Readonly<Record<string, string>>;
   readonly phase: 'Pending' | 'Running' | 'ended';
   readonly terminating: boolean;
-  /** When it was deleted. Absent where it was not. */
+  /** When the pod's deletion was requested. Absent if it is not being deleted. */
   readonly deletedAt?: number;
   readonly bornAt: number;
-  /** Since when it is not Ready, by its kubelet; null while it is. */
+  /** Since when the kubelet reports the pod as not Ready. Null while it is Ready. */
   readonly unreadySince: number | null;
   /** The name of the node that it is bound to. */
   readonly node: string | null;
   readonly ip: string | null;
-  /** `Deployment web`: the controller that replaces it by another one when its template changes; null for others, and for none. */
+  /** The Deployment, StatefulSet or DaemonSet of the pod, such as `Deployment web`. Null for any other pod. */
   readonly owner: string | null;
   /** Which template of its owner it was made from. */
   readonly templateHash: string | null;
   /** The controller of a pod without such an owner. Absent where the pod has an owner, or no controller at all. */
   readonly controller?: Controller;
-  /** It has the sidecar of a pod that one policy reloads. */
+  /** The pod has the container `fleet-reload`, which is the sidecar's name if only one policy reloads the pod. */
   readonly managed: boolean;
-  /** Where several policies reload it: the containers of their sidecars. Absent where there are none. */
+  /** The names of the sidecars, if several policies reload the pod. */
   readonly sidecars?: readonly string[];
   /** The app's containers; not the init containers, of which our sidecar is one. */
   readonly containers: readonly Container[];
@@ -65,31 +65,31 @@ export type Pod = {
   readonly nativeSidecars?: readonly Container[];
   /** The ConfigMaps and Secrets that it refers to: `ConfigMap/web`. Absent where there are none. */
   readonly refersTo?: readonly string[];
-  /** Of these, what it reads as it starts and never again. */
+  /** The part of `refersTo` that the pod reads only as it starts. */
   readonly startsOn?: readonly string[];
-  /** Of these, those without which it starts, too. */
+  /** The part of `refersTo` that is optional. */
   readonly optional?: readonly string[];
-  /** Of a pod with a sidecar: what it takes variables from, such as `ConfigMap/web/LEVEL`. Absent where there is nothing. */
+  /** The keys that a pod with a sidecar takes variables from, such as `ConfigMap/web/LEVEL`. */
   readonly variables?: readonly string[];
-  /** Its config was pinned as it was made, for that place. */
+  /** The slot for which the webhook pinned the pod. */
   readonly slot?: string;
-  /** What machines renew, with the digests that it started with, as the webhook wrote them. */
+  /** The value of RENEWED_ANNOTATION: the digests of renewed sources when the pod started. */
   readonly renewed?: string;
   /** Why the webhook could not pin its config. */
   readonly unpinnable?: string;
-  /** Why the webhook gave it no sidecar: a line for each policy, as `web: because`. */
+  /** Why the webhook gave the pod no sidecar: a line `<policy>: <message>` for each policy. */
   readonly leftOut?: string;
-  /** It runs to its end, as the pods of a Job do. */
+  /** The pod runs to completion, as a Job's pod does. */
   readonly isJob?: true;
-  /** Its ReplicaSet was made to let go of it, so that a successor comes while this pod still serves. */
+  /** The pod was detached from its ReplicaSet, so that its successor starts while it still serves. */
   readonly isDetached?: true;
-  /** It is released, and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
+  /** The pod is detached and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
   readonly isOrphan?: true;
-  /** It waits for the first pod of its release, and no node has it yet. */
+  /** The pod has our scheduling gate: it waits for the first pod of its release. */
   readonly isHeld?: true;
-  /** Its maker says whether a cluster autoscaler may evict it. */
+  /** The pod had the annotation SAFE_TO_EVICT when we first saw it. */
   readonly saysEviction?: true;
-  /** It has an activeDeadlineSeconds, which can be set once. */
+  /** The pod has activeDeadlineSeconds set already. */
   readonly endsItself?: true;
   /** Since when it is Ready; absent while it is not. */
   readonly readySince?: number;
@@ -103,7 +103,7 @@ export type Pod = {
   readonly startupMs?: number;
   /** Why it does not run. */
   readonly trouble?: Trouble;
-  /** By container: the user that only its image says, as the runtime reports it (`101:101`). Kubernetes 1.33 and containerd 2.0 or newer do. */
+  /** By container: the user that is set only in the image, such as `101:101`. It needs Kubernetes 1.33 and containerd 2.0, or newer. */
   readonly users?: Readonly<Record<string, string>>;
 };
 
@@ -155,7 +155,7 @@ type Named = NonNullable<Referring['containers']>[number] & {
 };
 type Condition = NonNullable<Troubled['conditions']>[number];
 
-/** `before` is what was kept of the same pod. */
+/** Returns the part of a pod that the operator caches. `before` is the cached state of the same pod. */
 export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod {
   const known = byName(before?.containers);
   const sidecars = sidecarsIn(spec);
@@ -177,7 +177,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     containers: (status?.containerStatuses ?? [])
       .filter(({ name }) => !isSidecar(name))
       .slice(0, MAX_CONTAINERS)
-      .map((its) => containerOf(its, known)),
+      .map((container) => containerOf(container, known)),
     ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
     ...configOf(metadata, spec, sidecars, before),
     ...healthOf(status, before),
@@ -185,14 +185,14 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
   };
 }
 
-/** Only traces need this time: without them, no pod takes room for it. */
+/** Adds `scheduledAt`. Only traces need it, so other installations save the memory. */
 export function withScheduledAt(pod: Pod, { status }: RawPod): Pod {
   const condition = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   const scheduledAt = condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') : Number.NaN;
   return scheduledAt > 0 ? { ...pod, scheduledAt } : pod;
 }
 
-/** The timestamp says when its grace period is over. */
+/** `deletionTimestamp` is the end of the grace period, not the time of the request. */
 function deletionOf({ deletionTimestamp, deletionGracePeriodSeconds = 0 }: RawPod['metadata']): Pick<Pod, 'deletedAt'> {
   return deletionTimestamp === undefined ? {} : { deletedAt: Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000 };
 }
@@ -203,20 +203,20 @@ function sidecarsIn({ initContainers = [], containers = [] }: NonNullable<RawPod
   return { managed: names.length > sidecars.length, ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MAX_SIDECARS) }) };
 }
 
-/** Of most pods the spec says it, or that they are root: nothing is kept of these. */
+/** Most pods set their user in the spec, or run as root. Nothing is cached for those. */
 function usersIn(spec: RawPod['spec'], { containerStatuses = [], initContainerStatuses = [] }: RawPod['status'] = {}): Pick<Pod, 'users'> {
   if (spec?.securityContext?.runAsUser !== undefined) return {};
-  const users = [...containerStatuses, ...initContainerStatuses].flatMap((its) => {
-    const { uid = 0, gid = 0 } = its.user?.linux ?? {};
-    return uid === 0 || isSidecar(its.name) ? [] : [[its.name, `${uid}:${gid}`] as const];
+  const users = [...containerStatuses, ...initContainerStatuses].flatMap((container) => {
+    const { uid = 0, gid = 0 } = container.user?.linux ?? {};
+    return uid === 0 || isSidecar(container.name) ? [] : [[container.name, `${uid}:${gid}`] as const];
   });
   return users.length === 0 ? {} : { users: Object.fromEntries(users.slice(0, MAX_CONTAINERS)) };
 }
 
-/** Of the digests of 64 sources, with long names. A longer text is none of ours. */
-const RENEWED_MAX = 8_192;
+/** The digests of 64 sources with long names fit. The webhook never writes a longer annotation. */
+const MAX_RENEWED_BYTES = 8_192;
 
-/** What it reads never changes while it lives. */
+/** A pod's references never change, so they are taken from `before` if possible. */
 function configOf(
   { annotations = {} }: RawPod['metadata'],
   spec: RawPod['spec'],
@@ -243,13 +243,13 @@ function configOf(
   const startupMs = startupMsIn(spec);
   const variables = before?.variables ?? (managed || sidecars.length > 0 ? boundVariables(variablesIn(spec ?? {})) : []);
   const {
-    [SLOT_ANNOTATION]: said,
+    [SLOT_ANNOTATION]: slotText,
     [UNPINNABLE_ANNOTATION]: unpinnable,
     [LEFT_OUT_ANNOTATION]: leftOut,
     [RENEWED_ANNOTATION]: renewed,
   } = annotations;
-  // The leader gives short ones.
-  const slot = said !== undefined && said.length <= LONGEST_NAME ? said : undefined;
+  // The leader's slots are short, so a long value is forged.
+  const slot = slotText !== undefined && slotText.length <= LONGEST_NAME ? slotText : undefined;
   return {
     ...(refersTo.length > 0 && { refersTo }),
     ...(startsOn.length > 0 && { startsOn }),
@@ -257,10 +257,10 @@ function configOf(
     ...(startupMs > 0 && { startupMs }),
     ...(variables.length > 0 && { variables }),
     ...(slot !== undefined && { slot }),
-    ...(renewed !== undefined && sizeOfText(renewed) <= RENEWED_MAX && { renewed }),
+    ...(renewed !== undefined && sizeOfText(renewed) <= MAX_RENEWED_BYTES && { renewed }),
     ...(unpinnable !== undefined && slot === undefined && { unpinnable: cut(unpinnable, LONGEST_REASON) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, LONGEST_REASON) }),
-    // Once a pod is released, the annotation may be ours.
+    // Only the first state counts: the operator sets this annotation itself when it detaches a pod.
     ...((before?.saysEviction ?? (before === undefined && annotations[SAFE_TO_EVICT] !== undefined)) && { saysEviction: true }),
     ...(isJob(spec) && { isJob: true }),
     ...(spec?.activeDeadlineSeconds !== undefined && { endsItself: true }),
@@ -284,7 +284,7 @@ function startupMsIn({ initContainers = [], containers = [] }: NonNullable<RawPo
   return initContainers.reduce((sum, it) => sum + allowedMs(it), 0) + Math.max(0, ...containers.map(allowedMs));
 }
 
-/** No reload helps what ends by itself. A Deployment, a StatefulSet or a DaemonSet makes no such pods. */
+/** Whether the pod runs to completion, and so needs no reload. Deployments, StatefulSets and DaemonSets create no such pods. */
 export function isJob(spec: { readonly restartPolicy?: string | undefined } = {}): boolean {
   return spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure';
 }
@@ -322,7 +322,7 @@ function unreadySince(status: RawPod['status']): number | null {
   return condition?.status === 'False' ? Date.parse(condition.lastTransitionTime ?? '') || null : null;
 }
 
-/** `Deployment web`, and by which template it made the pod. */
+/** Returns the pod's workload, such as `Deployment web`, and the hash of the template that the pod was created from. */
 export function ownerOf({
   labels = {},
   ownerReferences = [],
@@ -336,7 +336,7 @@ export function ownerOf({
     return { owner, templateHash: detached, isDetached: true, ...(controller === undefined && { isOrphan: true }) };
   }
   const { [TEMPLATE_HASH]: ofReplicaSet, 'controller-revision-hash': ofOthers } = labels;
-  // A Deployment is known by the name of its ReplicaSet, which ends with the hash: what we may read are pods alone.
+  // A ReplicaSet is named `<deployment>-<hash>`, so the pod alone tells its Deployment.
   if (controller?.kind === 'ReplicaSet' && ofReplicaSet !== undefined && controller.name.endsWith(`-${ofReplicaSet}`))
     return { owner: `Deployment ${controller.name.slice(0, -ofReplicaSet.length - 1)}`, templateHash: ofReplicaSet };
   if ((controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet') && ofOthers !== undefined)

@@ -18,7 +18,7 @@ export type QueueOptions = {
     /** The most keys of one group that are worked on at once. */
     readonly most: number;
     /** Default: a group never rests. */
-    readonly allowance?: Allowance;
+    readonly allowance?: TimeShare;
   };
   readonly time?: Time;
   readonly random?: () => number;
@@ -69,7 +69,7 @@ export function createQueue(options: QueueOptions): Queue {
   const held = new Map<string, { readonly times: number; readonly until: number }>();
   let stopped = false;
   /** Cancels the timer that `wakeAfter` has set. */
-  let wake = (): void => {};
+  let cancelWake = (): void => {};
 
   const add = (key: string): void => {
     const heldMs = (held.get(key)?.until ?? 0) - time.now();
@@ -120,19 +120,19 @@ export function createQueue(options: QueueOptions): Queue {
         (time.letOthersRun?.() ?? Promise.resolve()).then(() => {
           if (stopped) return void running.delete(key);
           onStart(time.now() - since);
-          return once(key);
+          return runKey(key);
         }),
       );
     }
   };
 
-  /** Looks again when the first of the resting groups may work. */
+  /** Calls `fill` again when the first resting group may work. */
   const wakeAfter = (ms: number): void => {
-    wake();
-    wake = Number.isFinite(ms) ? time.after(Math.ceil(ms), fill) : () => {};
+    cancelWake();
+    cancelWake = Number.isFinite(ms) ? time.after(Math.ceil(ms), fill) : () => {};
   };
 
-  const once = async (key: string): Promise<void> => {
+  const runKey = async (key: string): Promise<void> => {
     const startedAt = time.now();
     try {
       await work(key);
@@ -162,8 +162,8 @@ export function createQueue(options: QueueOptions): Queue {
     const awayMs = askedMs || backoffMs(times, { ...BACKOFF, random });
     const heldMs = askedMs || Math.min(awayMs, PACE_MS);
     held.set(key, { times, until: time.now() + heldMs });
-    const news = ready.remove(key);
-    addAfter(key, news ? heldMs : awayMs);
+    const wasAdded = ready.remove(key);
+    addAfter(key, wasAdded ? heldMs : awayMs);
     onError(key, error, awayMs);
   };
 
@@ -175,7 +175,7 @@ export function createQueue(options: QueueOptions): Queue {
     stop: async () => {
       stopped = true;
       ready.clear();
-      wake();
+      cancelWake();
       for (const { cancel } of later.values()) cancel();
       later.clear();
       await Promise.all(running.values());
@@ -209,8 +209,8 @@ export type Lines = {
 };
 
 /**
- * The next key is of the group with the fewest keys at work. Of several such groups, it is the one whose last turn is longest ago. So a group with a thousand
- * keys does not keep others waiting. `most`: keys of one group that are at work at once.
+ * The next key comes from the group with the fewest running keys. In a tie, the group that has waited longest wins.
+ * So a group with a thousand keys does not block the others. `max`: the most keys of one group that run at once.
  */
 export function createLines(groupOf: (key: string) => string, max: number): Lines {
   const lines = new Map<string, Map<string, number>>();
@@ -263,7 +263,7 @@ export function createLines(groupOf: (key: string) => string, max: number): Line
 }
 
 /** How much of the workers' time a group may take. */
-export type Allowance = {
+export type TimeShare = {
   /** The part of one worker's time: 0.5 is half of it. */
   readonly share: number;
   /** A group that was quiet may work for `burstMs * share` before it has to rest. */
@@ -281,7 +281,7 @@ export type Allowances = {
 const LONGEST_REST_MS = 1_000;
 
 /** A group that works all the time has to rest. So others find free workers, and a free API server. */
-export function createAllowances({ share, burstMs }: Allowance): Allowances {
+export function createAllowances({ share, burstMs }: TimeShare): Allowances {
   /** For each group, when its work would have ended if it had kept to its share. Past times are deleted. */
   const dueAt = new Map<string, number>();
   return {

@@ -49,7 +49,7 @@ export function referencesIn(spec: Referring): readonly string[] {
   return [...eachIn(spec).keys()].toSorted();
 }
 
-/** Those without which the pod starts, too. */
+/** Returns the references that are optional everywhere in the pod. */
 export function optionalIn(spec: Referring): readonly string[] {
   return [...eachIn(spec)].flatMap(([name, isOptional]) => (isOptional ? name : [])).toSorted();
 }

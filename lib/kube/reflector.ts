@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs, isExpired, KubeError } from './errors.ts';
 import { type Change, createCache } from './cache.ts';
-import { listPages, type ReflectOptions, type Run, type State, type Tuning, watchOnce } from './list-watch.ts';
+import { listPages, type ReflectOptions, type Run, type ReflectorState, type Tuning, watchOnce } from './list-watch.ts';
 import type { KubeObject } from './watch-events.ts';
 
 export type { ReflectOptions, Tuning } from './list-watch.ts';
@@ -40,11 +40,11 @@ const TUNING: Tuning = { stallMs: 60_000, paceMs: 1_000, baseBackoffMs: 1_000, m
 export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>): Store<T> {
   const { path, signal, log } = options;
   const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0, handlerErrors: 0 };
-  const state: State = { version: null, failures: 0, lastHeardAt: null, failing: null, counts };
+  const state: ReflectorState = { version: null, failures: 0, lastHeardAt: null, failing: null, counts };
   const synced = Promise.withResolvers<void>();
   synced.promise.catch(() => {});
 
-  const tell = (change: Change<T>) => {
+  const notify = (change: Change<T>) => {
     try {
       options.onChange(change);
     } catch (error) {
@@ -52,7 +52,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
       log.error({ path, key: change.key, err: error }, 'the handler of a change failed; it is not told again');
     }
   };
-  const cache = createCache(options.strip, tell);
+  const cache = createCache(options.strip, notify);
   const run = { ...options, tuning: { ...TUNING, ...options.tuning }, cache, state, onWhole: synced.resolve };
 
   const begin = Promise.resolve(options.after).catch(() => {});
@@ -71,7 +71,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
 async function follow<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
   while (!run.signal.aborted) {
     const startedAt = performance.now();
-    const awayMs = await turn(run).then(
+    const awayMs = await listAndWatch(run).then(
       () => 0,
       (error: unknown) => (run.signal.aborted ? 0 : afterFailure(run, error)),
     );
@@ -81,7 +81,7 @@ async function follow<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
 }
 
 /** Lists if a list is due, and then watches until the stream ends. */
-async function turn<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
+async function listAndWatch<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
   const { state, signal, log, path } = run;
   if (state.version !== null) state.counts.reconnects += 1;
   try {
@@ -125,16 +125,16 @@ export function joined<T>(stores: readonly Copy<T>[]): Copy<T> {
     list: (namespace) => stores.flatMap((store) => store.list(namespace)),
     synced,
     isSynced: () => stores.every((store) => store.isSynced()),
-    health: () => together(stores.map((store) => store.health())),
+    health: () => joinHealth(stores.map((store) => store.health())),
   };
 }
 
 /** The health of all: the oldest `lastHeardAt`, the first failure, and sums of the counts. */
-function together(healths: readonly Health[]): Health {
-  const heard = healths.flatMap(({ lastHeardAt }) => lastHeardAt ?? []);
+function joinHealth(healths: readonly Health[]): Health {
+  const times = healths.flatMap(({ lastHeardAt }) => lastHeardAt ?? []);
   const sum = (count: (health: Health) => number) => healths.reduce((all, health) => all + count(health), 0);
   return {
-    lastHeardAt: heard.length === 0 ? null : Math.min(...heard),
+    lastHeardAt: times.length === 0 ? null : Math.min(...times),
     failing: healths.find(({ failing }) => failing !== null)?.failing ?? null,
     relists: sum(({ relists }) => relists),
     reconnects: sum(({ reconnects }) => reconnects),

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { type TestContext, test } from 'node:test';
-import type { CallOptions } from '../kube/client.ts';
-import { KubeError } from '../kube/errors.ts';
-import { createReflectors, type Place } from './reflectors.ts';
+import type { CallOptions } from './client.ts';
+import { KubeError } from './errors.ts';
+import { createReflectors, type Scope } from './reflectors.ts';
 
 test('of several namespaces each is watched by itself, and all are one copy', async (t) => {
   const { asked, watch, known } = open(t, { 'pods in shop': ['a'], 'pods in blog': ['b'] });
@@ -87,10 +87,10 @@ function open(t: TestContext, objects: Readonly<Record<string, readonly string[]
   };
   const log = { debug: nothing, info: nothing, warn: nothing, error: (_: object, message: string) => said.push(message) };
   const { watch, watchLast, ...reflectors } = createReflectors({ kube: kube as never, log: log as never, signal: ending.signal });
-  const of = (name: string, where: readonly Place[]) => ({
+  const of = (name: string, where: readonly Scope[]) => ({
     name,
     in: where,
-    at: (place: Place) => ({ path: place === null ? name : `${name} in ${place}` }),
+    at: (place: Scope) => ({ path: place === null ? name : `${name} in ${place}` }),
     strip: ({ metadata }: Raw) => metadata.name,
     onChange: nothing,
   });
@@ -99,9 +99,9 @@ function open(t: TestContext, objects: Readonly<Record<string, readonly string[]
     asked,
     said,
     grant: (what: string) => void refusing.delete(what),
-    watch: (name: string, where: readonly Place[], ifRefused: 'wait' | 'leave the namespace' | 'do without' = 'leave the namespace') =>
+    watch: (name: string, where: readonly Scope[], ifRefused: 'wait' | 'leave the namespace' | 'do without' = 'leave the namespace') =>
       watch<Raw, string>({ ...of(name, where), ifRefused }),
-    watchLast: (name: string, where: readonly Place[]) => watchLast<Raw, string>(of(name, where)),
+    watchLast: (name: string, where: readonly Scope[]) => watchLast<Raw, string>(of(name, where)),
   };
 }
 

@@ -1,43 +1,43 @@
-import { type Copy, joined, reflect, type ReflectOptions } from '../kube/reflector.ts';
-import type { KubeObject } from '../kube/watch-events.ts';
+import { type Copy, joined, reflect, type ReflectOptions } from './reflector.ts';
+import type { KubeObject } from './watch-events.ts';
 import type { Log } from '../process/process.ts';
 
-/** A namespace, or (null) all of the cluster. */
-export type Place = string | null;
+/** A namespace, or null for the whole cluster. */
+export type Scope = string | null;
 
 type Watched<R, T> = Pick<ReflectOptions<R, T>, 'strip' | 'onChange' | 'metadataOnly'> & {
-  /** Of the collection, such as `pods`. */
+  /** The collection's name, such as `pods`. */
   readonly name: string;
-  readonly in: readonly Place[];
-  readonly at: (place: Place) => Pick<ReflectOptions<R, T>, 'path' | 'query'>;
+  readonly in: readonly Scope[];
+  readonly at: (scope: Scope) => Pick<ReflectOptions<R, T>, 'path' | 'query'>;
   /**
-   * What becomes of a namespace where we have no right to it: nothing of it is known, or all but this. A namespace's own people can take our
-   * Role away, and must hold up none but themselves. What is of the whole cluster is waited for in any case.
+   * What happens if RBAC forbids the list in a namespace: wait for it, ignore the whole namespace, or go on without this collection.
+   * A tenant can delete our Role, and that must not block other namespaces. A cluster-wide list is always waited for.
    */
   readonly ifRefused?: 'wait' | 'leave the namespace' | 'do without';
 };
 
-/** Reflectors in each place, and whether enough is known to begin. */
+/** Runs a reflector for each collection and scope, and tells when enough is synced to begin. */
 export type Reflectors = {
   readonly watch: <R extends KubeObject, T>(watched: Watched<R, T>) => Copy<T>;
-  /** The same, but of no place before all else of it is known: whoever hears of a policy sees its pods. */
+  /** Like `watch`, but starts in a scope only after its other collections are synced. So a policy is never seen before its pods. */
   readonly watchLast: <R extends KubeObject, T>(watched: Watched<R, T>) => Copy<T>;
-  /** Since when that collection is known of that namespace, in ms since 1970; null: not yet. */
+  /** Since when the collection is synced for the namespace, in ms since 1970. Null before that. */
   readonly seesSince: (name: string, namespace: string) => number | null;
-  /** All is known that we have a right to. */
+  /** Resolves when every collection is synced or forbidden. */
   readonly known: () => Promise<void>;
-  /** What is not known yet, such as `pods in shop`. */
+  /** The collections that are not synced yet, such as `pods in shop`. */
   readonly missing: () => readonly string[];
 };
 
 type Opened = {
   readonly name: string;
-  readonly place: Place;
-  /** The first list was whole. */
+  readonly scope: Scope;
+  /** When the first list was complete, or null. */
   readonly since: () => number | null;
-  /** Enough for what comes last. */
+  /** Resolves when `watchLast` need not wait for this collection any more. */
   readonly enough: Promise<unknown>;
-  /** Rejected in the end, where it is never left. */
+  /** Resolves when the namespace is given up, because this list is forbidden. */
   readonly left: Promise<unknown>;
 };
 
@@ -46,35 +46,35 @@ export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube'
   const missing = new Map<Promise<unknown>, string>();
 
   return {
-    watch: (watched) => joined(watched.in.map((place) => open(watched, place, []))),
+    watch: (watched) => joined(watched.in.map((scope) => open(watched, scope, []))),
     watchLast: (watched) => {
       const before = [...opened];
-      const around = (place: Place) => before.filter((it) => place === null || it.place === place);
-      return joined(watched.in.map((place) => open(watched, place, around(place))));
+      const around = (scope: Scope) => before.filter((it) => scope === null || it.scope === scope);
+      return joined(watched.in.map((scope) => open(watched, scope, around(scope))));
     },
-    seesSince: (name, namespace) => opened.find((it) => it.name === name && (it.place === null || it.place === namespace))?.since() ?? null,
+    seesSince: (name, namespace) => opened.find((it) => it.name === name && (it.scope === null || it.scope === namespace))?.since() ?? null,
     known: async () => void (await Promise.all(missing.keys())),
     missing: () => [...missing.values()],
   };
 
-  function open<R extends KubeObject, T>(watched: Watched<R, T>, place: Place, before: readonly Opened[]) {
+  function open<R extends KubeObject, T>(watched: Watched<R, T>, scope: Scope, before: readonly Opened[]) {
     const { name, at, ifRefused = 'leave the namespace', strip, onChange, metadataOnly = false } = watched;
-    const label = place === null ? name : `${name} in ${place}`;
+    const label = scope === null ? name : `${name} in ${scope}`;
     const refused = Promise.withResolvers<void>();
-    let isTold = place === null || ifRefused === 'wait';
+    let isLogged = scope === null || ifRefused === 'wait';
     const onRefused = () => {
-      if (isTold) return;
-      isTold = true;
+      if (isLogged) return;
+      isLogged = true;
       refused.resolve();
       const does = ifRefused === 'do without' ? 'policies that name them are paused' : 'its policies are left alone';
-      base.log.error({ namespace: place }, `there is no right to list ${label}: ${does}, until a Role there grants it`);
+      base.log.error({ namespace: scope }, `there is no right to list ${label}: ${does}, until a Role there grants it`);
     };
     const after = Promise.all(before.map((it) => it.enough));
-    const store = reflect<R, T>({ ...base, ...at(place), strip, onChange, metadataOnly, after, onRefused });
+    const store = reflect<R, T>({ ...base, ...at(scope), strip, onChange, metadataOnly, after, onRefused });
     const left = ifRefused === 'do without' ? never : refused.promise;
     const known = Promise.race([store.synced, refused.promise, ...before.map((it) => it.left)]);
     let since: number | null = null;
-    opened.push({ name, place, since: () => since, left, enough: ifRefused === 'do without' ? known : store.synced });
+    opened.push({ name, scope, since: () => since, left, enough: ifRefused === 'do without' ? known : store.synced });
     missing.set(known, label);
     known.then(() => missing.delete(known)).catch(() => {});
     store.synced.then(() => (since = Date.now())).catch(() => {});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Pod } from './pods.ts';
-import { isShort, createRefusals } from './kube-events.ts';
+import { lacksPods, createRefusals } from './kube-events.ts';
 import type { Workload } from './workloads.ts';
 
 const AT = Date.parse('2026-02-01T00:10:00Z');
@@ -16,7 +16,7 @@ for (const [workload, pods, expected, why] of [
   [{ ...db, owner: 'Deployment db' }, [], false, 'the status of a Deployment says why'],
 ] as const)
   test(`${workload.owner} with ${pods.length} of 2 pods is ${expected ? '' : 'not '}short of pods: ${why}`, () =>
-    assert.equal(isShort(workload, pods), expected));
+    assert.equal(lacksPods(workload, pods), expected));
 
 test('a StatefulSet is stuck for the reason in its newest Event, unless it has made a pod since', async () => {
   const asked: unknown[] = [];
@@ -38,7 +38,7 @@ test('a StatefulSet is stuck for the reason in its newest Event, unless it has m
   } as unknown as Parameters<typeof createRefusals>[0];
   let now = AT;
   const refusals = createRefusals(kube, () => now);
-  const stuck = async (pods: readonly Pod[]) => (await refusals.completed(db, pods)).stuck;
+  const stuck = async (pods: readonly Pod[]) => (await refusals.withStuckReason(db, pods)).stuck;
   assert.equal(await stuck([]), 'no such class');
   assert.equal(await stuck([pod(AT - 60_000)]), null);
   const fieldSelector = 'involvedObject.kind=StatefulSet,involvedObject.name=db,reason=FailedCreate';

@@ -20,10 +20,10 @@ type Known<T> = { readonly at: number; readonly value: Promise<T> };
 
 const SCALE_MS = 30_000;
 const RESOURCES_MS = 600_000;
-const MAX = 1_000;
+const MAX_CACHED = 1_000;
 /** A selector is kept, and compared with each pod in each reconcile. Pods of a controller with a longer one are left alone. */
 const LONGEST_SELECTOR = 1_024;
-/** The maker of a pod writes the apiVersion of its owner, and it becomes a part of a path. `v1%2Fconfigmaps` would list a whole cluster. */
+/** A pod's author chooses its owner's apiVersion, which becomes a part of a path. `v1%2Fconfigmaps` would list a whole cluster. */
 const API_VERSION = /^([a-z0-9][-.a-z0-9]*\/)?v[0-9][a-z0-9]*$/;
 
 export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now): Scales {
@@ -62,7 +62,7 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
     if (last !== undefined && now() < last.at + forMs) return last.value;
     known.delete(key);
     const [oldest] = known.keys();
-    if (known.size >= MAX && oldest !== undefined) known.delete(oldest);
+    if (known.size >= MAX_CACHED && oldest !== undefined) known.delete(oldest);
     const value = read();
     known.set(key, { at: now(), value });
     // An outage is not remembered.

@@ -1,9 +1,9 @@
 import type { MountedKey } from '../protocol/protocol.ts';
-import type { Kube } from '../kube/client.ts';
-import { isKube } from '../kube/errors.ts';
-import { pathOf } from '../kube/paths.ts';
+import type { Kube } from './client.ts';
+import { isKube } from './errors.ts';
+import { pathOf } from './paths.ts';
 
-/** On a Secret: the origin that its content may be sent to. Who may write policies may not therefore read Secrets. */
+/** This annotation of a Secret names the origin that its content may be sent to. Without it, a policy's author could read any Secret. */
 const PROMETHEUS = 'fleetreload.dev/prometheus';
 
 type Named = { readonly secret: { readonly name: string; readonly key: string } };
@@ -11,15 +11,15 @@ type Secret = {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
   readonly data?: Readonly<Record<string, string>>;
 };
-/** The value, trimmed; or a sentence where it is not to be had. */
+/** The trimmed value, or a message that says why it cannot be read. */
 type Read = { readonly value: string } | string;
 
-/** One key of a Secret of that namespace. Null where none is named. Throws where nobody answers. */
+/** Reads one key of a Secret. Returns null if `named` is undefined. Throws if the API server does not answer. */
 export function readSecret(kube: Pick<Kube, 'get'>, namespace: string, named: Named | undefined): Promise<Read | null> {
   return read(kube, namespace, named, () => null);
 }
 
-/** Some keys of Secrets or ConfigMaps of that namespace; the first sentence where one is not to be had. */
+/** Reads keys of Secrets or ConfigMaps. Returns a message for the first key that cannot be read. */
 export async function readKeys(
   kube: Pick<Kube, 'get'>,
   namespace: string,
@@ -42,7 +42,10 @@ async function readConfigMap(kube: Pick<Kube, 'get'>, namespace: string, name: s
   return value === undefined || value === '' ? `ConfigMap ${name} has no key ${key}: write it there` : { value };
 }
 
-/** The same, to be sent to that origin, such as `http://prometheus.monitoring:9090`: only where the Secret itself says so. */
+/**
+ * Like `readSecret`, for a value that is sent to `origin`, such as `http://prometheus.monitoring:9090`. The Secret's annotation must allow
+ * that.
+ */
 export function readSecretFor(
   origin: string,
   kube: Pick<Kube, 'get'>,
@@ -56,7 +59,7 @@ export function readSecretFor(
   });
 }
 
-/** `refuses` comes first: of a Secret that is not to be sent, it is not told either which keys it has. */
+/** `refuses` runs first, so that messages do not reveal the keys of a Secret that may not be sent. */
 async function read(
   kube: Pick<Kube, 'get'>,
   namespace: string,
@@ -80,7 +83,7 @@ async function read(
   }
 }
 
-/** Null where there is more than an origin, such as a path: that would allow more than it says. */
+/** Returns null if the URL has more than an origin. A path would look like a restriction, but would not be enforced. */
 function originOf(text: string): string | null {
   const url = URL.parse(text);
   if (url === null) return null;

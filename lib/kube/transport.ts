@@ -4,9 +4,9 @@ import type { Readable } from 'node:stream';
 import { KubeError, outageOf, refusalOf, type Status } from './errors.ts';
 import { createWeighing } from './json-weight.ts';
 
-export type Sent = {
+export type RawRequest = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /** With its query. */
+  /** The path with its query string. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
@@ -17,15 +17,15 @@ export type Sent = {
 
 /** Requests to one API server over few connections that stay open, with credentials that are read anew. */
 export type Transport = {
-  readonly send: (sent: Sent) => Promise<Dispatcher.ResponseData>;
-  /** Calls under way end, watches are cut. */
+  readonly send: (sent: RawRequest) => Promise<Dispatcher.ResponseData>;
+  /** Waits for running calls, and cuts the watches. */
   readonly close: () => Promise<void>;
 };
 
 /** As client-go does: a token that was renewed is noticed within a minute. */
 const REREAD_MS = 60_000;
 const CONNECTIONS = 8;
-/** For the TLS handshake, and for the first byte of a watch. */
+/** The timeout for the TLS handshake, and for the headers of a watch. */
 const TIMEOUT_MS = 10_000;
 
 export function createTransport(credentials: Credentials, userAgent: string): Transport {
@@ -68,12 +68,12 @@ export function createTransport(credentials: Credentials, userAgent: string): Tr
 
 type Session = { readonly credential: Credential; readonly readAt: number; readonly calls: Agent; readonly watches: Agent };
 
-/** New connections only where the certificates changed; a new token rides on the old ones. */
+/** Reads the credentials again. New certificates need new connections. A new token uses the old ones. */
 async function renew(last: Session | null, credentials: Credentials): Promise<Session> {
   const readAt = performance.now();
   const credential = await credentials.read();
   if (last && sameTls(last.credential.tls, credential.tls)) return { ...last, credential, readAt };
-  // Requests under way end on the old ones, watches at their own end.
+  // Running requests and watches finish on the old connections.
   if (last) void Promise.all([last.calls.close(), last.watches.close()]).catch(() => {});
   // HTTP/1.1: a stalled connection then stalls one watch, not all.
   const connect = { ...credential.tls, allowH2: false, timeout: TIMEOUT_MS, keepAlive: true, keepAliveInitialDelay: 30_000 };
@@ -106,72 +106,72 @@ export type Query = Readonly<Record<string, string | number | boolean | undefine
 /** CallOptions with the default deadline in place. */
 type Bounded = CallOptions & { readonly timeoutMs: number };
 
-export type Asked = { method: Sent['method']; path: string; body?: object | undefined; type?: string; as: string };
+export type JsonRequest = { method: RawRequest['method']; path: string; body?: object | undefined; type?: string; as: string };
 
-/** One request and its whole answer. */
-export async function answerOf<T>(transport: Transport, options: Bounded, asked: Asked): Promise<T> {
-  const path = withQuery(asked.path, options.query);
-  const what = `${asked.method} ${path}`;
-  return withDeadline(what, options, async (signal) => {
+/** Sends one request and parses its JSON answer. Throws KubeError. */
+export async function requestJson<T>(transport: Transport, options: Bounded, request: JsonRequest): Promise<T> {
+  const path = withQuery(request.path, options.query);
+  const label = `${request.method} ${path}`;
+  return withDeadline(label, options, async (signal) => {
     const response = await transport.send({
-      method: asked.method,
+      method: request.method,
       path,
-      headers: { ...acceptOf(asked.as, options), ...(asked.body && { 'content-type': asked.type ?? 'application/json' }) },
-      ...(asked.body && { body: JSON.stringify(asked.body) }),
+      headers: { ...acceptOf(request.as, options), ...(request.body && { 'content-type': request.type ?? 'application/json' }) },
+      ...(request.body && { body: JSON.stringify(request.body) }),
       over: 'call',
       signal,
     });
-    const text = await (options.maxWeight === undefined ? response.body.text() : readUpTo(options.maxWeight, response.body, what));
-    if (response.statusCode >= 400) throw refusalOf(what, response.statusCode, statusOf(text), headerOf(response.headers['retry-after']));
-    return parsed<T>(what, text);
+    const text = await (options.maxWeight === undefined ? response.body.text() : readUpTo(options.maxWeight, response.body, label));
+    if (response.statusCode >= 400) throw refusalOf(label, response.statusCode, statusOf(text), headerOf(response.headers['retry-after']));
+    return parsed<T>(label, text);
   });
 }
 
-async function readUpTo(maxWeight: number, body: AsyncIterable<Buffer>, what: string): Promise<string> {
+async function readUpTo(maxWeight: number, body: AsyncIterable<Buffer>, label: string): Promise<string> {
   const pieces: Buffer[] = [];
   const weigh = createWeighing();
   for await (const piece of body) {
     if (weigh(piece) > maxWeight)
-      throw new KubeError(`${what}: the answer needs more than ${maxWeight} bytes of memory`, { status: null, reason: 'TooHeavy' });
+      throw new KubeError(`${label}: the answer needs more than ${maxWeight} bytes of memory`, { status: null, reason: 'TooHeavy' });
     pieces.push(piece);
   }
   return Buffer.concat(pieces).toString();
 }
 
-/** One watch, from its first header on. */
-export async function streamOf(
+/** Opens a watch, and returns its body when the headers have come. Throws KubeError. */
+export async function openWatch(
   transport: Transport,
   path: string,
   options: CallOptions & { readonly signal: AbortSignal },
 ): Promise<Readable> {
   const full = withQuery(path, { watch: true, ...options.query });
-  const what = `WATCH ${full}`;
+  const label = `WATCH ${full}`;
   try {
     const headers = acceptOf('PartialObjectMetadata', options);
     const response = await transport.send({ method: 'GET', path: full, headers, over: 'watch', signal: options.signal });
     if (response.statusCode < 400) return response.body;
-    throw refusalOf(what, response.statusCode, statusOf(await response.body.text()), headerOf(response.headers['retry-after']));
+    throw refusalOf(label, response.statusCode, statusOf(await response.body.text()), headerOf(response.headers['retry-after']));
   } catch (error) {
     options.signal.throwIfAborted();
-    throw error instanceof KubeError ? error : outageOf(what, error);
+    throw error instanceof KubeError ? error : outageOf(label, error);
   }
 }
 
 /** Runs `work` until the caller's signal or the deadline, and turns what the network throws into our error. */
-async function withDeadline<T>(what: string, options: Bounded, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+async function withDeadline<T>(label: string, options: Bounded, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const { signal, timeoutMs } = options;
   signal?.throwIfAborted();
-  const ours = new AbortController();
-  // Made when it is late, and not before: an error takes its stack along, and hardly any call is late.
-  const late = () => new KubeError(`${what}: no answer within ${timeoutMs} ms`, { status: null, reason: 'Timeout' });
-  const timer = setTimeout(() => ours.abort(late()), timeoutMs);
-  const onAbort = () => ours.abort(signal?.reason);
+  const controller = new AbortController();
+  // The error is created only on a timeout, because capturing a stack is costly.
+  const late = () => new KubeError(`${label}: no answer within ${timeoutMs} ms`, { status: null, reason: 'Timeout' });
+  const timer = setTimeout(() => controller.abort(late()), timeoutMs);
+  const onAbort = () => controller.abort(signal?.reason);
   signal?.addEventListener('abort', onAbort, { once: true });
   try {
-    return await work(ours.signal);
+    return await work(controller.signal);
   } catch (error) {
-    ours.signal.throwIfAborted();
-    throw error instanceof KubeError ? error : outageOf(what, error);
+    controller.signal.throwIfAborted();
+    throw error instanceof KubeError ? error : outageOf(label, error);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', onAbort);
@@ -197,12 +197,12 @@ function statusOf(text: string): Status | null {
   }
 }
 
-/** What is not JSON is not quoted: it may be a part of a Secret. */
-function parsed<T>(what: string, text: string): T {
+/** The error does not quote the text, which may be a part of a Secret. */
+function parsed<T>(label: string, text: string): T {
   try {
     return JSON.parse(text) as T;
   } catch {
-    throw new KubeError(`${what}: the answer of ${text.length} characters is no JSON`, { status: null, reason: 'Garbled' });
+    throw new KubeError(`${label}: the answer of ${text.length} characters is no JSON`, { status: null, reason: 'Garbled' });
   }
 }
 

@@ -19,8 +19,8 @@ export type WatchEvent<R> =
   | { readonly kind: 'bookmark'; readonly version: string; readonly whole: boolean };
 
 /**
- * The events of a watch. Throws KubeError with the reason 'Garbled', or with that of an ERROR line, such as 'Expired'. `what`: the request, for messages.
- * `metadataOnly`: managedFields are left out.
+ * Parses the events of a watch. Throws KubeError with the reason 'Garbled', or with the reason of an ERROR line, such as 'Expired'.
+ * `what` names the request in messages. With `metadataOnly`, managedFields are left out.
  */
 export async function* eventsOf<R extends KubeObject>(
   what: string,
@@ -95,7 +95,7 @@ export async function* linesOf(body: AsyncIterable<Uint8Array>, maxBytes = MAX_L
     bytes += chunk.length - from;
     if (bytes > maxBytes) parts = [];
     else parts.push(chunk.subarray(from));
-    // The list of a large fleet comes without a pause. Renewals of the Lease and pings must have their turn in between.
+    // Yield to the event loop: a large list comes without a pause, and would delay Lease renewals and pings.
     await turn();
   }
 }

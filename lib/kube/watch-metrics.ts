@@ -3,12 +3,12 @@ import type { Health } from './reflector.ts';
 
 type Watched = Readonly<Record<string, { readonly health: () => Health }>>;
 
-/** How each replica's copies of the API server's objects fare. Read when metrics are asked for. */
+/** Registers the metrics about the health of watches. The values are read at each scrape. */
 export function watchMetrics(registry: Registry) {
   const registers = [registry];
   let watched: Watched = {};
-  const each = (tell: (resource: string, health: Health) => void) => {
-    for (const [resource, { health }] of Object.entries(watched)) tell(resource, health());
+  const each = (visit: (resource: string, health: Health) => void) => {
+    for (const [resource, { health }] of Object.entries(watched)) visit(resource, health());
   };
   const counter = (name: string, help: string, of: (health: Health) => number) =>
     new Counter({

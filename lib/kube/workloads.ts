@@ -17,17 +17,17 @@ export type Workload = {
   readonly surge: number;
   /** How many of the wanted pods may be away while pods are replaced (`maxUnavailable`). */
   readonly unavailable: number;
-  /** Its number of the first pod, of a StatefulSet. */
+  /** The ordinal of a StatefulSet's first pod. */
   readonly firstOrdinal: number;
   /** The template that a pod gets when it is replaced, where its controller does not replace pods of older templates by itself (`OnDelete`, `partition`). */
   readonly keepsPods?: KeepsPods;
-  /** A pod counts when it was Ready for so long. */
+  /** A pod counts as available after it has been Ready for this time. */
   readonly minReadyMs: number;
-  /** Why it can make no pod, such as a quota; null where it can, or does not say. */
+  /** Why the workload cannot create pods, such as a quota. Null if no reason is known. */
   readonly stuck: string | null;
-  /** Since when it can make none. Absent where it can. */
+  /** Since when the workload cannot create pods. */
   readonly stuckSince?: number;
-  /** Its controller has not looked at its last change yet: that may be another template. */
+  /** The controller has not observed the last change yet, which may be a new template. */
   readonly isChanging?: true;
   /** Somebody wrote the sidecar into its template, by hand or by `kubectl reload inject`. */
   readonly hasSidecar?: true;
@@ -89,7 +89,7 @@ export function stripWorkload(kind: (typeof WORKLOADS)[number]['kind'], { metada
     uid: metadata.uid,
     ...(controller !== undefined && { controller }),
     wanted,
-    ...roomOf(kind, spec, wanted),
+    ...strategyLimits(kind, spec, wanted),
     firstOrdinal: spec?.ordinals?.start ?? 0,
     ...(keepsPods !== null && { keepsPods }),
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
@@ -99,7 +99,7 @@ export function stripWorkload(kind: (typeof WORKLOADS)[number]['kind'], { metada
   };
 }
 
-/** Which pod it was says nothing: it was never made. */
+/** This prefix is cut from a message. The pod's name is of no use, because the pod was never created. */
 const REFUSED = /^.*?pods "[^"]*" is forbidden: /;
 
 export function stuckFor(message: string | undefined, since: string | undefined): Pick<Workload, 'stuck' | 'stuckSince'> {
@@ -107,7 +107,7 @@ export function stuckFor(message: string | undefined, since: string | undefined)
 }
 
 /** What the workload's own strategy allows while it replaces pods, with the defaults and the rounding of Kubernetes. */
-function roomOf(
+function strategyLimits(
   kind: (typeof WORKLOADS)[number]['kind'],
   spec: RawWorkload['spec'],
   wanted: number,
@@ -123,7 +123,7 @@ function roomOf(
     }
     case 'StatefulSet':
       return { surge: 0, unavailable: 1 };
-    // We cannot have a second pod made on a node, as its own `maxSurge` does.
+    // The operator cannot make a DaemonSet create a second pod on a node, so `maxSurge` is ignored.
     case 'DaemonSet':
       return { surge: 0, unavailable: Math.max(1, countOf(maxUnavailable ?? 1, wanted, Math.ceil)) };
   }
@@ -152,7 +152,7 @@ export type Template = {
   readonly name: string;
   /** `Deployment web`, as pods name their owner. */
   readonly owner: string;
-  /** Of its pods. */
+  /** The labels of the template's pods. */
   readonly labels: Readonly<Record<string, string>>;
   /** The owner's newest template has the highest number. One that it goes back to gets a new number. */
   readonly number: number;
@@ -179,9 +179,9 @@ type Owned = {
 type PodTemplate = { readonly metadata?: { readonly labels?: Readonly<Record<string, string>> }; readonly spec?: object };
 export type RawTemplate = KubeObject &
   Owned & {
-    /** Of a ReplicaSet. */
+    /** A ReplicaSet has its template here. */
     readonly spec?: { readonly template?: PodTemplate };
-    /** Of a ControllerRevision. */
+    /** A ControllerRevision has its template here. */
     readonly data?: { readonly spec?: { readonly template?: PodTemplate } };
     readonly revision?: number;
   };
@@ -204,7 +204,7 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
     number,
     // A template never changes.
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
-    spec: before?.spec ?? specOf(template?.spec ?? {}),
+    spec: before?.spec ?? digestSpec(template?.spec ?? {}),
     isBack: annotations[HISTORY] !== undefined || before?.isBack === true || isRenumbered,
     since: isRenumbered ? now() : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
   };
@@ -217,7 +217,7 @@ export function templateName(owner: string, hash: string): string {
   return kind === 'StatefulSet' ? hash : `${name}-${hash}`;
 }
 
-/** The same of a pod that is being made; null where no workload makes it. */
+/** Like `templateName`, for a pod that is being created. Returns null if no workload creates it. */
 export function templateOf({ labels = {}, ownerReferences = [] }: Made): string | null {
   const controller = ownerReferences.find((it) => it.controller === true);
   if (controller?.kind === 'ReplicaSet') return controller.name;
@@ -226,12 +226,12 @@ export function templateOf({ labels = {}, ownerReferences = [] }: Made): string 
   return isKnown && hash !== undefined ? templateName(`${controller.kind} ${controller.name}`, hash) : null;
 }
 
-/** As kustomize writes it at the end of a name. */
+/** The hash that kustomize appends to a name. */
 const KUSTOMIZE = /-[24-9b-df-hkmt]{10}$/;
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
 
-/** Of the pod's spec, without the hashes of its config: those that kustomize adds to names, and variables that are a digest. */
-function specOf(spec: object): string {
+/** Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables whose value is a digest. */
+function digestSpec(spec: object): string {
   const text = JSON.stringify(spec, (key, value: unknown) => {
     if (typeof value !== 'string') return value;
     if (key === 'name' || key === 'secretName') return value.replace(KUSTOMIZE, '');

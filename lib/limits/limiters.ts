@@ -1,15 +1,17 @@
+/** Limits on the rate of events, and on work that runs at the same time. */
+
 import type { Clock } from '../process/process.ts';
 
 const KIB = 1024;
 
-type Bounds = { readonly dials: Rate; readonly frames: Rate; readonly bytes: Rate };
+type Rates = { readonly dials: Rate; readonly frames: Rate; readonly bytes: Rate };
 
 /**
  * Limits for one pod, and for all pods of a namespace together.
- * A sidecar sends at most four frames for an assignment, each of at most 64 KiB, and waits at least a second before it dials again.
- * A namespace may have a fleet of 20,000 that answers at once.
+ * A sidecar sends at most four frames for an assignment, each of at most 64 KiB. It waits at least a second before it dials again.
+ * A namespace may have 20,000 pods that answer at once.
  */
-export const ALLOWED: { readonly pod: Bounds; readonly namespace: Bounds } = {
+export const ALLOWED: { readonly pod: Rates; readonly namespace: Rates } = {
   pod: {
     dials: { perSecond: 1, burst: 10 },
     frames: { perSecond: 10, burst: 100 },
@@ -27,13 +29,15 @@ type Sender = { readonly uid: string; readonly namespace: string };
 export type Allowance = {
   /** Whether the pod may have a stream now. */
   readonly mayDial: (pod: Sender) => boolean;
-  /** What the pod has sent too much of, or null. All its streams count together, so that dialling again gives it no more. */
+  /**
+   * Counts a frame, and returns the limit that the pod is over, or null. All streams of a pod count together, so a new dial gains nothing.
+   */
   readonly hear: (pod: Sender, bytes: number) => 'too_many_frames' | 'too_many_bytes' | null;
 };
 
 /** A pod that is over its own limit uses up nothing of its namespace's. */
 export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED): Allowance {
-  const of = ({ dials, frames, bytes }: Bounds) => ({
+  const of = ({ dials, frames, bytes }: Rates) => ({
     dials: createBuckets(dials, clock),
     frames: createBuckets(frames, clock),
     bytes: createBuckets(bytes, clock),
@@ -48,20 +52,20 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
   };
 }
 
-/** So many a second, after a first burst of so many. */
+/** A rate for a token bucket: `burst` is its size, and `perSecond` its refill. */
 export type Rate = { readonly perSecond: number; readonly burst: number };
 
 /** A token bucket. `take(3)` is false, and takes nothing, where three would be over the rate. */
-export function createBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now'>): (many?: number) => boolean {
+export function createBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now'>): (count?: number) => boolean {
   let level = burst;
   let at = clock.now();
-  return (many = 1) => {
+  return (count = 1) => {
     const now = clock.now();
     // A wall clock that was set back changes nothing.
     level = Math.min(burst, level + (Math.max(0, now - at) / 1000) * perSecond);
     at = now;
-    if (level < many) return false;
-    level -= many;
+    if (level < count) return false;
+    level -= count;
     return true;
   };
 }
@@ -69,26 +73,26 @@ export function createBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now
 const MAX_BUCKETS = 100_000;
 
 /** A token bucket for each key. A bucket that has become full again is forgotten. */
-export function createBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (whose: string, many?: number) => boolean {
-  const known = createExpiring<(many?: number) => boolean>(MAX_BUCKETS, clock.now);
-  return (whose, many) => {
+export function createBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (key: string, count?: number) => boolean {
+  const known = createExpiring<(count?: number) => boolean>(MAX_BUCKETS, clock.now);
+  return (key, count) => {
     const until = clock.now() + (rate.burst / rate.perSecond) * 1000;
-    const bucket = known.get(whose);
+    const bucket = known.get(key);
     if (bucket !== undefined) {
-      known.extend(whose, until);
-      return bucket(many);
+      known.extend(key, until);
+      return bucket(count);
     }
     const take = createBucket(rate, clock);
-    known.set(whose, take, until);
-    return take(many);
+    known.set(key, take, until);
+    return take(count);
   };
 }
 
-/** Remembers each value until its time is over. Over `max` the oldest are forgotten, so that strangers cannot fill our memory. */
+/** A cache whose values expire. Above `max` entries the oldest are dropped, so that an attacker cannot fill the memory. */
 export type Expiring<T> = {
   readonly get: (key: string) => T | undefined;
   readonly set: (key: string, value: T, until: number) => void;
-  /** Moves the end of a value that is there. This costs a tenth of setting it again. */
+  /** Changes when an existing value expires. This costs a tenth of `set`. */
   readonly extend: (key: string, until: number) => void;
   readonly size: number;
 };
@@ -97,7 +101,7 @@ export function createExpiring<T>(max: number, now: () => number): Expiring<T> {
   const kept = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
 
   /** Deletes expired entries. Most live equally long, so expired ones are in front. An extended entry is moved to the end first. */
-  const tidy = () => {
+  const deleteExpired = () => {
     for (const [key, entry] of kept) {
       const hasExpired = entry.until <= now();
       if (!hasExpired && !entry.isExtended && kept.size <= max) return;
@@ -115,7 +119,7 @@ export function createExpiring<T>(max: number, now: () => number): Expiring<T> {
     set: (key, value, until) => {
       kept.delete(key);
       kept.set(key, { value, until, isExtended: false });
-      tidy();
+      deleteExpired();
     },
     extend: (key, until) => {
       const found = kept.get(key);
@@ -128,8 +132,6 @@ export function createExpiring<T>(max: number, now: () => number): Expiring<T> {
     },
   };
 }
-
-/** Limits on work that runs at the same time. */
 
 import pLimit from 'p-limit';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { X509Certificate } from 'node:crypto';
 import { KubeError } from '../kube/errors.ts';
-import { keepAuthority, keepServing, type Kube, publishCa, type Trusted } from './authority.ts';
+import { keepAuthority, keepServing, type CaClient, publishCa, type Trusted } from './authority.ts';
 import { certificatesIn, makeAuthority, type Serving } from './certificates.ts';
 import { OVERLAP_MS } from './ca-secret.ts';
 import { until } from '../../operator/link/testing/a-link.ts';
@@ -23,7 +23,7 @@ test('a CA is made where there is none, and the same one is found ever after', a
 
 test('of two replicas that make a CA, both take the first', async () => {
   const { kube } = someObjects();
-  const late: Kube = { ...kube, get: missingOnce(kube) };
+  const late: CaClient = { ...kube, get: missingOnce(kube) };
   const first = await keepAuthority(kube, 'fleet-reload-system', NOW);
   assert.deepEqual(await keepAuthority(late, 'fleet-reload-system', NOW), first);
 });
@@ -170,7 +170,7 @@ function aSuccession() {
   const { kube, objects, writes } = someObjects();
   const dying = { at: 0, when: 'before' as 'before' | 'after' };
   let replaced = 0;
-  const mortal: Kube = {
+  const mortal: CaClient = {
     ...kube,
     replace: async <T>(path: string, body: object) => {
       replaced += 1;
@@ -185,7 +185,8 @@ function aSuccession() {
     now,
     objects,
     writes,
-    look: (toldSince: number | null) => keepAuthority(mortal, 'fleet-reload-system', now.ms, { toldSince, lifeMs: 60 * MINUTE }),
+    look: (toldSince: number | null) =>
+      keepAuthority(mortal, 'fleet-reload-system', now.ms, { publishedSince: toldSince, lifeMs: 60 * MINUTE }),
     bundle: async () => certificatesIn((await seen()).bundle),
     signer: async () => (await seen()).authority.cert,
     kill: (at: number, when: 'before' | 'after') => Object.assign(dying, { at, when }),
@@ -197,7 +198,7 @@ type Stored = { metadata?: object; data?: Record<string, string> };
 /** The API server's part, for objects by their path. */
 function someObjects(objects: Record<string, Stored> = {}) {
   const writes: string[] = [];
-  const kube: Kube = {
+  const kube: CaClient = {
     get: async <T>(path: string) => (objects[path] ?? null) as T | null,
     create: async <T>(path: string, body: object) => {
       const at = `${path}/${(body as { metadata: { name: string } }).metadata.name}`;
@@ -216,7 +217,7 @@ function someObjects(objects: Record<string, Stored> = {}) {
 }
 
 /** A read that came just before the other's write. */
-function missingOnce(kube: Kube): Kube['get'] {
+function missingOnce(kube: CaClient): CaClient['get'] {
   let reads = 0;
   return async (path) => (reads++ === 0 ? null : kube.get(path));
 }

@@ -1,10 +1,22 @@
 import { isKube, isRefused } from '../kube/errors.ts';
-import { alive, bundleOf, CA_KEY, CA_SECRET, type CaSecret, type Kept, LABELS, nextStep, read, successionOf, write } from './ca-secret.ts';
+import {
+  unexpired,
+  bundleOf,
+  CA_KEY,
+  CA_SECRET,
+  type CaSecret,
+  type CaState,
+  LABELS,
+  nextStep,
+  readCaSecret,
+  rotationOf,
+  buildCaSecret,
+} from './ca-secret.ts';
 import { type Authority, faultOf, issue, makeAuthority, type Serving, SERVING_MS } from './certificates.ts';
 import type { Clock, Log } from '../process/process.ts';
 
-/** The verbs that are needed here, of `lib/kube/client.ts`. */
-export type Kube = {
+/** The methods of `lib/kube/client.ts` that this file needs. */
+export type CaClient = {
   readonly get: <T>(path: string) => Promise<T | null>;
   readonly create: <T>(path: string, body: object) => Promise<T>;
   readonly replace: <T>(path: string, body: object) => Promise<T>;
@@ -15,9 +27,9 @@ export type Trusted = { readonly authority: Authority; readonly bundle: string }
 
 export const CA_CONFIG_MAP = 'fleetreload-ca';
 
-export type Succeeding = {
-  /** Since when this leader has told pods of the present bundle. Null: we do not lead, and change nothing. */
-  readonly toldSince: number | null;
+export type RotationOptions = {
+  /** Since when this leader has published the current bundle to pods. Null: this replica does not lead, and changes nothing. */
+  readonly publishedSince: number | null;
   /** The life of a new CA. Default: ten years. */
   readonly lifeMs?: number | undefined;
 };
@@ -28,27 +40,27 @@ export type Succeeding = {
  * until it expires.
  */
 export async function keepAuthority(
-  kube: Kube,
+  kube: CaClient,
   namespace: string,
   now: number,
-  { toldSince, lifeMs }: Succeeding = { toldSince: null },
+  { publishedSince, lifeMs }: RotationOptions = { publishedSince: null },
 ): Promise<Trusted> {
   const path = `/api/v1/namespaces/${namespace}/secrets`;
   let secret = await kube.get<CaSecret>(`${path}/${CA_SECRET}`);
   secret ??= await create(kube, namespace, await makeAuthority(now, lifeMs));
   for (;;) {
-    const kept = read(secret);
-    const after = toldSince === null || !kept.ours ? null : await succeeded(kept, toldSince, now, lifeMs);
+    const kept = readCaSecret(secret);
+    const after = publishedSince === null || !kept.ours ? null : await rotate(kept, publishedSince, now, lifeMs);
     if (after === null) return trustedOf(kept, namespace, now);
     // The write has the Secret's resourceVersion: of two leaders only one takes the step.
-    secret = await kube.replace<CaSecret>(`${path}/${CA_SECRET}`, write(after, namespace, secret));
+    secret = await kube.replace<CaSecret>(`${path}/${CA_SECRET}`, buildCaSecret(after, namespace, secret));
   }
 }
 
 /** The CA after the step that is due; null where no step is due. */
-async function succeeded(kept: Kept, toldSince: number, now: number, lifeMs: number | undefined): Promise<Kept | null> {
+async function rotate(kept: CaState, publishedSince: number, now: number, lifeMs: number | undefined): Promise<CaState | null> {
   const { authority, next, others } = kept;
-  switch (nextStep(successionOf(kept), toldSince, now)) {
+  switch (nextStep(rotationOf(kept), publishedSince, now)) {
     case 'nothing':
       return null;
     case 'make the next':
@@ -57,16 +69,16 @@ async function succeeded(kept: Kept, toldSince: number, now: number, lifeMs: num
       if (next === null) return null;
       // Somebody damaged the next CA: another one is made.
       if (faultOf(next, now) !== null) return { ...kept, next: null };
-      return { ...kept, authority: { cert: next.cert, key: next.key }, next: null, others: alive([authority.cert, ...others], now) };
+      return { ...kept, authority: { cert: next.cert, key: next.key }, next: null, others: unexpired([authority.cert, ...others], now) };
     case 'forget the expired':
-      return { ...kept, others: alive(others, now) };
+      return { ...kept, others: unexpired(others, now) };
   }
 }
 
-async function create(kube: Kube, namespace: string, authority: Authority): Promise<CaSecret> {
+async function create(kube: CaClient, namespace: string, authority: Authority): Promise<CaSecret> {
   const path = `/api/v1/namespaces/${namespace}/secrets`;
   try {
-    return await kube.create<CaSecret>(path, write({ authority, next: null, others: [] }, namespace));
+    return await kube.create<CaSecret>(path, buildCaSecret({ authority, next: null, others: [] }, namespace));
   } catch (error) {
     if (!isKube(error, 'AlreadyExists')) throw error;
     const first = await kube.get<CaSecret>(`${path}/${CA_SECRET}`);
@@ -75,7 +87,7 @@ async function create(kube: Kube, namespace: string, authority: Authority): Prom
   }
 }
 
-function trustedOf(kept: Kept, namespace: string, now: number): Trusted {
+function trustedOf(kept: CaState, namespace: string, now: number): Trusted {
   const fault = faultOf(kept.authority, now);
   if (fault)
     throw new Error(
@@ -85,7 +97,7 @@ function trustedOf(kept: Kept, namespace: string, now: number): Trusted {
 }
 
 /** Writes the bundle to the ConfigMap that a namespace's pods mount, where it differs. The answer is null, or why the API server refuses the write. */
-export async function publishCa(kube: Kube, namespace: string, bundle: string): Promise<string | null> {
+export async function publishCa(kube: CaClient, namespace: string, bundle: string): Promise<string | null> {
   try {
     await writeCa(kube, namespace, bundle);
     return null;
@@ -95,7 +107,7 @@ export async function publishCa(kube: Kube, namespace: string, bundle: string): 
   }
 }
 
-async function writeCa(kube: Kube, namespace: string, bundle: string): Promise<void> {
+async function writeCa(kube: CaClient, namespace: string, bundle: string): Promise<void> {
   const path = `/api/v1/namespaces/${namespace}/configmaps`;
   const found = await kube.get<ConfigMap>(`${path}/${CA_CONFIG_MAP}`);
   if (found?.data?.[CA_KEY] === bundle) return;
@@ -107,7 +119,7 @@ async function writeCa(kube: Kube, namespace: string, bundle: string): Promise<v
   };
   try {
     if (!found) await kube.create(path, body);
-    // The write has the ConfigMap's resourceVersion: if somebody wrote in between, the next pass tries again.
+    // The write has the ConfigMap's resourceVersion. After a conflict, the next reconcile tries again.
     else
       await kube.replace(`${path}/${CA_CONFIG_MAP}`, {
         ...body,
@@ -122,8 +134,8 @@ async function writeCa(kube: Kube, namespace: string, bundle: string): Promise<v
 type ConfigMap = Pick<CaSecret, 'metadata' | 'data'>;
 
 export type RenewOptions = {
-  /** Reads the CA again, since it may have changed. `saidSince`: when pods were first told of the present bundle; null before that. */
-  readonly authority: (saidSince: number | null) => Promise<Trusted>;
+  /** Reads the CA again, since it may have changed. `publishedSince`: when the current bundle was first published, or null. */
+  readonly authority: (publishedSince: number | null) => Promise<Trusted>;
   /** DNS names, or IP addresses. */
   readonly dnsNames: readonly string[];
   readonly clock: Clock;
@@ -141,28 +153,28 @@ export type Renewal = {
   /** The present CA and bundle. */
   readonly trusted: Trusted;
   /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws where that fails. */
-  readonly look: () => Promise<void>;
+  readonly refresh: () => Promise<void>;
   readonly stop: () => void;
 };
 
-const LOOK_MS = 3_600_000;
+const REFRESH_MS = 3_600_000;
 
 /**
- * Issues a serving certificate, and looks at it each hour, or more often where its life is short. It is renewed when a third of its life is left, or when
- * the CA has changed.
+ * Issues a serving certificate, and checks it each hour, or more often if its life is short.
+ * The certificate is renewed when a third of its life is left, or when the CA has changed.
  */
 export async function keepServing(options: RenewOptions): Promise<Renewal> {
   const { authority, dnsNames, clock, log, lifeMs = SERVING_MS, onServing, onBundle } = options;
   let trusted = await authority(null);
-  let saidSince = clock.now();
+  let publishedSince = clock.now();
   let serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
-  let looking: Promise<void> = Promise.resolve();
+  let refreshing: Promise<void> = Promise.resolve();
 
-  const lookOnce = async () => {
+  const refreshOnce = async () => {
     const before = trusted;
-    trusted = await authority(saidSince);
+    trusted = await authority(publishedSince);
     if (trusted.bundle !== before.bundle) {
-      saidSince = clock.now();
+      publishedSince = clock.now();
       log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'pods are told to trust other CAs');
       onBundle(trusted.bundle);
     }
@@ -171,22 +183,22 @@ export async function keepServing(options: RenewOptions): Promise<Renewal> {
     log.info({ renewAt: new Date(serving.renewAt).toISOString() }, 'serving certificate renewed');
     onServing(serving);
   };
-  /** Looks run one after another: each compares with what the last one saw. */
-  const look = () => {
-    const looked = looking.then(lookOnce);
-    looking = looked.catch(() => {});
-    return looked;
+  /** Refreshes run one after another, because each compares with the result of the last. */
+  const refresh = () => {
+    const refreshed = refreshing.then(refreshOnce);
+    refreshing = refreshed.catch(() => {});
+    return refreshed;
   };
-  const stop = clock.every(Math.min(LOOK_MS, lifeMs / 12), () => {
-    // The present certificate is good for a third of its life more, so an outage only means another look.
-    look().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));
+  const stop = clock.every(Math.min(REFRESH_MS, lifeMs / 12), () => {
+    // The current certificate has a third of its life left, so the next refresh is soon enough.
+    refresh().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));
   });
   return {
     serving,
     get trusted() {
       return trusted;
     },
-    look,
+    refresh,
     stop,
   };
 }

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nextStep, OVERLAP_MS, type Succession } from './ca-secret.ts';
+import { nextStep, OVERLAP_MS, type Rotation } from './ca-secret.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 /** Made at 0, for three hours. */
 const signing = { from: 0, until: 3 * HOUR };
 const next = { from: 2 * HOUR, until: 5 * HOUR, since: 2 * HOUR };
-const alone: Succession = { signing, next: null, others: [] };
-const both: Succession = { ...alone, next };
+const alone: Rotation = { signing, next: null, others: [] };
+const both: Rotation = { ...alone, next };
 
 for (const [step, state, toldSince, now, why] of [
   ['nothing', alone, 0, 2 * HOUR - 1, 'two thirds of its life are not over'],

@@ -1,11 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { type Authority, certificatesIn, EARLY_MS } from './certificates.ts';
 
-/** A certificate's time, in ms since 1970. */
+/** A certificate's validity, in ms since 1970. */
 export type Life = { readonly from: number; readonly until: number };
 
 /** The change from one CA to the next. All of it is in one Secret, so that each step is one write: a crash cannot leave half of a step. */
-export type Succession = {
+export type Rotation = {
   readonly signing: Life;
   /** Pods are told to trust the next CA already. `since`: when it was written to the Secret. */
   readonly next: (Life & { readonly since: number }) | null;
@@ -13,22 +13,22 @@ export type Succession = {
   readonly others: readonly Life[];
 };
 
-export type Step = 'nothing' | 'make the next' | 'sign with the next' | 'forget the expired';
+export type RotationStep = 'nothing' | 'make the next' | 'sign with the next' | 'forget the expired';
 
 /** Pods know the next CA for so long before it signs. The kubelet needs up to two minutes to bring them the ConfigMap. */
 export const OVERLAP_MS = 10 * 60_000;
 
-/** The step that is due now. `toldSince`: since when this leader has told pods of the present bundle; null where it has not yet. */
-export function nextStep({ signing, next, others }: Succession, toldSince: number | null, now: number): Step {
+/** Returns the step that is due now. `publishedSince`: since when this leader has published the current bundle, or null. */
+export function nextStep({ signing, next, others }: Rotation, publishedSince: number | null, now: number): RotationStep {
   // An expired CA is of no use to pods, whatever they have been told.
   if (next !== null && isOver(signing, now)) return 'sign with the next';
-  if (next !== null && toldSince !== null && now - Math.max(next.since, toldSince) >= OVERLAP_MS) return 'sign with the next';
-  if (next === null && now >= heirDueAt(signing)) return 'make the next';
+  if (next !== null && publishedSince !== null && now - Math.max(next.since, publishedSince) >= OVERLAP_MS) return 'sign with the next';
+  if (next === null && now >= nextCaDueAt(signing)) return 'make the next';
   return others.some((life) => isOver(life, now)) ? 'forget the expired' : 'nothing';
 }
 
 /** The next CA is made when a third of the present one's life is left: three years of ten, twenty minutes of an hour. */
-export function heirDueAt({ from, until }: Life): number {
+export function nextCaDueAt({ from, until }: Life): number {
   return from + ((until - from) * 2) / 3;
 }
 
@@ -37,12 +37,12 @@ export function isOver({ until }: Life, now: number): boolean {
 }
 
 /** The content of the Secret `fleet-reload-ca`. */
-export type Kept = {
+export type CaState = {
   readonly authority: Authority;
   readonly next: (Authority & { readonly since: number }) | null;
   /** CAs that are trusted too: older ones, and those that somebody put there. */
   readonly others: readonly string[];
-  /** We made the Secret. One of somebody else's, such as cert-manager's, is never written. */
+  /** The operator created the Secret. A Secret of another owner, such as cert-manager, is never written. */
   readonly ours: boolean;
 };
 
@@ -62,7 +62,7 @@ export const LABELS = { 'app.kubernetes.io/managed-by': 'fleet-reload' };
 /** When the next CA was made, in ISO 8601. */
 const SINCE = 'fleetreload.dev/next-ca-since';
 
-export function read({ metadata, data = {} }: CaSecret): Kept {
+export function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
   const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
   const [cert = ''] = certificatesIn(text('tls.crt'));
   const [next] = certificatesIn(text('next.crt'));
@@ -77,7 +77,7 @@ export function read({ metadata, data = {} }: CaSecret): Kept {
 }
 
 /** The Secret with this content. It has the metadata of `before`, and so its resourceVersion. */
-export function write({ authority, next, others }: Omit<Kept, 'ours'>, namespace: string, before?: CaSecret): object {
+export function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, namespace: string, before?: CaSecret): object {
   const { [SINCE]: _, ...annotations } = before?.metadata.annotations ?? {};
   const texts = {
     'tls.crt': authority.cert,
@@ -98,15 +98,15 @@ export function write({ authority, next, others }: Omit<Kept, 'ours'>, namespace
 }
 
 /** The CAs that pods are told to trust: all that have not expired. */
-export function bundleOf({ authority, next, others }: Kept, now: number): string {
-  return [authority.cert, ...(next ? [next.cert] : []), ...alive(others, now)].join('');
+export function bundleOf({ authority, next, others }: CaState, now: number): string {
+  return [authority.cert, ...(next ? [next.cert] : []), ...unexpired(others, now)].join('');
 }
 
-export function alive(certificates: readonly string[], now: number): readonly string[] {
+export function unexpired(certificates: readonly string[], now: number): readonly string[] {
   return certificates.filter((one) => !isOver(lifeOf(one), now));
 }
 
-export function successionOf({ authority, next, others }: Kept): Succession {
+export function rotationOf({ authority, next, others }: CaState): Rotation {
   return {
     signing: lifeOf(authority.cert),
     next: next && { ...lifeOf(next.cert), since: next.since },

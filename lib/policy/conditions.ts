@@ -17,31 +17,32 @@ type Facts = {
   readonly now: Millis;
 };
 
-/** Pods that take no part, and why. `jobs`: so many run to their end, which is as it should be. */
+/** Explains unmanaged pods. `jobs` counts the pods of Jobs, which are left out on purpose. `whyOf` gives one pod's reason. */
 export type LeftOut = { readonly jobs: number; readonly whyOf: (pod: TargetPod) => string | null };
 
-const NOBODY: LeftOut = { jobs: 0, whyOf: () => null };
+const NONE_LEFT_OUT: LeftOut = { jobs: 0, whyOf: () => null };
 
 /**
- * kstatus: Healthy is Ready, Progressing and Paused are Reconciling, Degraded is Stalled. While pods take no part, the policy is not Ready: an edit reaches them
- * all at once. Of the other two, the one that does not hold has nothing to tell: what it would say stands in Ready.
+ * Builds the conditions that kstatus reads: Healthy is Ready, Progressing and Paused are Reconciling, Degraded is Stalled.
+ * A policy with unmanaged pods is not Ready, because an edit reaches those pods all at once.
+ * Reconciling and Stalled have a message only while they are True.
  */
-export function conditionsOf(
-  { progress, fleet, leftOut = NOBODY, restless = [], unseen = [], generation, now }: Facts,
+export function buildConditions(
+  { progress, fleet, leftOut = NONE_LEFT_OUT, restless = [], unseen = [], generation, now }: Facts,
   before: readonly Condition[],
 ): Condition[] {
   const { phase, reasons } = progress;
-  // In a conflict the fleet is the other policy's. Of a policy that leaves, pods are to take no part.
-  const isOthers = reasons.some(
+  // Unmanaged pods are expected here: another policy has them, or this policy leaves or only observes.
+  const expectsNoPods = reasons.some(
     ({ reason }) => reason === 'PolicyConflict' || reason === 'Leaving' || reason === 'Left' || reason === 'Observing',
   );
-  const outside = isOthers ? [] : fleet.filter(({ managed }) => !managed);
-  const isPartial = phase === 'Healthy' && outside.length > 0;
-  const message = messageOf(
+  const unmanaged = expectsNoPods ? [] : fleet.filter(({ managed }) => !managed);
+  const isPartial = phase === 'Healthy' && unmanaged.length > 0;
+  const message = buildMessage(
     reasons,
-    (fleet.length + leftOut.jobs === 0 && !isOthers
+    (fleet.length + leftOut.jobs === 0 && !expectsNoPods
       ? '. The selector matches no pod'
-      : sayUnseen(unseen) + sayOutside(outside, leftOut) + sayUnpinned(fleet) + sayJobs(leftOut)) + sayRestless(restless),
+      : sayUnseen(unseen) + sayUnmanaged(unmanaged, leftOut) + sayUnpinned(fleet) + sayJobs(leftOut)) + sayRestless(restless),
   );
   const reason = isPartial ? 'Unmanaged' : phase === 'Healthy' && fleet.some(mayBeOlder) ? 'PodsMayBeOlder' : codeOf(reasons);
   const condition = (type: Condition['type'], holds: boolean): Condition => {
@@ -64,11 +65,11 @@ export function conditionsOf(
   ];
 }
 
-/** Of a message's characters, for the pods that take no part: they are named behind the longest reason, too. */
-const OUTSIDE_MAX = 256;
+/** The notes about pods get up to this many characters of a message, however long the reasons before them are. */
+const MAX_SUFFIX_LENGTH = 256;
 
-function messageOf(reasons: readonly Reason[], fleet: string): string {
-  const more = cut(fleet, OUTSIDE_MAX);
+function buildMessage(reasons: readonly Reason[], fleet: string): string {
+  const more = cut(fleet, MAX_SUFFIX_LENGTH);
   return cut(sayReasons(reasons), MESSAGE_MAX - more.length) + more;
 }
 
@@ -84,7 +85,7 @@ function sayUnseen(secrets: readonly string[]): string {
   return `. The chart's value secrets.enabled is off, so these Secrets are not followed: ${names}`;
 }
 
-/** Made before their policy, or while nobody answered the webhook. */
+/** Names the pods without a pin. They were created before their policy, or while the webhook was down. */
 function sayUnpinned(fleet: readonly TargetPod[]): string {
   const unpinned = fleet.filter(({ managed, pin }) => managed && pin?.isPinned === false);
   const older = fleet.filter(mayBeOlder);
@@ -106,14 +107,14 @@ function firstThree(pods: readonly TargetPod[]): string {
   return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
 }
 
-function sayOutside(outside: readonly TargetPod[], { whyOf }: LeftOut): string {
-  const names = outside.map(({ name }) => name).toSorted();
+function sayUnmanaged(unmanaged: readonly TargetPod[], { whyOf }: LeftOut): string {
+  const names = unmanaged.map(({ name }) => name).toSorted();
   const [first] = names;
   if (first === undefined) return '';
-  const who = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
-  const [why = null, ...others] = new Set(outside.map(whyOf));
+  const listed = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
+  const [why = null, ...others] = new Set(unmanaged.map(whyOf));
   const message = why === null || others.length > 0 ? `kubectl reload doctor ${first} says why` : why;
-  return `. ${names.length === 1 ? '1 pod takes' : `${names.length} pods take`} no part (${who}): ${message}`;
+  return `. ${names.length === 1 ? '1 pod takes' : `${names.length} pods take`} no part (${listed}): ${message}`;
 }
 
 function sayJobs({ jobs }: LeftOut): string {

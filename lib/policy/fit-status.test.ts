@@ -6,7 +6,7 @@ import { createView } from '../../operator/plan/view.ts';
 import { fullStatus, overfullStatus } from '../../crds/fixtures/full-status.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { aFleet } from '../../test/fleet/index.ts';
-import { bytesOf, fit } from './fit-status.ts';
+import { jsonBytes, fitStatus } from './fit-status.ts';
 import { progressOf } from './stored-progress.ts';
 
 /** One, three and four bytes; escaped by JSON; escaped by the API server alone. */
@@ -15,36 +15,36 @@ const CHARACTERS = ['x', '語', '😀', '"', '\u0001', '<', '\u2028'];
 for (const character of CHARACTERS) {
   test(`the fullest status that the API allows fits into 16 KiB, all words of ${JSON.stringify(character)}`, () => {
     const whole = overfullStatus(character);
-    assert.ok(bytesOf(whole) > 30_000);
-    assertFits(whole, fit(whole));
+    assert.ok(jsonBytes(whole) > 30_000);
+    assertFits(whole, fitStatus(whole));
   });
 }
 
 test('whatever a status says, and however long: it fits into 16 KiB, and what the fleet should run stands in it', () => {
-  fc.assert(fc.property(statuses(), (whole) => assertFits(whole, fit(whole))));
+  fc.assert(fc.property(statuses(), (whole) => assertFits(whole, fitStatus(whole))));
 });
 
 test('bytes are counted as the API server writes them: it escapes what HTML could take for its own', () => {
-  assert.equal(bytesOf('<>&\u2028'), '"\\u003c\\u003e\\u0026\\u2028"'.length);
+  assert.equal(jsonBytes('<>&\u2028'), '"\\u003c\\u003e\\u0026\\u2028"'.length);
 });
 
 test('two revisions of 64 sources leave as much room for what else a status says as two of 16', () => {
-  const [few, many] = [16, 64].map((sources) => fit(overfullStatus('x', sources)));
-  const restOf = (status: ReloadPolicyStatus | undefined) => bytesOf(status) - bytesOf(status?.revisions);
+  const [few, many] = [16, 64].map((sources) => fitStatus(overfullStatus('x', sources)));
+  const restOf = (status: ReloadPolicyStatus | undefined) => jsonBytes(status) - jsonBytes(status?.revisions);
   assert.ok(restOf(many) >= restOf(few), `${restOf(many)} bytes`);
-  assert.ok(bytesOf(many) < 54 * 1024, `${bytesOf(many)} bytes`);
+  assert.ok(jsonBytes(many) < 54 * 1024, `${jsonBytes(many)} bytes`);
   assert.deepEqual(ReloadPolicyStatus.parse(many), many);
 });
 
 test('a status that fits is left as it is', () => {
   const status = { ...fullStatus(), offenders: [] };
-  assert.equal(fit(status), status);
+  assert.equal(fitStatus(status), status);
 });
 
 test('lists for people lose their ends first, and nothing that the planner remembers for them', () => {
   const { gates, offenders } = overfullStatus('x');
   const whole = { ...fullStatus(), heard: [], gates, offenders };
-  const fitting = fit(whole);
+  const fitting = fitStatus(whole);
   assert.deepEqual({ ...fitting, gates, offenders }, whole);
   assert.deepEqual([fitting.gates?.length, fitting.offenders?.length], [4, 4]);
 });
@@ -52,7 +52,7 @@ test('lists for people lose their ends first, and nothing that the planner remem
 test('names of observed sources lose their ends before any text does', () => {
   const { revisions, observedSources } = overfullStatus('x');
   const whole: ReloadPolicyStatus = { phase: 'Healthy', message: 'y'.repeat(512), failed: 'z'.repeat(512), revisions, observedSources };
-  const fitting = fit(whole);
+  const fitting = fitStatus(whole);
   assert.deepEqual({ ...fitting, observedSources }, whole);
   assert.equal(fitting.observedSources?.[3]?.name, `${'s'.repeat(45)}…`);
   assert.equal(fitting.observedSources?.[3]?.resourceVersion, '123456789');
@@ -60,19 +60,19 @@ test('names of observed sources lose their ends before any text does', () => {
 
 test('the longest texts lose their ends, and a short one stays whole', () => {
   const whole = { ...overfullStatus('x'), failed: 'web-1 refused it' };
-  assert.equal(fit(whole).failed, whole.failed);
+  assert.equal(fitStatus(whole).failed, whole.failed);
 });
 
 test('a fitted status that was read back fits as it is', () => {
   for (const character of CHARACTERS) {
-    const fitting = fit(overfullStatus(character));
-    assert.equal(fit(fitting), fitting);
+    const fitting = fitStatus(overfullStatus(character));
+    assert.equal(fitStatus(fitting), fitting);
   }
 });
 
 test('an action of which status keeps the beginning is not heard again; another one is', () => {
   const reason = 'too late at night, and nobody is there who knows the service';
-  const [last] = fit(overfullStatus('x')).heard ?? [];
+  const [last] = fitStatus(overfullStatus('x')).heard ?? [];
   assert.ok(last);
   const status: ReloadPolicyStatus = {
     ...fullStatus(),
@@ -91,7 +91,7 @@ test('an action of which status keeps the beginning is not heard again; another 
 });
 
 function assertFits(whole: ReloadPolicyStatus, fitting: ReloadPolicyStatus): void {
-  assert.ok(bytesOf(fitting) < 16 * 1024, `${bytesOf(fitting)} bytes`);
+  assert.ok(jsonBytes(fitting) < 16 * 1024, `${jsonBytes(fitting)} bytes`);
   assert.deepEqual(ReloadPolicyStatus.parse(fitting), fitting);
   assert.deepEqual(factsOf(fitting), factsOf(whole));
   const forgotten = (whole.quarantined?.length ?? 0) - (fitting.quarantined?.length ?? 0);

@@ -1,25 +1,28 @@
+/** Keeps the status of a ReloadPolicy below about 16 KiB, so that etcd and a list of a thousand policies stay small. */
+
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { cut } from '../text/cut.ts';
 
-/** 16 KiB, with room for the numbers that grow. */
+/** The limit is a little below 16 KiB, because counters in the status can grow. */
 const MAX_BYTES = 16_000;
-/** In the revisions. Each source more may take so much beyond these bytes. */
+/** `status.revisions` is never shortened. So each source in it beyond FEW_SOURCES raises the limit by SOURCE_BYTES. */
 const FEW_SOURCES = 32;
 const SOURCE_BYTES = 400;
-/** Of a source's name in observedSources, where not all of it has room. */
+/** Names in `observedSources` are cut to this size. They stay recognizable: they are in the order of `spec.sources`. */
 const NAME_BYTES = 48;
-/** Fields of status that hold words of people, apps and ours, wherever they stand. */
-const TEXTS = new Set(['message', 'failed', 'message', 'approvedBy', 'by', 'reason', 'refused', 'text']);
-/** Of every text, tried one after another. The shortest holds every code whole: some fields with texts have codes elsewhere. */
+/** Fields with these names hold free text, at any depth of the status. */
+const TEXT_FIELDS = new Set(['message', 'failed', 'approvedBy', 'by', 'reason', 'refused', 'text']);
+/**
+ * Texts are cut to these sizes, one after another, until the status fits.
+ * The smallest size still fits every reason code: a field named `reason` may hold a code, which must stay whole.
+ */
 const TEXT_BYTES = [1024, 768, 512, 384, 256, 192, 128, 96, 64, 48, 32];
 
 /**
- * A status that is not too large for etcd and for a list of a thousand policies, whatever fails and whatever is said. In this order, and only as far as
- * it has to be: `gates` and `offenders` lose their ends (`message` names three of who failed); names in `observedSources` theirs (they stand in the
- * order of spec.sources); the longest texts theirs, all to one length; then go `observedSources`, `users`, `otherWorkloads`, the oldest of `edits`, the oldest in quarantine, the oldest of `templates`, and the last of `releases`. All else
- * stays as it is: phase, conditions, revisions and what they are made of, waves and actions.
+ * Shortens a status until it fits. The steps run in order, the least important data first, and stop as soon as the status fits.
+ * No step removes the phase, conditions, revisions, waves or actions.
  */
-export function fit(status: ReloadPolicyStatus): ReloadPolicyStatus {
+export function fitStatus(status: ReloadPolicyStatus): ReloadPolicyStatus {
   return [
     shortenLists,
     shortenNames,
@@ -34,17 +37,17 @@ export function fit(status: ReloadPolicyStatus): ReloadPolicyStatus {
   ].reduce((fitting, shorten) => (isTooLarge(fitting) ? shorten(fitting) : fitting), status);
 }
 
-/** As the API server writes it, which escapes what HTML could take for its own. */
-export function bytesOf(value: unknown): number {
+/** The size of a value as the API server writes it. Go's JSON escapes <, >, &, U+2028 and U+2029 to six bytes each. */
+export function jsonBytes(value: unknown): number {
   return Buffer.byteLength(JSON.stringify(value).replaceAll(/[<>&\u2028\u2029]/g, '\\u0000'));
 }
 
 function isTooLarge(status: ReloadPolicyStatus): boolean {
   const sources = (status.revisions ?? []).reduce((sum, revision) => sum + revision.sources.length, 0);
-  return bytesOf(status) > MAX_BYTES + Math.max(0, sources - FEW_SOURCES) * SOURCE_BYTES;
+  return jsonBytes(status) > MAX_BYTES + Math.max(0, sources - FEW_SOURCES) * SOURCE_BYTES;
 }
 
-/** The longer one loses its last. */
+/** Drops the last entry of `gates` or `offenders`, whichever is longer. `message` still names three of the pods that failed. */
 function shortenLists(status: ReloadPolicyStatus): ReloadPolicyStatus {
   const { gates = [], offenders = [] } = status;
   if (gates.length + offenders.length === 0) return status;
@@ -54,17 +57,17 @@ function shortenLists(status: ReloadPolicyStatus): ReloadPolicyStatus {
 }
 
 function shortenNames(status: ReloadPolicyStatus): ReloadPolicyStatus {
-  return { ...status, observedSources: (status.observedSources ?? []).map((it) => ({ ...it, name: beginning(it.name, NAME_BYTES) })) };
+  return { ...status, observedSources: (status.observedSources ?? []).map((it) => ({ ...it, name: cutToBytes(it.name, NAME_BYTES) })) };
 }
 
 function shortenTexts(status: ReloadPolicyStatus): ReloadPolicyStatus {
-  return TEXT_BYTES.reduce((fitting, bytes) => (isTooLarge(fitting) ? withTexts(fitting, bytes) : fitting), status);
+  return TEXT_BYTES.reduce((fitting, bytes) => (isTooLarge(fitting) ? cutTexts(fitting, bytes) : fitting), status);
 }
 
-function withTexts(status: ReloadPolicyStatus, bytes: number): ReloadPolicyStatus {
+function cutTexts(status: ReloadPolicyStatus, bytes: number): ReloadPolicyStatus {
   const short = (key: string, value: unknown) => {
-    if (key === 'names' && Array.isArray(value)) return value.map((name) => beginning(String(name), bytes));
-    return TEXTS.has(key) && typeof value === 'string' ? beginning(value, bytes) : value;
+    if (key === 'names' && Array.isArray(value)) return value.map((name) => cutToBytes(String(name), bytes));
+    return TEXT_FIELDS.has(key) && typeof value === 'string' ? cutToBytes(value, bytes) : value;
   };
   return JSON.parse(JSON.stringify(status), short) as ReloadPolicyStatus;
 }
@@ -77,7 +80,7 @@ function forgetUsers(status: ReloadPolicyStatus): ReloadPolicyStatus {
   return { ...status, users: [] };
 }
 
-/** New pods of these workloads take no part then. */
+/** Without this list, the webhook no longer pins new pods of these workloads. */
 function forgetOtherWorkloads(status: ReloadPolicyStatus): ReloadPolicyStatus {
   return { ...status, otherWorkloads: [] };
 }
@@ -101,7 +104,7 @@ function forgetTemplates(status: ReloadPolicyStatus): ReloadPolicyStatus {
   return templates.length > 0 && isTooLarge(fewer) ? forgetTemplates(fewer) : fewer;
 }
 
-/** Their pods do not wait any more. */
+/** Pods of a dropped release no longer wait for its first pod. */
 function forgetReleases(status: ReloadPolicyStatus): ReloadPolicyStatus {
   const { releases = [] } = status;
   const fewer = { ...status, releases: releases.slice(0, -1) };
@@ -109,9 +112,9 @@ function forgetReleases(status: ReloadPolicyStatus): ReloadPolicyStatus {
 }
 
 /** Cuts a text to the bytes that it may take in the status. */
-function beginning(text: string, maxBytes: number): string {
-  return cut(text, maxBytes, (part) => bytesOf(part) - QUOTES);
+function cutToBytes(text: string, maxBytes: number): string {
+  return cut(text, maxBytes, (part) => jsonBytes(part) - QUOTE_BYTES);
 }
 
-/** Of JSON, around a text. */
-const QUOTES = 2;
+/** JSON puts two quotes around a string. */
+const QUOTE_BYTES = 2;

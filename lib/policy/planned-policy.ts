@@ -4,10 +4,12 @@ import type { Policy, Trigger } from '../../operator/plan/situation.ts';
 import { FEW_FILES } from '../sources/content.ts';
 import { mapGates } from '../gates/table.ts';
 
-/** For a sidecar to lay out one of many files, on a busy node. */
+/** The time that a sidecar needs to write one file on a busy node. */
 const FILE_MS = 2;
 
-/** As the planner sees it: no text that has to be read, and every absent field has its meaning. `files`: of the largest revision in use. */
+/**
+ * Converts a spec to the planner's policy: durations in ms, and no absent fields. `files`: the file count of the largest revision in use.
+ */
 export function planned(spec: ReloadPolicySpec, files = 0): Policy {
   return {
     waves: spec.waves.map(({ upTo, bake, approval, spread }) => ({
@@ -22,7 +24,7 @@ export function planned(spec: ReloadPolicySpec, files = 0): Policy {
     maxUnavailable: spec.maxUnavailable,
     maxFailures: spec.maxFailures,
     paused: spec.paused,
-    trigger: triggerOf(spec),
+    trigger: readTrigger(spec),
     deadlineMs: millis(spec.deadline),
     onFailure: spec.onFailure,
     onNewRevision: spec.onNewRevision,
@@ -30,8 +32,8 @@ export function planned(spec: ReloadPolicySpec, files = 0): Policy {
   };
 }
 
-/** One source is edited at once; several, as a rule, one after another. */
-function triggerOf({ trigger, sources }: ReloadPolicySpec): Trigger {
+/** Several sources are usually edited one after another, so the default waits 2 s for the next edit. */
+function readTrigger({ trigger, sources }: ReloadPolicySpec): Trigger {
   const quiet = trigger.quiet ?? (sources.length === 1 ? '0s' : '2s');
   return {
     quietMs: millis(quiet),

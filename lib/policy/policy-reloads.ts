@@ -6,29 +6,29 @@ import { revisionName } from '../sources/content.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { hash } from 'node:crypto';
 
-/** A Reload whose number is further ahead of its policy was made up: followed, it would use the numbers up. */
-const AHEAD = 1_000;
-/** A policy that is made again knows nothing of its last life. */
-const AHEAD_OF_NONE = 1_000_000;
+/** A Reload whose number is further ahead of its policy is forged. Counting on from it could use up the numbers. */
+const MAX_AHEAD = 1_000;
+/** A policy that was created again has no rollout number, while its old Reloads may have high ones. */
+const MAX_AHEAD_OF_NEW_POLICY = 1_000_000;
 
 /**
- * The highest number of a Reload of that name; 0 where there is none. `rollout` is the policy's own last one. Also of a request for another policy: one for
- * `web` may be named `web-1-2`, and then rollout 2 of `web-1` would have no record.
+ * Returns the highest n of the Reloads named `<policy>-<n>`, or 0. `rollout` is the policy's own last rollout.
+ * Requests for other policies count too: a request for `web` may be named `web-1-2`, which takes the name of rollout 2 of `web-1`.
  */
 export function lastReloadOf(policy: ReloadPolicy, reloads: readonly Reload[], rollout: number | null): number {
-  const highest = rollout ? rollout + AHEAD : AHEAD_OF_NONE;
+  const highest = rollout ? rollout + MAX_AHEAD : MAX_AHEAD_OF_NEW_POLICY;
   const { namespace, name } = policy.metadata;
   const numbers = reloads.flatMap(({ metadata }) => (metadata.namespace === namespace ? (numberIn(metadata.name, name) ?? []) : []));
-  // Not by one call: it takes no more than some 100,000 arguments.
+  // Math.max(...numbers) would fail with more than about 100,000 arguments.
   return numbers.reduce((last, number) => (number > last && number <= highest ? number : last), 0);
 }
 
-/** A reconcile looks at so many records and so many requests of a policy: anybody may make Reloads, and there is no end to them. */
+/** A reconcile reads at most this many records and this many requests of a policy, because users can create any number of Reloads. */
 export const MAX_RELOADS = 500;
 
 /**
- * Of the policy: the records that we made, and the requests of people. Where there are more than a reconcile looks at, the records of the last rollouts and the oldest
- * requests. The others come when these are answered and collected.
+ * Returns the policy's Reloads: the operator's records and people's requests.
+ * Above MAX_RELOADS, it returns the newest records and the oldest requests. The others follow when these are answered and collected.
  */
 export function reloadsOf({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): readonly Reload[] {
   const own = reloads.filter((reload) => reload.metadata.namespace === metadata.namespace && reload.spec.policy === metadata.name);
@@ -36,22 +36,22 @@ export function reloadsOf({ metadata, status }: ReloadPolicy, reloads: readonly 
   const last = status?.rollout ?? Number.POSITIVE_INFINITY;
   const numbered = own.map((reload) => ({ reload, rollout: rolloutOf(reload) }));
   const records = numbered.filter(({ rollout }) => rollout !== null && rollout <= last);
-  const wishes = numbered.filter(({ rollout }) => rollout === null);
+  const requests = numbered.filter(({ rollout }) => rollout === null);
   return [
     ...records.toSorted((a, b) => (b.rollout ?? 0) - (a.rollout ?? 0)).slice(0, MAX_RELOADS),
-    ...wishes.toSorted((a, b) => byAge(a.reload, b.reload)).slice(0, MAX_RELOADS),
+    ...requests.toSorted((a, b) => byAge(a.reload, b.reload)).slice(0, MAX_RELOADS),
   ].map(({ reload }) => reload);
 }
 
-/** The oldest first. Names of one second are compared by their numbers. */
+/** Sorts the oldest Reload first. Reloads of the same second are sorted by the numbers in their names. */
 export function byAge({ metadata: a }: Reload, { metadata: b }: Reload): number {
-  const [bornA, bornB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
-  if (bornA !== bornB) return bornA < bornB ? -1 : 1;
+  const [createdA, createdB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
+  if (createdA !== createdB) return createdA < createdB ? -1 : 1;
   return byNumber.compare(a.name, b.name);
 }
 const byNumber = new Intl.Collator('en', { numeric: true });
 
-/** Of `<policy>-<n>`, which are ours, the n; null: a person made it. */
+/** Returns the n of a record, which is named `<policy>-<n>`. Returns null for a person's request. */
 export function rolloutOf({ metadata, spec }: Reload): number | null {
   return numberIn(metadata.name, spec.policy);
 }
@@ -64,9 +64,10 @@ function numberIn(name: string, policy: string): number | null {
 type Sources = readonly SourceRef[];
 
 /**
- * The revisions that the policy can go to, and what they are made of: stable, candidate, and those of the history.
- * Whoever may make Reloads could make up a history, too: only what is made of the policy's own sources is taken, and never another Secret; and
- * only under the name that these give it, so that what is in quarantine does not come back as another revision.
+ * Returns the revisions that the policy can go to, with their sources: stable, the candidate, and those in the history.
+ * A user who may create Reloads can forge a history. So a recorded revision counts only under two conditions:
+ * - It consists of the policy's own sources. Otherwise it could expose another Secret.
+ * - Its name matches its digests. Otherwise quarantined content could return under a new name.
  */
 export function keptRevisions(policy: ReloadPolicy, reloads: readonly Reload[]): ReadonlyMap<Revision, Sources> {
   const recorded = reloadsOf(policy, reloads)
@@ -88,7 +89,7 @@ export function knownStatus({ metadata, status }: Reload, { told }: { readonly t
   return { ...status, ...told.get(metadata.uid) };
 }
 
-/** What does not change any more once a rollout has ended. `retry` may still be said, and messages are still sent. */
+/** These fields do not change after a rollout has ended. `retry` and the state of messages still can. */
 const SEALED_SPEC = [
   'policy',
   'rollout',
@@ -117,7 +118,7 @@ const SEALED_STATUS = [
   'previous',
 ] as const satisfies readonly (keyof ReloadStatus)[];
 
-/** The digest of a rollout's record. It covers the digest of the record before, so that each of them vouches for all that are older. */
+/** Returns the digest of a rollout's record. It covers the digest of the previous record, so the records form a hash chain. */
 export function sealOf({ metadata, spec }: Pick<Reload, 'metadata' | 'spec'>, status: ReloadStatus): string {
   const record = [
     metadata.namespace,
@@ -125,11 +126,11 @@ export function sealOf({ metadata, spec }: Pick<Reload, 'metadata' | 'spec'>, st
     ...SEALED_SPEC.map((field) => [field, spec[field]]),
     ...SEALED_STATUS.map((field) => [field, status[field]]),
   ];
-  return hash('sha256', JSON.stringify(record, inOrder), 'hex');
+  return hash('sha256', JSON.stringify(record, sortKeys), 'hex');
 }
 
 /** The API server may give the fields of an object in another order. */
-function inOrder(_: string, value: unknown): unknown {
+function sortKeys(_: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

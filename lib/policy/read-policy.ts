@@ -7,9 +7,11 @@ import { isKube } from '../kube/errors.ts';
 import { weighJson } from '../kube/json-weight.ts';
 import { pathIn, POLICIES } from '../kube/paths.ts';
 
-/** A policy as it was read, or why it cannot be: written by a newer version, say. */
+/** A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for example. */
 export type PolicyEntry =
-  /** `refused`: why its spec is not served, in words for the user. What stands in its place selects nobody. `weight`: of the spec that is kept, by `weighJson`. */
+  /**
+   * `refused` tells the user why the spec is not served. `policy.spec` then selects no pod. `weight`: the spec's memory, by `weighJson`.
+   */
   | { readonly kind: 'policy'; readonly policy: ReloadPolicy; readonly refused?: string; readonly weight?: number }
   | { readonly kind: 'unreadable'; readonly message: string };
 
@@ -18,18 +20,19 @@ export function policyWithUid(entries: readonly PolicyEntry[], uid: string): Rel
   return entry?.kind === 'policy' ? entry.policy : undefined;
 }
 
-/** Of a spec, as JSON: the operator keeps every policy. The API server lets in 1.5 MB, most of it in the template of a Job; usual are 2 KB. */
+/** The largest spec, as JSON. The operator keeps every policy in memory. A usual spec has 2 KB, and the API server accepts 1.5 MB. */
 export const MAX_SPEC_BYTES = 64 * 1024;
-/** Of a selector: labels, conditions and their values. Each pod is compared with every policy of its namespace. */
+/** The most labels, expressions and values in a selector. Each pod is compared with every policy of its namespace. */
 export const MAX_CONDITIONS = 100;
-/** Of all specs of a namespace, in each replica. Some 5,000 usual policies fit. */
+/** The memory for all specs of one namespace, in each replica. About 5,000 usual policies fit. */
 const NAMESPACE_MIB = 16;
-/** Of a list that a review waits for. Anybody can have the webhook list ten times a second. */
+/** Limits the list that an admission review waits for. Any user can make the webhook list ten times a second. */
 const LIST = { query: { limit: 50 }, maxWeight: 2 << 20 };
 
 /**
- * A policy as the operator keeps it, or why this version does not understand it. One that is too large is kept without its spec, and says so in its status.
- * `before` is what was kept of the same one: a spec of the same generation is not read again. `keptIn` answers with what is kept of a namespace.
+ * Parses a policy. A policy that is too large is kept without its spec, and its status says so.
+ * `before` is the cached entry of the same policy: a spec of the same generation is not parsed again.
+ * `keptIn` returns the cached entries of a namespace.
  */
 export function readPolicy(
   raw: KubeObject,
@@ -45,7 +48,7 @@ export function readPolicy(
         spec,
         keptIn(metadata.namespace ?? '').filter((entry) => entry !== before),
       );
-  const parsed = ReloadPolicy.safeParse(isKnown || refused !== undefined ? { ...raw, spec: OF_NOBODY } : raw);
+  const parsed = ReloadPolicy.safeParse(isKnown || refused !== undefined ? { ...raw, spec: EMPTY_SPEC } : raw);
   if (!parsed.success) {
     const message = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
     return { kind: 'unreadable', message };
@@ -65,14 +68,14 @@ function admitSpec(spec: unknown, others: readonly PolicyEntry[]): { readonly re
   };
 }
 
-/** Selects no pod, and has no source that is read: what is refused is held. */
-const OF_NOBODY = ReloadPolicySpec.parse({
+/** Stands in for a refused spec. It selects no pod, and its source is never read, because a refused policy is held. */
+const EMPTY_SPEC = ReloadPolicySpec.parse({
   sources: [{ configMap: { name: 'refused' } }],
   targets: { selector: { matchLabels: { 'fleetreload.dev/refused': 'true' } } },
   handle: { http: { port: 1, path: '/' } },
 });
 
-/** Why the operator does not serve that spec, which the API server lets in; undefined where it does. */
+/** Returns why a spec is too large for the operator, or undefined. */
 export function tooLarge(spec: unknown): string | undefined {
   const bytes = JSON.stringify(spec ?? null).length;
   if (bytes > MAX_SPEC_BYTES)
@@ -83,7 +86,7 @@ export function tooLarge(spec: unknown): string | undefined {
   return undefined;
 }
 
-/** Those of a namespace as the API server has them now, but for any that this version does not understand. Null where they are too many, or too large. */
+/** Lists a namespace's policies from the API server, and skips unreadable ones. Returns null if they are too many or too large. */
 export async function listPolicies(
   kube: Pick<Kube, 'list'>,
   namespace: string,
@@ -103,7 +106,7 @@ export async function listPolicies(
   }
 }
 
-/** What the operator keeps of a policy: of its metadata what names and orders it. Who wrote which field, and what kubectl applied last, is as large as the policy. */
+/** Drops the metadata that the operator does not need. managedFields and kubectl's last-applied annotation are as large as the policy. */
 export function stripPolicy({ apiVersion, kind, metadata, spec, status }: ReloadPolicy): ReloadPolicy {
   const { name, namespace, uid, resourceVersion, generation, creationTimestamp, deletionTimestamp } = metadata;
   return {

@@ -2,9 +2,9 @@ import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { cut } from '../text/cut.ts';
 import { EXEMPTIONS_MAX, OFFENDERS_MAX, OTHER_WORKLOADS_MAX, type ReloadPolicyStatus, USERS_MAX } from '../../crds/reload-policy-status.ts';
 import { timeOf } from '../../crds/time.ts';
-import { conditionsOf, type LeftOut } from './conditions.ts';
-import { fit } from './fit-status.ts';
-import { memoryOf } from './stored-progress.ts';
+import { buildConditions, type LeftOut } from './conditions.ts';
+import { fitStatus } from './fit-status.ts';
+import { storeProgress } from './stored-progress.ts';
 import type { ContainerBounds } from '../kube/namespace-limits.ts';
 import type { Exemption } from '../../operator/plan/exemptions.ts';
 import type { Assignment, GateVerdict, Millis, Progress, TargetPod } from '../../operator/plan/situation.ts';
@@ -15,14 +15,14 @@ import type { SourceRef } from '../sources/revisions.ts';
 const VERDICTS = { pass: 'Pass', wait: 'Wait', fail: 'Fail', unknown: 'Unknown', pause: 'Pause' } as const;
 
 /**
- * Another operator's digest key named the revisions of this status: nothing that is kept can be checked against them. So the policy is as new as one that was
- * never planned, and what the sources say goes through its waves. The epoch stays, since pods have seen it.
+ * Whether another digest key named the revisions in this status. Stored content cannot be checked against such names.
+ * The policy then starts like a new one, and its sources go through the waves. The epoch stays, because pods have seen it.
  */
 export function isNamedByOther({ digestKey }: ReloadPolicyStatus, own: string): boolean {
   return digestKey !== undefined && digestKey !== own;
 }
 
-export type Facts = {
+export type StatusFacts = {
   readonly progress: Progress;
   readonly generation: number;
   readonly epoch: number;
@@ -31,30 +31,30 @@ export type Facts = {
   /** What stable and candidate are made of. */
   readonly revisions: readonly { readonly name: string; readonly sources: readonly SourceRef[] }[];
   readonly observed: readonly Observed[];
-  /** Of the largest revision in use. */
+  /** The file count of the largest revision in use. */
   readonly files?: number;
   readonly fleet: readonly TargetPod[];
   readonly leftOut?: LeftOut;
   readonly restless?: readonly string[];
   readonly unseen?: readonly string[];
   readonly otherWorkloads?: readonly string[];
-  /** As whom containers run of which only the image says it. */
+  /** The users of containers whose user is set only in the image. */
   readonly users?: NonNullable<ReloadPolicyStatus['users']>;
   /** What the namespace's LimitRanges demand of a container. */
   readonly containerBounds?: ContainerBounds;
   readonly exemptions?: readonly Exemption[];
   readonly assignments: readonly Assignment[];
-  /** How the measured gates stand. */
+  /** The verdicts of the measured gates. */
   readonly gates?: readonly GateVerdict[];
   readonly now: Millis;
 };
 
-/** What is recorded of a reconcile. The planner's memory stands in it whole; lists for people are as long as 16 KiB let them be. */
-export function statusOf(facts: Facts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
+/** Builds the status that a reconcile writes. `fitStatus` shortens it to 16 KiB. */
+export function statusOf(facts: StatusFacts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
   const { progress, wakeAt, gates = [], files = 0, users = [], containerBounds = {}, exemptions = [] } = facts;
-  return fit({
+  return fitStatus({
     observedGeneration: facts.generation,
-    ...memoryOf(progress),
+    ...storeProgress(progress),
     ...(wakeAt !== null && { wakeAt: timeOf(wakeAt) }),
     revisions: facts.revisions.map(({ name, sources }) => ({
       name,
@@ -75,16 +75,16 @@ export function statusOf(facts: Facts, before: ReloadPolicyStatus | undefined): 
         .map((it) => ({ ...it, at: timeOf(it.at), message: cut(it.message, LISTED_MESSAGE_MAX) })),
     }),
     ...(Object.keys(containerBounds).length > 0 && { containerBounds }),
-    offenders: offendersOf(facts),
+    offenders: listOffenders(facts),
     digestKey: facts.digestKey,
     epoch: facts.epoch,
-    conditions: conditionsOf(facts, before?.conditions ?? []),
+    conditions: buildConditions(facts, before?.conditions ?? []),
   });
 }
 
-type Counted = Pick<Facts, 'fleet' | 'assignments' | 'progress'>;
+type Counted = Pick<StatusFacts, 'fleet' | 'assignments' | 'progress'>;
 
-/** Delivered is not Confirmed, and what is in flight is neither. One look at each pod: there are thousands, in every reconcile. */
+/** Counts the pods for `status.pods`, in one loop: there may be thousands. A pod with an open attempt is neither applied nor confirmed. */
 export function countsOf({ fleet, assignments, progress }: Counted): NonNullable<ReloadPolicyStatus['pods']> {
   const wanted = progress.candidate ?? progress.stable;
   const assigned = new Set(assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid));
@@ -95,7 +95,7 @@ export function countsOf({ fleet, assignments, progress }: Counted): NonNullable
     if (managed) counts.managed += 1;
     if (link.kind === 'connected') counts.connected += 1;
     if (ready) counts.ready += 1;
-    // Pods that started since the last edit have it.
+    // A pod that started after the last edit has that edit.
     if (isObserving) counts[pin?.mayBeOlder ? 'unknown' : 'applied'] += 1;
     if (!assigned.has(uid)) continue;
     if (refused?.revision === wanted) counts.refused += 1;
@@ -103,7 +103,7 @@ export function countsOf({ fleet, assignments, progress }: Counted): NonNullable
       counts.unknown += 1;
       continue;
     }
-    // An app that started on it, and is Ready, has proved it.
+    // A pinned pod confirms its revision by becoming Ready.
     if (pin !== undefined && wanted !== null && pin.on?.includes(wanted)) {
       counts.applied += 1;
       if (ready) counts.confirmed += 1;
@@ -115,8 +115,8 @@ export function countsOf({ fleet, assignments, progress }: Counted): NonNullable
   return counts;
 }
 
-/** Pods that refused what is alive, or what failed last. */
-function offendersOf({ fleet, progress }: Omit<Counted, 'assignments'>): NonNullable<ReloadPolicyStatus['offenders']> {
+/** Lists the pods that refused the candidate, stable, or the revision that was quarantined last. */
+function listOffenders({ fleet, progress }: Omit<Counted, 'assignments'>): NonNullable<ReloadPolicyStatus['offenders']> {
   const alive = [progress.candidate, progress.stable, progress.quarantined.at(-1)?.revision];
   return fleet
     .flatMap(({ name, refused }) =>

@@ -1,3 +1,5 @@
+/** Converts between the planner's `Progress` and the policy's status, which is the planner's only memory. */
+
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/message.ts';
 import { cut } from '../text/cut.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -9,9 +11,9 @@ import { WAVES_MAX } from '../../crds/action.ts';
 import { readFailure, readReason, sayReasons } from '../../operator/plan/reasons.ts';
 import type { ObservedEdit } from '../../operator/plan/progress.ts';
 
-type Stored = NonNullable<ReloadPolicyStatus['releases']>[number];
+type StoredRelease = NonNullable<ReloadPolicyStatus['releases']>[number];
 
-export function storeRelease({ owner, template, spec, state, revision, since, readyAt, message }: ProvenRelease): Stored {
+export function storeRelease({ owner, template, spec, state, revision, since, readyAt, message }: ProvenRelease): StoredRelease {
   return {
     owner,
     template,
@@ -24,7 +26,7 @@ export function storeRelease({ owner, template, spec, state, revision, since, re
   };
 }
 
-export function readRelease({ revision, since, readyAt, message, ...rest }: Stored): ProvenRelease {
+export function readRelease({ revision, since, readyAt, message, ...rest }: StoredRelease): ProvenRelease {
   return {
     ...rest,
     revision: revision ?? null,
@@ -34,29 +36,29 @@ export function readRelease({ revision, since, readyAt, message, ...rest }: Stor
   };
 }
 
-/** Revisions in quarantine whose reasons are kept in full; of the others, the beginning. */
+/** The newest RECENT_MAX quarantined revisions keep their whole message. Older messages are cut to OLD_MESSAGE_MAX. */
 const RECENT_MAX = 4;
 const OLD_MESSAGE_MAX = 60;
 
-/** More than a reconcile has to say. */
+/** A reconcile has fewer reasons than this. */
 const REASONS_MAX = 8;
 
-/** The planner's memory, as it was recorded; null where nothing was ever planned. */
+/** Reads the planner's memory from a status. Returns null if the policy was never planned. */
 export function progressOf(status: ReloadPolicyStatus | undefined): Progress | null {
   if (status?.rollout === undefined) return null;
   return {
     rollout: status.rollout,
     stable: status.stableRevision ?? null,
-    stableSince: millisOf(status.stableSince),
+    stableSince: parseTime(status.stableSince),
     candidate: status.candidateRevision ?? null,
     wave: (status.wave ?? 1) - 1,
-    startedAt: millisOf(status.startedAt),
-    bakeStartedAt: millisOf(status.bakeStartedAt),
+    startedAt: parseTime(status.startedAt),
+    bakeStartedAt: parseTime(status.bakeStartedAt),
     waves: (status.waves ?? []).map(({ upTo, pods, openedAt, passedAt, approvedBy }) => ({
       upTo: shareOf(upTo),
       pods,
       openedAt: Date.parse(openedAt),
-      passedAt: millisOf(passedAt),
+      passedAt: parseTime(passedAt),
       approvedBy: approvedBy ?? null,
     })),
     quarantined: (status.quarantined ?? []).map(({ revision, at, reason, message, rollout, isFinal }) => ({
@@ -68,8 +70,8 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
       ...(isFinal && { isFinal }),
     })),
     startedBy: startOf(status),
-    progressedAt: millisOf(status.progressedAt),
-    trialStartedAt: millisOf(status.trialStartedAt),
+    progressedAt: parseTime(status.progressedAt),
+    trialStartedAt: parseTime(status.trialStartedAt),
     failed: status.failed === undefined ? null : { reason: readFailure(status.failedReason), message: status.failed },
     forgiven: status.forgiven ?? 0,
     heard: (status.heard ?? []).map(({ verb, wave, by, reason, at, refused }) => ({
@@ -83,7 +85,7 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     undone: status.undone ?? null,
     templates: status.templates ?? [],
     releases: (status.releases ?? []).map(readRelease),
-    renewed: (status.renewed ?? []).map(({ source, digest, at }) => ({ source, digest, at: millisOf(at) })),
+    renewed: (status.renewed ?? []).map(({ source, digest, at }) => ({ source, digest, at: parseTime(at) })),
     edits: (status.edits ?? []).map(({ revision, at, first = false, pods, ready, wave = null, message = null }) => ({
       revision,
       at: Date.parse(at),
@@ -100,15 +102,15 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
   };
 }
 
-/** What began the rollout; null before the first one. */
+/** Returns what started the rollout, or null before the first rollout. */
 export function startOf({ startedBy }: ReloadPolicyStatus): StartCause | null {
   if (startedBy === undefined) return null;
   const { kind, by = '', reason = null } = startedBy;
   return kind === 'Edit' || kind === 'Renewal' || kind === 'SecondTry' ? { kind } : { kind, by, reason };
 }
 
-/** What `progressOf` reads back. */
-export function memoryOf(progress: Progress): ReloadPolicyStatus {
+/** The inverse of `progressOf`. */
+export function storeProgress(progress: Progress): ReloadPolicyStatus {
   const { stable, stableSince, candidate, rollout, wave, startedAt, bakeStartedAt, waves, quarantined } = progress;
   const {
     startedBy,
@@ -136,7 +138,7 @@ export function memoryOf(progress: Progress): ReloadPolicyStatus {
     ...(candidate !== null && { candidateRevision: candidate }),
     rollout,
     ...(outcome !== null && { outcome }),
-    // For people: the first wave is wave 1.
+    // The status counts waves from 1, the planner from 0.
     ...((waves.length > 0 || wave > 0) && { wave: wave + 1 }),
     ...(startedBy !== null && { startedBy: storeStart(startedBy) }),
     ...(startedAt !== null && { startedAt: timeOf(startedAt) }),
@@ -151,7 +153,7 @@ export function memoryOf(progress: Progress): ReloadPolicyStatus {
     ...(templates.length > 0 && { templates: [...templates] }),
     ...(releases.length > 0 && { releases: releases.map(storeRelease) }),
     ...(renewed.length > 0 && {
-      // What is gone comes first, and goes first.
+      // Sources that are gone come first in the list, so they are dropped first.
       renewed: renewed.slice(-SOURCES_MAX).map(({ source, digest, at }) => ({ source, digest, ...(at !== null && { at: timeOf(at) }) })),
     }),
     ...(edits.length > 0 && { edits: edits.map(storeEdit) }),
@@ -194,7 +196,7 @@ function storeStart(start: StartCause): NonNullable<ReloadPolicyStatus['startedB
 }
 
 export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['waves']> {
-  // A policy that is edited again and again could open more of them than the API server lets in.
+  // Repeated edits of a policy can open more waves than the CRD allows.
   return waves.slice(-WAVES_MAX).map(({ upTo, pods, openedAt, passedAt, approvedBy }) => ({
     upTo: String(upTo),
     pods,
@@ -215,11 +217,11 @@ export function acknowledgedOf({ heard }: Progress): NonNullable<ReloadPolicySta
   }));
 }
 
-/** Status has `3` and `25%` as text. */
+/** Parses a wave's `upTo`. The status stores both `3` and `25%` as strings. */
 export function shareOf(upTo: string): Share {
   return upTo.endsWith('%') ? (upTo as Share) : Number(upTo);
 }
 
-function millisOf(time: string | undefined): Millis | null {
+function parseTime(time: string | undefined): Millis | null {
   return time === undefined ? null : Date.parse(time);
 }

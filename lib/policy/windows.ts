@@ -9,22 +9,22 @@ import { oneLine } from '../text/one-line.ts';
 
 type Spec = NonNullable<ReloadPolicySpec['windows']>[number];
 
-/** One that opens again and again, and for how long. */
+/** A window that opens by a cron schedule, and stays open for `lastsMs`. */
 type Opening = { readonly cron: Cron; readonly lastsMs: Millis };
 
-/** Openings that are joined into one stretch before it is taken as it stands: `* * * * *` for 1m never closes. */
+/** At most this many openings are joined into one window. Without a limit, `* * * * *` for 1m would loop for ever. */
 const MAX_JOINED = 20;
 
-/** A search ends there: the rarest day that people mean is 29 February. */
+/** The search for the next opening ends after this many years. The rarest useful day is 29 February. */
 const YEARS_AHEAD = 4;
 
-/** `mistake`: a cron or a zone that means nothing, in words for the user; the API server cannot tell. */
+/** `mistake` tells the user about an invalid cron or time zone. The API server cannot check these. */
 type Windows = { readonly kind: 'window'; readonly window: Window } | { readonly kind: 'mistake'; readonly message: string };
 
-/** An answer, and what it answers: it holds until the window turns. */
+/** A cached result with its input. It is valid until the window opens or closes. */
 export type KnownWindows = { readonly specs: readonly Spec[]; readonly since: Millis; readonly windows: Windows };
 
-/** `known`: by the policy's uid, as this leader remembers them. */
+/** Returns the state of the policy's windows. `known` is the leader's cache, by the policy's uid. */
 export function windowNow(known: Map<string, KnownWindows>, { metadata, spec }: ReloadPolicy, now: Millis): Situation['window'] {
   const answer = knownWindows(known.get(metadata.uid), spec.windows ?? [], now);
   known.set(metadata.uid, answer);
@@ -32,7 +32,7 @@ export function windowNow(known: Map<string, KnownWindows>, { metadata, spec }: 
   return windows.kind === 'window' ? windows.window : { open: false, changesAt: null, mistake: windows.message };
 }
 
-/** The same answer as long as it holds: a search costs milliseconds, and a reconcile asks each time. */
+/** Returns `known` while it is valid. A search costs milliseconds, and every reconcile asks. */
 export function knownWindows(known: KnownWindows | undefined, specs: readonly Spec[], now: Millis): KnownWindows {
   if (known !== undefined && now >= known.since && !hasTurned(known.windows, now) && isDeepStrictEqual(known.specs, specs)) return known;
   return { specs, since: now, windows: windowOf(specs, now) };
@@ -42,49 +42,49 @@ function hasTurned(windows: Windows, now: Millis): boolean {
   return windows.kind === 'window' && windows.window.changesAt !== null && windows.window.changesAt <= now;
 }
 
-/** Whether rollouts may go forward now, and when that changes; without windows they always may. */
+/** Returns whether rollouts may go forward now, and when that changes. Without windows they always may. */
 export function windowOf(specs: readonly Spec[] = [], now: Millis): Windows {
   if (specs.length === 0) return { kind: 'window', window: { open: true, changesAt: null } };
   const openings: Opening[] = [];
   for (const [index, spec] of specs.entries()) {
-    const opening = openingOf(spec, index, now);
-    // The rest is not looked at: each search that finds nothing is a long one.
+    const opening = parseOpening(spec, index, now);
+    // Stop at the first mistake: a search that finds nothing is slow.
     if (typeof opening === 'string') return { kind: 'mistake', message: opening };
     openings.push(opening);
   }
-  return { kind: 'window', window: among(openings, now) };
+  return { kind: 'window', window: joinOpenings(openings, now) };
 }
 
-/** Windows that overlap or meet are one: it closes with the last of them. Each is looked at again only when it has opened once more. */
-function among(openings: readonly Opening[], now: Millis): Window {
+/** Joins windows that overlap or touch. The result closes when the last of them closes. */
+function joinOpenings(openings: readonly Opening[], now: Millis): Window {
   const coming = openings.map((opening) => ({ opening, opensAt: now }));
   let until = now;
-  for (let looks = openings.length + MAX_JOINED; looks > 0; looks--) {
+  for (let stepsLeft = openings.length + MAX_JOINED; stepsLeft > 0; stepsLeft--) {
     const next = coming.reduce((first, it) => (it.opensAt < first.opensAt ? it : first));
     if (next.opensAt > until) break;
     const by = until;
-    until = Math.max(until, closingOf(next.opening, by));
+    until = Math.max(until, lastClosingTime(next.opening, by));
     next.opensAt = next.opening.cron.nextRun(new Date(by))?.getTime() ?? Number.POSITIVE_INFINITY;
   }
   return until > now ? { open: true, changesAt: until } : { open: false, changesAt: Math.min(...coming.map(({ opensAt }) => opensAt)) };
 }
 
-/** When the one that opened last, by then, closes. */
-function closingOf({ cron, lastsMs }: Opening, by: Millis): Millis {
-  // What opens at that very moment is open. Croner looks before a moment, in whole seconds.
+/** Returns the end of the last opening that began at or before `by`. */
+function lastClosingTime({ cron, lastsMs }: Opening, by: Millis): Millis {
+  // An opening at exactly `by` counts. Croner searches strictly before a time, in whole seconds.
   const [opened] = cron.previousRuns(1, new Date(Math.floor(by / 1000) * 1000 + 1000));
   return opened === undefined ? Number.NEGATIVE_INFINITY : opened.getTime() + lastsMs;
 }
 
-/** A sentence where it is not understood, or never opens. */
-function openingOf({ cron: text, duration, timeZone }: Spec, index: number, now: Millis): Opening | string {
+/** Returns a message if the window is invalid, or never opens. */
+function parseOpening({ cron: text, duration, timeZone }: Spec, index: number, now: Millis): Opening | string {
   const at = `spec.windows[${index}]`;
-  const timezone = zoneOf(timeZone);
+  const timezone = canonicalZone(timeZone);
   if (timezone === null) return `${at}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`;
   const year = new Date(now).getUTCFullYear();
   try {
-    // As in Vixie's cron: a time that the clocks skip opens when they have skipped it, and one that comes twice opens at its first.
-    // Without years, croner looks through 400 of them for what never comes, which takes up to a second.
+    // Daylight saving works as in Vixie cron: a skipped time opens right after the skip, and a repeated time opens the first time.
+    // Without a range of years, croner searches 400 years for a date that never comes. That takes up to a second.
     const options = { timezone, mode: '7-part', fixedTimeRule: 'no-wildcard', paused: true } as const;
     const cron = new Cron(`0 ${text} ${year - 1}-${year + YEARS_AHEAD}`, options);
     if (cron.nextRun(new Date(now)) !== null) return { cron, lastsMs: millis(duration) };
@@ -94,8 +94,8 @@ function openingOf({ cron: text, duration, timeZone }: Spec, index: number, now:
   }
 }
 
-/** Its one name, or null: croner keeps 50 KB for each name, and `europe/BERLIN` is one more way to write the same. */
-function zoneOf(name: string): string | null {
+/** Returns the canonical name of a time zone, or null. Croner keeps 50 KB for each spelling, such as `europe/BERLIN`. */
+function canonicalZone(name: string): string | null {
   try {
     const zone = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone;
     // Offsets such as `+0001` would be 2,880 more names. Real ones are whole quarters of an hour.
@@ -105,18 +105,18 @@ function zoneOf(name: string): string | null {
   }
 }
 
-/** On a Namespace, with the reason; on the operator's own it freezes the whole cluster. */
+/** This annotation freezes a Namespace, and its value is the reason. On the operator's Namespace it freezes the whole cluster. */
 export const FREEZE_ANNOTATION = 'fleetreload.dev/freeze';
 
-/** What a Namespace says: the reason, or null where it freezes nothing. An empty reason freezes too. */
+/** Returns the reason of a Namespace's freeze, or null if it is not frozen. An empty annotation freezes too. */
 export function freezeIn(annotations: Readonly<Record<string, string>> | undefined): string | null {
-  const said = annotations?.[FREEZE_ANNOTATION];
-  if (said === undefined) return null;
-  const line = oneLine(said);
+  const annotation = annotations?.[FREEZE_ANNOTATION];
+  if (annotation === undefined) return null;
+  const line = oneLine(annotation);
   return line === '' ? 'no reason given' : cut(line, LISTED_MESSAGE_MAX);
 }
 
-/** Why nobody of that namespace may be signalled; `reasonIn` is what the watch knows of a Namespace. */
+/** Returns why rollouts in the namespace are frozen, or null. `own` is the operator's namespace. `reasonIn` reads the watch's cache. */
 export function freezeOf(namespace: string, own: string, reasonIn: (namespace: string) => string | null | undefined): string | null {
   const everywhere = reasonIn(own) ?? null;
   if (everywhere !== null) return `the cluster is frozen: ${everywhere}`;

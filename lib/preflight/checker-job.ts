@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
 import type { Pod } from '../inject/pod-spec.ts';
-import { checkerPod, LABELS, withoutSidecars } from './checker-pod.ts';
+import { checkerPod, CHECKER_LABELS, withoutSidecars } from './checker-pod.ts';
 import { digest, endOf, type Job, JOBS, MADE_FOR, MANAGED_BY, ONE_TRY } from '../kube/jobs.ts';
 import { lastWordsOf } from '../kube/jobs.ts';
 import type { Kube } from '../kube/client.ts';
@@ -15,75 +15,79 @@ import { withOtherSources } from '../inject/pin.ts';
 import type { SourceContent } from '../sources/content.ts';
 import { kinds, type SourceData } from '../sources/source-kinds.ts';
 
-/** What is to be judged, and as whose config. */
-export type Checked = {
+/** The content to check, and the workload whose config it is. */
+export type CheckInput = {
   readonly namespace: string;
-  /** Of the Job, and in front of the names of the objects that it reads. */
+  /** The Job's name. It is also the prefix of the names of the source copies. */
   readonly name: string;
   readonly checker: Checker;
   readonly sources: readonly SourceContent[];
-  /** `Deployment web`: it makes the pods that will read them. Null where nothing of that kind does. */
+  /** The workload whose pods will read the sources, such as `Deployment web`. Null if the pods have no such owner. */
   readonly owner: string | null;
   /** The policy's selector would select the check's pod. */
-  readonly isOfFleet: boolean;
-  /** What of it changes with every content. */
+  readonly isSelected: boolean;
+  /** The revision's name. A Job that was created for another revision is replaced. */
   readonly revision: string;
-  /** On the Job, beside those of every Job of ours. */
+  /** More metadata for the Job. */
   readonly metadata?: { readonly labels?: object; readonly ownerReferences?: readonly object[] };
-  /** On the objects that it reads. The operator's mark protects them: who writes ConfigMaps could put good content in their place. */
+  /** Labels for the source copies. The operator's label protects them: without it, a user could swap in good content. */
   readonly marks?: Readonly<Record<string, string>>;
 };
 
-export type Verdict =
+export type CheckVerdict =
   | { readonly kind: 'passed' }
   | { readonly kind: 'running' }
-  /** In words for the user. */
+  /** `message` is for the user. */
   | { readonly kind: 'failed'; readonly message: string };
 
 export type Check = {
-  /** One look; the first one begins the check. What it finds is the cluster's memory, so that the next leader goes on with it. */
-  readonly look: () => Promise<Verdict>;
-  /** Takes all of it away. */
+  /** Returns the current verdict. The first call starts the check. The state is in the cluster, so the next leader continues the check. */
+  readonly poll: () => Promise<CheckVerdict>;
+  /** Deletes the Job, and with it the pod and the source copies. */
   readonly end: () => Promise<void>;
 };
 
-/** Kept for so long, for people who want to read its log. */
+/** A finished Job is kept for this time, so that people can read its log. */
 const KEPT_SECONDS = 3600;
-const RUNNING: Verdict = { kind: 'running' };
+const RUNNING: CheckVerdict = { kind: 'running' };
 
-/** On the Job: in the names of the objects that it reads. Those of an earlier Job may still be on their way out. */
+/** This annotation of the Job has a random part for the names of its source copies. An earlier Job's copies may still exist. */
 const TRY = 'fleetreload.dev/try';
 
-type Looked = { readonly status?: Troubled & { readonly phase?: string } };
+type JobPod = { readonly status?: Troubled & { readonly phase?: string } };
 
 /** Runs the app's own checker, or the app itself, on content that no pod has yet. */
-export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>, its: Checked, now: () => number = Date.now): Check {
-  const { namespace, name, checker, sources, marks = {} } = its;
+export function createCheck(
+  kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>,
+  input: CheckInput,
+  now: () => number = Date.now,
+): Check {
+  const { namespace, name, checker, sources, marks = {} } = input;
   const path = pathOf(JOBS, { namespace, name });
-  /** Of the Job whose objects are all there. */
-  let complete: string | null = null;
+  /** The uid of the Job whose source copies all exist. */
+  let completeJobUid: string | null = null;
   let runsSince: number | null = null;
   let trouble: string | null = null;
 
-  return { look, end: async () => void (await kube.remove(path, { propagationPolicy: 'Background' })) };
+  return { poll, end: async () => void (await kube.remove(path, { propagationPolicy: 'Background' })) };
 
-  async function look(): Promise<Verdict> {
-    if (its.isOfFleet) return failed('spec.targets selects all pods, and so this one, too: name labels of the app there');
-    const template = its.owner === null ? null : await templateOf(its.owner);
+  async function poll(): Promise<CheckVerdict> {
+    if (input.isSelected) return failed('spec.targets selects all pods, and so this one, too: name labels of the app there');
+    const template = input.owner === null ? null : await readTemplate(input.owner);
     if (template === null) return failed('no Deployment, StatefulSet or DaemonSet makes the pods, which would say what to run');
-    const spec = specOf(template, '');
+    const spec = buildPodSpec(template, '');
     if (typeof spec === 'string') return failed(spec);
-    const madeFor = digest(JSON.stringify([its.revision, checker, spec])).slice(0, 16);
+    const madeFor = digest(JSON.stringify([input.revision, checker, spec])).slice(0, 16);
     const job = await kube.get<Job>(path);
-    if (job === null) return await make(template, madeFor);
+    if (job === null) return await createJob(template, madeFor);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     if (job.metadata.labels?.[MANAGED_BY] !== 'fleet-reload') return failed(`a Job ${name} is there that is not ours: delete it`);
     if (job.metadata.annotations?.[MADE_FOR] !== madeFor) {
       await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid: job.metadata.uid } });
       return RUNNING;
     }
-    if (complete !== job.metadata.uid) {
-      const filled = await fill(job);
+    if (completeJobUid !== job.metadata.uid) {
+      const filled = await createSourceCopies(job);
       if (filled.kind === 'failed') return filled;
     }
     return await judge(
@@ -92,7 +96,7 @@ export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove
     );
   }
 
-  async function judge(job: Job, isQuoted: boolean): Promise<Verdict> {
+  async function judge(job: Job, isQuoted: boolean): Promise<CheckVerdict> {
     const end = endOf(job);
     if (end?.type === 'Complete')
       return checker.staysUp === undefined ? { kind: 'passed' } : failed('it ended by itself, with exit code 0');
@@ -102,7 +106,7 @@ export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove
       const words = (await lastWordsOf(kube, job, isQuoted)) ?? end.message ?? 'its pod is gone';
       return failed(isQuoted ? words : `${words}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`);
     }
-    const [pod] = await podsOf(job);
+    const [pod] = await listPods(job);
     trouble =
       pod === undefined ? 'no pod was made for it, which kubectl describe job explains' : (troubleOf(pod.status ?? {})?.message ?? null);
     if (checker.staysUp === undefined || pod?.status?.phase !== 'Running') return RUNNING;
@@ -110,9 +114,9 @@ export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove
     return now() - runsSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
   }
 
-  async function make(template: Pod, madeFor: string): Promise<Verdict> {
+  async function createJob(template: Pod, madeFor: string): Promise<CheckVerdict> {
     const run = randomBytes(4).toString('hex');
-    const { labels = {}, ownerReferences = [] } = its.metadata ?? {};
+    const { labels = {}, ownerReferences = [] } = input.metadata ?? {};
     const job = await kube.create<Job>(pathOf(JOBS, { namespace }), {
       apiVersion: 'batch/v1',
       kind: 'Job',
@@ -126,32 +130,32 @@ export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove
         ...ONE_TRY,
         activeDeadlineSeconds: Math.ceil(millis(checker.timeout) / 1000),
         ttlSecondsAfterFinished: KEPT_SECONDS,
-        template: { metadata: { labels: LABELS }, spec: specOf(template, run) },
+        template: { metadata: { labels: CHECKER_LABELS }, spec: buildPodSpec(template, run) },
       },
     });
     runsSince = null;
-    return await fill(job);
+    return await createSourceCopies(job);
   }
 
-  /** Makes the objects that the Job's pod waits for. They go when the Job goes. */
-  async function fill({ metadata }: Job): Promise<Verdict> {
+  /** Creates the source copies that the Job's pod waits for. The Job owns them, so they are deleted with it. */
+  async function createSourceCopies({ metadata }: Job): Promise<CheckVerdict> {
     const run = metadata.annotations?.[TRY] ?? '';
     const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name, uid: metadata.uid, controller: true }];
     for (const [i, source] of sources.entries()) {
       if (source.digest === null && source.files.length === 0) continue;
       const { plural, bodyOf } = kinds[source.kind];
-      const object = { ...bodyOf(source.files), immutable: true, metadata: { name: nameIn(run, i), labels: marks, ownerReferences } };
+      const object = { ...bodyOf(source.files), immutable: true, metadata: { name: copyName(run, i), labels: marks, ownerReferences } };
       try {
         await kube.create(pathOf({ apiVersion: 'v1', plural }, { namespace }), object);
       } catch (error) {
         if (!isKube(error, 'AlreadyExists')) throw error;
-        // The leader before us made it, or somebody who wants the check to read other content. The next Job reads objects of other names.
-        if (await isMarked(plural, nameIn(run, i))) continue;
+        // The previous leader created the copy, or a user who wants the check to read other content. The next Job uses other names.
+        if (await isMarked(plural, copyName(run, i))) continue;
         await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid: metadata.uid } });
-        return failed(`somebody else made ${source.kind} ${nameIn(run, i)}, which the check would read`);
+        return failed(`somebody else made ${source.kind} ${copyName(run, i)}, which the check would read`);
       }
     }
-    complete = metadata.uid;
+    completeJobUid = metadata.uid;
     return RUNNING;
   }
 
@@ -160,43 +164,43 @@ export function createCheck(kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove
     return Object.entries(marks).every(([label, value]) => found?.metadata.labels?.[label] === value);
   }
 
-  function specOf(template: Pod, run: string): Readonly<Record<string, unknown>> | string {
+  function buildPodSpec(template: Pod, run: string): Readonly<Record<string, unknown>> | string {
     // A volume that a sidecar fills is empty in a template.
     const app = withoutSidecars(template);
     if (app === null)
       return 'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it';
     const own = withOtherSources(app, (kind, source) => {
       const i = sources.findIndex((it) => it.kind === kind && it.name === source);
-      return i < 0 ? null : nameIn(run, i);
+      return i < 0 ? null : copyName(run, i);
     });
     return checkerPod(own ?? app, checker);
   }
 
-  function nameIn(run: string, i: number): string {
+  function copyName(run: string, i: number): string {
     return `${name}-${run}-${i}`;
   }
 
-  /** As its user wrote it, so without what webhooks add to pods. */
-  async function templateOf(owner: string): Promise<Pod | null> {
-    const [kind, its = ''] = owner.split(' ');
+  /** Reads the workload's pod template. It does not have what webhooks add to pods. */
+  async function readTemplate(owner: string): Promise<Pod | null> {
+    const [kind, input = ''] = owner.split(' ');
     const plural = WORKLOADS.find((it) => it.kind === kind)?.plural;
     if (plural === undefined) return null;
-    // By a list, which the operator may: it watches them.
+    // The operator may list workloads, because it watches them. It may not get them.
     const { items } = await kube.list<{ readonly spec: { readonly template: Pod } }>(
       pathOf({ apiVersion: 'apps/v1', plural }, { namespace }),
       {
-        query: { fieldSelector: `metadata.name=${its}` },
+        query: { fieldSelector: `metadata.name=${input}` },
       },
     );
     return items[0]?.spec.template ?? null;
   }
 
-  async function podsOf({ metadata: { uid } }: Job): Promise<readonly Looked[]> {
+  async function listPods({ metadata: { uid } }: Job): Promise<readonly JobPod[]> {
     const query = { labelSelector: `batch.kubernetes.io/controller-uid=${uid}` };
-    return (await kube.list<Looked>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), { query })).items;
+    return (await kube.list<JobPod>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), { query })).items;
   }
 
-  function failed(words: string): Verdict {
+  function failed(words: string): CheckVerdict {
     const what =
       checker.staysUp === undefined ? `${checker.command?.join(' ')} failed` : `a trial start did not stay up for ${checker.staysUp}`;
     return { kind: 'failed', message: `${what}: ${words}` };

@@ -1,18 +1,23 @@
+/**
+ * Builds the pod that runs `preflight.command`. The pod has the app's image, config and user, but must not act as a second app.
+ * Fields are copied from the app's pod template by allowlists.
+ */
+
 import type { Checker } from '../../crds/preflight.ts';
 import { allContainers, type Container, type Mount, type Pod, type Projection, type Volume } from '../inject/pod-spec.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { aloneIn, FILLED, type FilledVolume, filledVolumesIn } from '../inject/filled-volumes.ts';
+import { singlePathOf, FILLED, type FilledVolume, filledVolumesIn } from '../inject/filled-volumes.ts';
 import { VOLUMES } from '../inject/own-volumes.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Nothing of the app's: no Service, budget or policy takes the pod for one of the fleet. */
-export const LABELS = { 'fleetreload.dev/inject': 'false' };
+/** The checker pod has none of the app's labels, so that no Service, PodDisruptionBudget or policy of the app selects it. */
+export const CHECKER_LABELS = { 'fleetreload.dev/inject': 'false' };
 
-/** Where it may run, and who it is. Not which service account's token it has, nor what of its node it sees. */
-const OF_POD = [
+/** The fields that are copied from the pod. Access to the node, such as hostNetwork and hostPID, is not among them. */
+const POD_FIELDS = [
   'serviceAccountName',
   'imagePullSecrets',
   'nodeSelector',
@@ -23,8 +28,10 @@ const OF_POD = [
   'dnsConfig',
   'hostAliases',
 ];
-const OF_CONTAINER = ['name', 'image', 'imagePullPolicy', 'workingDir', 'env', 'envFrom', 'resources', 'volumeMounts'];
-const OF_USER = [
+/** The fields that are copied from the container. Probes, ports and lifecycle hooks are not among them. */
+const CONTAINER_FIELDS = ['name', 'image', 'imagePullPolicy', 'workingDir', 'env', 'envFrom', 'resources', 'volumeMounts'];
+/** The fields that are copied from a securityContext. `privileged` is not among them. */
+const SECURITY_FIELDS = [
   'runAsUser',
   'runAsGroup',
   'runAsNonRoot',
@@ -34,16 +41,17 @@ const OF_USER = [
   'readOnlyRootFilesystem',
   'allowPrivilegeEscalation',
 ];
-/** Of these a check can do nothing to others. In place of all other volumes there is an empty one. */
+/** Volume types that are safe to mount in a checker pod. Any other volume, such as a PVC, is replaced by an emptyDir. */
 const SAFE_VOLUME_TYPES = ['configMap', 'secret', 'emptyDir', 'downwardAPI'];
-/** What the Pod Security Standard `baseline` lets a container add. */
-const BASELINE = new Set(
+/** The capabilities that the Pod Security Standard `baseline` lets a container add. */
+const BASELINE_CAPABILITIES = new Set(
   'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(' '),
 );
 
 /**
- * The spec of a pod that judges the config of one made from `template`, and is no second app: one container, no token, no volume that others have, no
- * host, no probe and no port. A sentence where there is no such container.
+ * Returns the spec of the checker pod, which has one container and no ServiceAccount token.
+ * The container is the one that the policy names, else the first that reads config, else the first.
+ * Returns a message if the template has no container of that name.
  */
 export function checkerPod(template: Pod, { container: wanted, command }: Checker): Fields | string {
   const containers = allContainers(template);
@@ -54,18 +62,18 @@ export function checkerPod(template: Pod, { container: wanted, command }: Checke
   const mounted = new Set(container.volumeMounts?.map(({ name }) => name));
   const own = container as Fields;
   return {
-    ...picked(template.spec as Fields, OF_POD),
+    ...pickFields(template.spec as Fields, POD_FIELDS),
     automountServiceAccountToken: false,
     enableServiceLinks: false,
     restartPolicy: 'Never',
-    securityContext: userOf(template.spec.securityContext),
-    volumes: (template.spec.volumes ?? []).filter(({ name }) => mounted.has(name)).map(harmless),
+    securityContext: safeSecurityContext(template.spec.securityContext),
+    volumes: (template.spec.volumes ?? []).filter(({ name }) => mounted.has(name)).map(safeVolume),
     containers: [
       {
-        ...picked(own, OF_CONTAINER),
-        ...(command === undefined ? picked(own, ['command', 'args']) : { command }),
-        securityContext: { ...userOf(container.securityContext), ...capabilitiesOf(own['securityContext']) },
-        // Its last lines come by the pod's status: so no right to read logs is needed.
+        ...pickFields(own, CONTAINER_FIELDS),
+        ...(command === undefined ? pickFields(own, ['command', 'args']) : { command }),
+        securityContext: { ...safeSecurityContext(container.securityContext), ...safeCapabilities(own['securityContext']) },
+        // The pod's status then has the last log lines, so the operator needs no right to read logs.
         terminationMessagePolicy: 'FallbackToLogsOnError',
       },
     ],
@@ -79,49 +87,51 @@ function readsConfigIn({ spec: { volumes = [] } }: Pod): (container: Container) 
   return (container) => refers({ containers: [container] }) || (container.volumeMounts ?? []).some(({ name }) => withConfig.has(name));
 }
 
-function harmless(volume: { readonly name: string }): Fields {
-  const its = volume as Fields;
-  const projected = its['projected'] as { readonly sources?: readonly Fields[] } | undefined;
+/** Removes ServiceAccount tokens from a projected volume, and replaces a volume of an unsafe type by an emptyDir. */
+function safeVolume(volume: { readonly name: string }): Fields {
+  const fields = volume as Fields;
+  const projected = fields['projected'] as { readonly sources?: readonly Fields[] } | undefined;
   if (projected)
     return {
       name: volume.name,
       projected: { ...projected, sources: projected.sources?.filter((it) => !('serviceAccountToken' in it)) ?? [] },
     };
-  return SAFE_VOLUME_TYPES.some((kind) => kind in its) ? its : { name: volume.name, emptyDir: {} };
+  return SAFE_VOLUME_TYPES.some((kind) => kind in fields) ? fields : { name: volume.name, emptyDir: {} };
 }
 
-function userOf(context: object | undefined): Fields {
+function safeSecurityContext(context: object | undefined): Fields {
   const { seccompProfile } = (context ?? {}) as { readonly seccompProfile?: { readonly type?: string } };
   return {
-    ...picked((context ?? {}) as Fields, OF_USER),
+    ...pickFields((context ?? {}) as Fields, SECURITY_FIELDS),
     ...(seccompProfile && seccompProfile.type !== 'Unconfined' && { seccompProfile }),
   };
 }
 
-function capabilitiesOf(context: unknown): Fields {
+function safeCapabilities(context: unknown): Fields {
   const { capabilities } = (context ?? {}) as { readonly capabilities?: { readonly add?: readonly string[] } };
   if (capabilities === undefined) return {};
-  return { capabilities: { ...capabilities, add: capabilities.add?.filter((name) => BASELINE.has(name)) ?? [] } };
+  return { capabilities: { ...capabilities, add: capabilities.add?.filter((name) => BASELINE_CAPABILITIES.has(name)) ?? [] } };
 }
 
-function picked(from: Fields, names: readonly string[]): Fields {
+function pickFields(from: Fields, names: readonly string[]): Fields {
   return Object.fromEntries(names.flatMap((name) => (from[name] === undefined ? [] : [[name, from[name]]])));
 }
 
 /**
- * The pod as it was before sidecars were written into its manifest, with `kubectl reload inject -f` or by hand. Volumes that they would fill show their sources
- * again. Other volumes of the sidecars stay, and no container mounts them. Null where a sidecar does not say which volumes it fills.
+ * Undoes sidecars that were written into a manifest, by `kubectl reload inject -f` or by hand.
+ * The volumes that they would fill show their sources again. The sidecars' own volumes stay, but no container mounts them.
+ * Returns null if a sidecar does not say which volumes it fills.
  */
 export function withoutSidecars(pod: Pod): Pod | null {
   const sidecars = allContainers(pod).filter(({ name }) => isSidecar(name));
   if (sidecars.length === 0) return pod;
-  const each = sidecars.map(filledIn);
+  const each = sidecars.map(volumesFilledBy);
   if (each.some((volumes) => volumes.length === 0)) return null;
   const filled = new Map(each.flat().map((volume) => [volume.name, volume]));
   const mount = (before: Mount): Mount => {
     if (!filled.has(before.name)) return before;
     const { subPath: _, ...whole } = before;
-    const alone = aloneIn(before, true);
+    const alone = singlePathOf(before, true);
     return alone === null ? whole : { ...whole, subPath: alone };
   };
   const containers = (all: readonly Container[]) =>
@@ -135,13 +145,13 @@ export function withoutSidecars(pod: Pod): Pod | null {
       ...pod.spec,
       ...(initContainers && { initContainers: containers(initContainers) }),
       containers: containers(pod.spec.containers),
-      volumes: volumes.map((volume) => showing(filled.get(volume.name)) ?? volume),
+      volumes: volumes.map((volume) => restoreVolume(filled.get(volume.name)) ?? volume),
     },
   };
 }
 
 /** A sidecar that was written by hand has a folder for each source, and no list. */
-function filledIn({ env = [], volumeMounts = [] }: Container): readonly FilledVolume[] {
+function volumesFilledBy({ env = [], volumeMounts = [] }: Container): readonly FilledVolume[] {
   const valueOf = (variable: string) => env.find(({ name }) => name === variable)?.value;
   const text = valueOf(FILLED);
   if (text !== undefined) return filledVolumesIn(text) ?? [];
@@ -156,7 +166,7 @@ function isSourcePath(path: string): path is SourcePath {
   return /^(configmaps|secrets)\/[^/]+$/.test(path);
 }
 
-function showing(filled: FilledVolume | undefined): Volume | undefined {
+function restoreVolume(filled: FilledVolume | undefined): Volume | undefined {
   const [first] = filled?.sources ?? [];
   if (filled === undefined || first === undefined) return undefined;
   const sources = filled.sources.map(({ source, optional, items }): Projection => {

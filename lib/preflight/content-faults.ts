@@ -5,16 +5,16 @@ import type { SourceContent, SourceFile } from '../sources/content.ts';
 type Source = Pick<SourceContent, 'kind' | 'name' | 'files'>;
 type Limits = ReloadPolicySpec['preflight'];
 
-/** Small files may have any size: three lines more are a large share of them. */
+/** A file up to this size may grow by any factor: three more lines can double a small file. */
 const SMALL_BYTES = 16 * 1024;
-/** A longer one is not blank. */
+/** A longer file never counts as blank. */
 const BLANK_BYTES = 1024;
-/** Three lines fewer are a large share of a small source. */
+/** A source up to this size may shrink by any factor. */
 const MAY_SHRINK_BYTES = 1024;
 
 /**
- * What is suspicious in an edit, beside what is stable; null where nothing is. Only names of keys and sizes are said, never what is in them.
- * A source that came or went is a matter of the policy.
+ * Returns what is suspicious in an edit, compared with stable, or null. The message has key names and sizes, never content.
+ * Added and removed sources are not checked: they come from an edit of the policy.
  */
 export function compareWithStable(stable: readonly Source[], next: readonly Source[], limits: Limits): string | null {
   const found = stable.flatMap((before) => {
@@ -40,7 +40,7 @@ function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits):
   });
 }
 
-/** Keys that are gone or left empty are judged by themselves. */
+/** Removed and blank keys do not count here, because `changesIn` judges them. */
 function shrinkingIn(before: Source, after: Source, { maxShrink }: Limits): readonly string[] {
   const sizes = new Map(after.files.map((file) => [file.key, isBlank(file) ? 0 : file.bytes.length]));
   const old = before.files.reduce((sum, { key, bytes }) => sum + (sizes.get(key) ? bytes.length : 0), 0);

@@ -9,19 +9,19 @@ import { createQueue, type Time } from '../kube/queue.ts';
 import { matches } from '../kube/selector.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import { KEPT_LABEL } from '../sources/revisions.ts';
-import { type Check, type Checked, createCheck, type Verdict } from './checker-job.ts';
-import { LABELS } from './checker-pod.ts';
+import { type Check, type CheckInput, createCheck, type CheckVerdict } from './checker-job.ts';
+import { CHECKER_LABELS } from './checker-pod.ts';
 import { judgeApart } from './schema-faults.ts';
 
-/** What takes longer than a pass may: JSON Schemas, and the app's own checker. */
+/** Runs the checks that are too slow for a reconcile: JSON Schemas, and the app's own checker. */
 export type Checks = {
   /**
-   * How the content stands. The first question begins its check; another content, or null, ends that. `pods`: the fleet, which says what to run.
-   * `onNews` of the options tells when there is more to say.
+   * Returns the current verdict on the content. The first call starts the check. Other content, or null, cancels it.
+   * The owner of `pods` provides the pod template. `onNews` is called when the verdict changes.
    */
-  readonly verdictOn: (policy: ReloadPolicy, content: RevisionContent | null, pods: readonly Pod[]) => Verdict;
+  readonly verdictOn: (policy: ReloadPolicy, content: RevisionContent | null, pods: readonly Pod[]) => CheckVerdict;
   readonly forget: (uid: string) => void;
-  /** The lead is lost: Jobs are left to the next leader. */
+  /** Stops when the leadership ends. Running Jobs are left to the next leader. */
   readonly stop: () => Promise<void>;
 };
 
@@ -36,31 +36,31 @@ type ChecksOptions = {
 type Entry = {
   readonly policy: ReloadPolicy;
   readonly content: RevisionContent;
-  /** Of the content, and of what is asked of it. */
-  readonly print: string;
+  /** Identifies the content together with its checks. */
+  readonly fingerprint: string;
   /** Null without a checker. */
   readonly check: Check | null;
-  /** Its JSON Schemas found nothing, or it has none. */
-  hasGoodShape: boolean;
-  verdict: Verdict;
-  /** Of a check that has passed, nothing is left in the cluster. */
-  isTidy: boolean;
+  /** The content matches its JSON Schemas, or has none. */
+  passedSchemas: boolean;
+  verdict: CheckVerdict;
+  /** The check has passed, and its Job is deleted. */
+  isCleanedUp: boolean;
 };
 
-/** Checkers that are looked at: they run as Jobs, and the operator waits for the API server. */
+/** The most checker Jobs that are polled at once. */
 const WORKERS = 4;
-/** Of one namespace: who has many checks, or slow ones, keeps no other waiting. */
-const WORKERS_A_NAMESPACE = 2;
+/** A namespace with many checks, or slow ones, must not block the others. */
+const WORKERS_PER_NAMESPACE = 2;
 /** JSON Schemas take CPU and memory here, so that one namespace is judged at a time. After 5 s of work, a namespace gets a quarter of the time. */
 const SCHEMA_ALLOWANCE = { share: 0.25, burstMs: 20_000 };
 const POLL_MS = 1_000;
 /** A failed check is run again where its Job was deleted, and where the workload has another image by now. */
 const FAILED_POLL_MS = 10_000;
-/** On a busy machine it may be quicker the next time. */
+/** A schema check that timed out is repeated: the machine may have been busy. */
 const TOO_SLOW_POLL_MS = 60_000;
 
-const PASSED: Verdict = { kind: 'passed' };
-const RUNNING: Verdict = { kind: 'running' };
+const PASSED: CheckVerdict = { kind: 'passed' };
+const RUNNING: CheckVerdict = { kind: 'running' };
 
 export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, time }: ChecksOptions): Checks {
   const byUid = new Map<string, Entry>();
@@ -77,31 +77,31 @@ export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, tim
       const entry = entryAt(key);
       if (entry === undefined) return;
       const judged = await judgeSchemas(entry.content.sources, entry.policy.spec.preflight.jsonSchema);
-      // Another content took its place meanwhile, and waits in the queue.
+      // Newer content replaced this entry meanwhile, and waits in the queue.
       if (entryAt(key) !== entry) return;
-      entry.hasGoodShape = judged.kind === 'good';
-      if (entry.hasGoodShape && entry.check !== null) return commands.add(key);
-      tell(entry, judged.kind === 'good' ? PASSED : { kind: 'failed', message: judged.message });
-      // A bad one stays bad: only another edit, or another schema, changes that.
+      entry.passedSchemas = judged.kind === 'good';
+      if (entry.passedSchemas && entry.check !== null) return commands.add(key);
+      setVerdict(entry, judged.kind === 'good' ? PASSED : { kind: 'failed', message: judged.message });
+      // A schema violation is not checked again. Only another edit or another schema can change the verdict.
       if (judged.kind === 'too slow') schemas.addAfter(key, TOO_SLOW_POLL_MS);
     },
     onError,
   });
   const commands = createQueue({
     workers: WORKERS,
-    groups: { of: namespaceOf, most: WORKERS_A_NAMESPACE },
+    groups: { of: namespaceOf, most: WORKERS_PER_NAMESPACE },
     ...(time !== undefined && { time }),
     work: async (key) => {
       const entry = entryAt(key);
-      if (entry === undefined || entry.check === null || !entry.hasGoodShape) return;
+      if (entry === undefined || entry.check === null || !entry.passedSchemas) return;
       if (entry.verdict.kind !== 'passed') {
-        const verdict = await entry.check.look().catch(refusedOr);
+        const verdict = await entry.check.poll().catch(failIfRefused);
         if (entryAt(key) !== entry) return;
-        tell(entry, verdict);
+        setVerdict(entry, verdict);
       }
       if (entry.verdict.kind === 'passed') {
         await entry.check.end();
-        entry.isTidy = true;
+        entry.isCleanedUp = true;
       } else commands.addAfter(key, entry.verdict.kind === 'running' ? POLL_MS : FAILED_POLL_MS);
     },
     onError,
@@ -109,18 +109,18 @@ export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, tim
 
   return { verdictOn, forget, stop: async () => void (await Promise.all([schemas.stop(), commands.stop()])) };
 
-  function tell(entry: Entry, verdict: Verdict): void {
+  function setVerdict(entry: Entry, verdict: CheckVerdict): void {
     const isNews = !isDeepStrictEqual(verdict, entry.verdict);
     entry.verdict = verdict;
     if (isNews) onNews(`${entry.policy.metadata.namespace}/${entry.policy.metadata.name}`);
   }
 
-  /** `NAMESPACE/UID` */
+  /** `key` is `NAMESPACE/UID`. */
   function entryAt(key: string): Entry | undefined {
     return byUid.get(key.slice(key.indexOf('/') + 1));
   }
 
-  function verdictOn(policy: ReloadPolicy, content: RevisionContent | null, pods: readonly Pod[]): Verdict {
+  function verdictOn(policy: ReloadPolicy, content: RevisionContent | null, pods: readonly Pod[]): CheckVerdict {
     const { uid } = policy.metadata;
     const { jsonSchema, command } = policy.spec.preflight;
     if (content === null || (jsonSchema.length === 0 && command === undefined)) {
@@ -128,14 +128,14 @@ export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, tim
       return PASSED;
     }
     const owner = command && pods.find((pod) => pod.owner !== null)?.owner;
-    // Scaled to zero, nobody needs the edit yet, and nobody says what to run.
+    // Without pods, the workload to check with is unknown, and no pod needs the edit yet.
     if (command !== undefined && pods.length === 0) return RUNNING;
-    const print = JSON.stringify([content.name, jsonSchema, command, owner]);
+    const fingerprint = JSON.stringify([content.name, jsonSchema, command, owner]);
     const before = byUid.get(uid);
-    if (before?.print === print) return before.verdict;
+    if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);
     const check = command === undefined ? null : createCheck(kube, checkedFor(policy, content, owner ?? null));
-    byUid.set(uid, { policy, content, print, check, hasGoodShape: jsonSchema.length === 0, verdict: RUNNING, isTidy: false });
+    byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: jsonSchema.length === 0, verdict: RUNNING, isCleanedUp: false });
     (jsonSchema.length > 0 ? schemas : commands).add(`${policy.metadata.namespace}/${uid}`);
     return RUNNING;
   }
@@ -144,7 +144,7 @@ export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, tim
     const entry = byUid.get(uid);
     if (entry === undefined) return;
     byUid.delete(uid);
-    if (entry.isTidy) return;
+    if (entry.isCleanedUp) return;
     entry.check?.end().catch((error: unknown) => {
       const { namespace, name } = entry.policy.metadata;
       log.warn({ namespace, policy: name, err: error }, "preflight's Job could not be taken away: it goes within an hour");
@@ -152,12 +152,12 @@ export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, tim
   }
 }
 
-/** What a check needs to know. Throws where the policy has none. */
+/** Builds the input of a checker Job. Throws if the policy has no `preflight.command`. */
 export function checkedFor(
   { metadata, spec, apiVersion, kind }: ReloadPolicy,
   content: Pick<RevisionContent, 'name' | 'sources'>,
   owner: string | null,
-): Checked {
+): CheckInput {
   const { command } = spec.preflight;
   if (command === undefined) throw new Error('nothing is to be run');
   const { namespace, name, uid } = metadata;
@@ -168,15 +168,15 @@ export function checkedFor(
     sources: content.sources,
     revision: content.name,
     owner,
-    isOfFleet: matches(spec.targets.selector, LABELS),
-    // It goes with its policy.
+    isSelected: matches(spec.targets.selector, CHECKER_LABELS),
+    // The Job is deleted with its policy.
     metadata: { labels: { [POLICY]: name }, ownerReferences: [{ apiVersion, kind, name, uid }] },
     marks: { [KEPT_LABEL]: 'check' },
   };
 }
 
-/** What the API server refuses, a person has to mend. */
-function refusedOr(error: unknown): Verdict {
+/** A Job that the API server refuses fails the check, because a person has to fix the cause. Other errors are thrown again. */
+function failIfRefused(error: unknown): CheckVerdict {
   const message = error instanceof KubeError ? refusalIn(error) : null;
   if (message === null) throw error;
   return { kind: 'failed', message };

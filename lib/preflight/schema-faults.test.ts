@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { faultsBySchema, judgeApart, questionOf } from './schema-faults.ts';
+import { faultsBySchema, judgeApart, buildSchemaInput } from './schema-faults.ts';
 
 const schema = {
   type: 'object',
@@ -38,19 +38,21 @@ for (const [title, key, text, expected] of rows) {
   test(`a JSON Schema tells ${title}`, () => {
     const sources = [{ kind: 'ConfigMap' as const, name: 'app-config', files: [{ key, bytes: Buffer.from(text) }] }];
     const asked = key === 'other.json' ? 'app.json' : key;
-    assert.equal(faultsBySchema(questionOf(sources, [{ source: 'app-config', key: asked, schema }])), expected);
+    assert.equal(faultsBySchema(buildSchemaInput(sources, [{ source: 'app-config', key: asked, schema }])), expected);
   });
 }
 
 test('a JSON Schema repeats nothing of a Secret', () => {
   const sources = [{ kind: 'Secret' as const, name: 'login', files: [{ key: 'users.json', bytes: Buffer.from('{"alice":1}') }] }];
-  const message = faultsBySchema(questionOf(sources, [{ source: 'login', key: 'users.json', schema }]));
+  const message = faultsBySchema(buildSchemaInput(sources, [{ source: 'login', key: 'users.json', schema }]));
   assert.equal(message, 'Secret login, key users.json: it is not what its JSON Schema asks for');
 });
 
 test('a JSON Schema that refers to what it does not have is said to be wrong', () => {
   const sources = [{ kind: 'ConfigMap' as const, name: 'c', files: [{ key: 'a.json', bytes: Buffer.from('1') }] }];
-  const message = faultsBySchema(questionOf(sources, [{ source: 'c', key: 'a.json', schema: { $ref: 'https://example.com/other' } }]));
+  const message = faultsBySchema(
+    buildSchemaInput(sources, [{ source: 'c', key: 'a.json', schema: { $ref: 'https://example.com/other' } }]),
+  );
   assert.match(message ?? '', /^ConfigMap c, key a\.json: its JSON Schema cannot be used: Unresolved \$ref/);
 });
 

@@ -9,16 +9,19 @@ import { sentence } from '../../operator/plan/words.ts';
 import type { SourceContent } from '../sources/content.ts';
 import { escaped, firstLine } from '../text/one-line.ts';
 
-export type Entry = ReloadPolicySpec['preflight']['jsonSchema'][number];
+export type SchemaEntry = ReloadPolicySpec['preflight']['jsonSchema'][number];
 
-/** JSON Schemas, and the sources that they are for, with files as text: it goes to another process as JSON. */
-export type Question = {
+/** JSON Schemas and their sources. Files are text, because the input goes to another process as JSON. */
+export type SchemaInput = {
   readonly sources: readonly (Pick<SourceContent, 'kind' | 'name'> & { readonly files: readonly { key: string; text: string }[] })[];
-  readonly schemas: readonly Entry[];
+  readonly schemas: readonly SchemaEntry[];
 };
 
-/** Only the files that a schema is for. */
-export function questionOf(sources: readonly Pick<SourceContent, 'kind' | 'name' | 'files'>[], schemas: readonly Entry[]): Question {
+/** Keeps only the files that have a schema. */
+export function buildSchemaInput(
+  sources: readonly Pick<SourceContent, 'kind' | 'name' | 'files'>[],
+  schemas: readonly SchemaEntry[],
+): SchemaInput {
   const isMeant = (name: string, key: string) => schemas.some((entry) => entry.source === name && entry.key === key);
   const texts = sources.map(({ kind, name, files }) => ({
     kind,
@@ -33,11 +36,11 @@ const DRAFTS: readonly (readonly [RegExp, SchemaDraft])[] = [
   [/draft-0[67]/, '7'],
   [/2019-09/, '2019-09'],
 ];
-const PLACES_MAX = 3;
-const WORDS_MAX = 120;
+const MAX_ERRORS = 3;
+const MAX_MESSAGE_LENGTH = 120;
 
-/** Where keys do not look as their schemas say; null where all do. Of a Secret no word is repeated: names in it may be secret, too. */
-export function faultsBySchema({ sources, schemas }: Question): string | null {
+/** Returns the schema violations as a message, or null. For a Secret it gives no details: even field names may be secret. */
+export function faultsBySchema({ sources, schemas }: SchemaInput): string | null {
   const found = schemas.flatMap((entry) => {
     const { source: name, key, schema } = entry;
     const source = sources.find((it) => it.name === name && it.files.some((file) => file.key === key));
@@ -56,79 +59,89 @@ function faultIn(text: string, key: string, schema: Schema): string | null {
   try {
     document = key.endsWith('.json') ? JSON.parse(text) : parse(text);
   } catch (error) {
-    return `it is no ${key.endsWith('.json') ? 'JSON' : 'YAML'}: ${firstLine((error as Error).message, WORDS_MAX)}`;
+    return `it is no ${key.endsWith('.json') ? 'JSON' : 'YAML'}: ${firstLine((error as Error).message, MAX_MESSAGE_LENGTH)}`;
   }
   try {
     const draft = DRAFTS.find(([pattern]) => pattern.test(schema.$schema ?? ''))?.[1] ?? '2020-12';
     const { valid, errors } = new Validator(schema, draft, false).validate(document);
-    return valid ? null : innermost(errors).slice(0, PLACES_MAX).map(placed).join('; ');
+    return valid ? null : innermost(errors).slice(0, MAX_ERRORS).map(describeError).join('; ');
   } catch (error) {
-    return `its JSON Schema cannot be used: ${firstLine((error as Error).message, WORDS_MAX)}`;
+    return `its JSON Schema cannot be used: ${firstLine((error as Error).message, MAX_MESSAGE_LENGTH)}`;
   }
 }
 
-/** What a whole object or list lacks, whatever is wrong inside of it. */
-const OF_THE_WHOLE = new Set(['required', 'dependentRequired', 'minProperties', 'maxProperties', 'minItems', 'maxItems', 'uniqueItems']);
+/** Errors of these keywords are about an object or list itself. They are kept even if there are errors inside it. */
+const CONTAINER_KEYWORDS = new Set([
+  'required',
+  'dependentRequired',
+  'minProperties',
+  'maxProperties',
+  'minItems',
+  'maxItems',
+  'uniqueItems',
+]);
 
-/** They only say that what they point at was not held. */
+/** Errors of these keywords only repeat that a subschema failed. */
 const POINTERS = { $ref: true, $dynamicRef: true, allOf: true };
 
-/** Of `/limits does not match` and `/limits/rate is no number`, the second: each error is told for all that encloses its place, too. */
+/** Keeps the innermost errors. The validator reports `/limits/rate is no number`, and also `/limits does not match`. */
 function innermost(errors: readonly OutputUnit[]): readonly OutputUnit[] {
   const isInside = (inner: OutputUnit, outer: OutputUnit) => inner.instanceLocation.startsWith(`${outer.instanceLocation}/`);
-  return errors.filter((it) => OF_THE_WHOLE.has(it.keyword) || !(it.keyword in POINTERS || errors.some((other) => isInside(other, it))));
+  return errors.filter(
+    (it) => CONTAINER_KEYWORDS.has(it.keyword) || !(it.keyword in POINTERS || errors.some((other) => isInside(other, it))),
+  );
 }
 
 /** `/limits/rate: Instance type "string" is invalid. Expected "number".` */
-function placed({ instanceLocation, keyword, error }: OutputUnit): string {
-  const why = keyword === 'false' ? 'the schema allows no such field' : firstLine(error, WORDS_MAX).replace(/\.$/, '');
+function describeError({ instanceLocation, keyword, error }: OutputUnit): string {
+  const why = keyword === 'false' ? 'the schema allows no such field' : firstLine(error, MAX_MESSAGE_LENGTH).replace(/\.$/, '');
   return `${escaped(instanceLocation.replace(/^#/, '') || '/')}: ${why}`;
 }
 
-/** From the start of the process to its answer. Node alone needs 50 ms of it, and a second on a busy machine. */
+/** The time from the start of the process to its answer. Node alone needs 50 ms, or a second on a busy machine. */
 const MAX_MS = 5_000;
 const MAX_MIB = 128;
-/** Of the whole process, with Node itself. Regular expressions take memory outside of the heap, and the process shares the leader's limit. */
+/** Limits the whole process. Regular expressions take memory outside the heap, and the process shares the leader's memory limit. */
 const MAX_RESIDENT_MIB = 256;
-const LOOK_EVERY_MS = 50;
+const MEMORY_POLL_MS = 50;
 
-/** Beside the operator's own file, in a checkout and in its image. */
+/** The program is next to this file, both in a checkout and in the image. */
 const PROGRAM = fileURLToPath(new URL(`schema-program${extname(import.meta.url)}`, import.meta.url));
 
-export type Judged =
+export type SchemaVerdict =
   | { readonly kind: 'good' }
   | { readonly kind: 'bad'; readonly message: string }
   | { readonly kind: 'too slow'; readonly message: string };
 
 /**
- * What JSON Schemas say of sources, found out by a process that lives for this question alone. Schemas and documents are what tenants wrote: they may take
- * years, or all memory. A process can be killed. A thread cannot, while V8 compiles a regular expression.
+ * Validates sources in a child process. Tenants write the schemas and documents, so validation may take unlimited time or memory.
+ * A process can be killed. A worker thread cannot be stopped while V8 compiles a regular expression.
  */
-export function judgeApart(sources: readonly SourceContent[], schemas: readonly Entry[], maxMs = MAX_MS): Promise<Judged> {
-  const question = JSON.stringify(questionOf(sources, schemas));
+export function judgeApart(sources: readonly SourceContent[], schemas: readonly SchemaEntry[], maxMs = MAX_MS): Promise<SchemaVerdict> {
+  const input = JSON.stringify(buildSchemaInput(sources, schemas));
   const options = { timeout: maxMs, killSignal: 'SIGKILL', env: {} } as const;
   return new Promise((resolve, reject) => {
     const args = ['--disable-sigusr1', `--max-old-space-size=${MAX_MIB}`, PROGRAM];
-    const child = execFile(process.execPath, args, options, (error, answer, complaint) => {
+    const child = execFile(process.execPath, args, options, (error, answer, stderr) => {
       if (error === null) {
         const message = JSON.parse(answer) as string | null;
         resolve(message === null ? { kind: 'good' } : { kind: 'bad', message });
       } else if (error.signal != null) resolve({ kind: 'too slow', message: TOO_SLOW });
-      else reject(new Error(`the JSON Schemas could not be asked: ${complaint.slice(-500) || error.message}`));
+      else reject(new Error(`the JSON Schemas could not be asked: ${stderr.slice(-500) || error.message}`));
     });
     killWhenLarge(child);
-    // One that was killed does not read to the end.
-    child.stdin?.on('error', () => {}).end(question);
+    // A killed process does not read all of its input, which causes EPIPE.
+    child.stdin?.on('error', () => {}).end(input);
   });
 }
 
 /** Does nothing where there is no /proc, as on macOS. */
 function killWhenLarge(child: ChildProcess): void {
-  const look = async () => {
+  const checkMemory = async () => {
     const status = await readFile(`/proc/${child.pid}/status`, 'utf8').catch(() => '');
     if (Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) > MAX_RESIDENT_MIB * 1024) child.kill('SIGKILL');
   };
-  const timer = setInterval(() => void look(), LOOK_EVERY_MS);
+  const timer = setInterval(() => void checkMemory(), MEMORY_POLL_MS);
   child.once('close', () => clearInterval(timer));
 }
 

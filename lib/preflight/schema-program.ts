@@ -2,9 +2,9 @@
 
 import { setPriority } from 'node:os';
 import { text } from 'node:stream/consumers';
-import { faultsBySchema, type Question } from './schema-faults.ts';
+import { faultsBySchema, type SchemaInput } from './schema-faults.ts';
 
-// The leader goes first, where both want the CPU.
+// The leader gets the CPU first.
 setPriority(10);
-const question = JSON.parse(await text(process.stdin)) as Question;
+const question = JSON.parse(await text(process.stdin)) as SchemaInput;
 process.stdout.write(JSON.stringify(faultsBySchema(question)));

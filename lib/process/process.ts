@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { destination, pino } from 'pino';
 
-/** A pino logger is one; so are four functions in a test. */
+/** The part of a pino logger that we use. A test can pass four functions. */
 export type Log = Readonly<Record<'debug' | 'info' | 'warn' | 'error', (fields: object, message: string) => void>>;
 
 /** JSON lines on stdout: `level` as a word, `ts` in ISO 8601, `msg`, and the ids `namespace`, `policy`, `pod`, `revision`, `attempt`. */
@@ -18,18 +18,21 @@ export function createLog(level: string, identity: string): Log {
   );
 }
 
-/** A line copies those that wait before it: with the 16 KiB that are usual, that is most of what a line costs where thousands are written. */
+/**
+ * Each new line copies the buffered lines before it. With the default of 16 KiB, this is most of the cost of logging thousands of lines.
+ */
 const MAX_WRITE = 4096;
 
 /**
- * Has V8 collect and compact earlier, for less memory. Called once the process runs: as a flag on its command line this would also keep young objects
- * in 1 MB, whatever --max-semi-space-size says, and an assignment to 10,000 pods would look through them 250 times.
+ * Makes V8 collect and compact earlier, to use less memory.
+ * The flag is set at run time. On the command line it would also limit the young generation to 1 MB, whatever --max-semi-space-size says.
+ * An assignment to 10,000 pods would then cause 250 collections.
  */
 export function keepHeapSmall(): void {
   setFlagsFromString('--optimize-for-size');
 }
 
-/** Of this operator, in its user agent and its log; as in package.json. */
+/** The operator's version, for its user agent and its log. It must match package.json. */
 export const VERSION = '0.1.0';
 
 /** The time is passed in, so that a test can turn it by hand. */

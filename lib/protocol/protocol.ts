@@ -1,8 +1,8 @@
 /**
- * What operator and sidecar say to each other: JSON text frames over one WebSocket, and the bytes of files in binary frames.
- * The sidecar dials, says `hello` (and again when it has booted on files that nobody assigned), and then answers each `assign`
- * with at most one `want`, for files that were not enclosed, and at most one `ack`. (Of very many files it wants their list first.)
- * The only file of the sidecar that the operator imports.
+ * The protocol between operator and sidecar: JSON text frames over one WebSocket, and file content in binary frames.
+ * The sidecar connects and sends `hello`. It sends `hello` again after it has booted on files that were not assigned.
+ * It answers each `assign` with at most one `want`, for files that were not enclosed, and at most one `ack`.
+ * If the files are very many, one more `want` comes first, for their list.
  */
 
 import { createHash } from 'node:crypto';
@@ -10,29 +10,29 @@ import type { Access, SourcePath } from '../../crds/access.ts';
 
 export type { Access, MountedKey, SourcePath } from '../../crds/access.ts';
 
-/** Grows when a frame changes its meaning; a peer of another version is refused with a close reason. */
+/** The version grows when a frame changes its meaning. A peer of another version is refused with a close reason. */
 export const PROTOCOL_VERSION = 1;
-/** The WebSocket subprotocol, and the path that is dialled: in a pod with several sidecars with `/` and the name of the container. */
+/** The WebSocket subprotocol and path. In a pod with several sidecars, `/<container name>` follows the path. */
 export const SUBPROTOCOL = 'fleetreload.v1';
 export const LINK_PATH = '/v1/link';
 /** The audience of the pod-bound token in `Authorization: Bearer …`. */
 export const AUDIENCE = 'fleetreload.dev';
 /** Files travel in pieces of at most this many bytes, in the order of `want.files`. */
 export const CHUNK_BYTES = 256 * 1024;
-/** Of all files of a revision together. */
+/** The largest total size of a revision's files. */
 export const MAX_REVISION_BYTES = 4 * 1024 * 1024;
-/** Of a revision, over all its sources. */
+/** The most files in a revision, over all its sources. */
 export const MAX_REVISION_FILES = 5_000;
-/** Of an `Assign.list`: names have up to 253 characters. */
+/** The largest `Assign.list`. A name in it has up to 253 characters. */
 export const MAX_LIST_BYTES = 4 * 1024 * 1024;
 /** A text frame is never larger; a larger one closes the stream. */
 export const MAX_TEXT_BYTES = 256 * 1024;
-/** The reason in the status line of a 503: the dial reached a replica that does not lead, and the Service points at the leader in a moment. */
+/** The reason phrase of a 503 from a replica that does not lead. The Service will point at the leader in a moment. */
 export const NOT_LEADER = 'not_leader';
-/** The operator pings, and the sidecar answers: so each finds out that the other one hangs. */
+/** The operator pings at this interval and the sidecar answers, so each side notices when the other hangs. */
 export const PING_MS = 30_000;
 
-/** (Transitions of the Lease, sequence within that leader): compared left to right; a lower one is refused at the last hop. */
+/** Epochs are compared from left to right. The sidecar refuses a message with a lower epoch than it has seen. */
 export type Epoch = readonly [transitions: number, sequence: number];
 
 /** Names one try: `<rollout>.<try>`, such as `7.1`. One (pod, revision, attempt) has at most one effect on the app. */
@@ -42,7 +42,7 @@ export type FileEntry = {
   readonly source: SourcePath;
   /** A key of the source; the kubelet's rules hold for it. */
   readonly key: string;
-  /** sha256 of the bytes in hex. Never logged: of a Secret it would be a fingerprint. */
+  /** The sha256 of the bytes, in hex. It is never logged, because it would be a fingerprint of a Secret. */
   readonly sha256: string;
   readonly bytes: number;
   /** Such as 0o644. */
@@ -54,32 +54,35 @@ export type Assign = {
   readonly epoch: Epoch;
   /** The revision's name, for people, and for the file `..revision`. */
   readonly revision: string;
-  /** `contentOf(files)`: what is compared. Two revisions of equal content are one. */
+  /** `contentOf(files)`. The sidecar compares revisions by this digest, not by name. */
   readonly content: string;
   readonly attempt: Attempt;
-  /** Every source of the policy, one that is optional and absent too (with no files). */
+  /** Every source of the policy. An optional source that is absent is listed too, and has no files. */
   readonly sources: readonly SourcePath[];
   readonly files: readonly FileEntry[];
   /**
-   * Where a frame has no room for the files, `files` is empty. They are in a JSON list of this size and digest, which the sidecar wants and gets as it gets
-   * a file.
+   * Set when the file entries do not fit into a frame. `files` is then empty. The entries are a JSON list of this size and digest, which
+   * the sidecar fetches like a file.
    */
   readonly list?: { readonly sha256: string; readonly bytes: number } | undefined;
-  /** Bytes of files by their sha256, in base64, where they are few: a pod that has them here does not ask. Never logged, and never on the disk but as files. */
+  /** The content of a small revision, in base64, by sha256. It saves the sidecar a `want`. It is never logged or written to the journal. */
   readonly enclosed?: Readonly<Record<string, string>> | undefined;
   readonly handle: Handle;
-  /** For the whole try: fire and verify. */
+  /** The timeout for firing the handle and verifying, together. */
   readonly timeoutMs: number;
-  /** The ID of the container that the signal is for, without its `containerd://`; null where it does not run or none is named. */
+  /** The ID of the container to signal, without `containerd://`. Null if it does not run, or the handle names no container. */
   readonly containerId: string | null;
-  /** The app's container runs, as far as the operator knows. Where it does not, and nobody is there to be told, it will start on the files in place. */
+  /**
+   * Whether the app's container runs, as far as the operator knows. An app that does not run needs no reload: it will start on the new
+   * files.
+   */
   readonly appRuns: boolean;
 };
 
-/** What a sidecar answers to a handle that it does not know. */
+/** A sidecar refuses with this message if it does not know the handle. */
 export const TOO_OLD = 'this sidecar is too old for the handle of its policy: restart the pod';
 
-/** How the app is told: `kind` is one of sidecar/handles, and the other fields are what that kind tells. */
+/** How the app is told to reload. `kind` is a folder in sidecar/handles, and the other fields depend on it. */
 export type Handle = { readonly kind: string; readonly verify: Verify | null; readonly [field: string]: unknown };
 
 export type Verify =
@@ -90,14 +93,15 @@ export type Verify =
       readonly path: string;
       /** Such as `$.version`; null compares the whole body, trimmed. */
       readonly jsonPath: string | null;
-      /** The trimmed content of that file, or the revision's name. Null: the answer has to be as `access.expect` has it, and no more. */
+      /** The expected value: the trimmed content of that file, or the revision's name. With null, only `access.expect` is checked. */
       readonly equals: { readonly source: SourcePath; readonly key: string } | 'Revision' | null;
       readonly access?: Access;
     };
 
 /**
- * The files that the sidecar does not have. Their bytes come in binary frames, in this order. An assignment with a `list` is answered with two wants: `list`,
- * and then places in `inOrder`. Files that are wanted by their places may share a frame.
+ * Asks for the files that the sidecar lacks. Their bytes come in binary frames, in this order.
+ * An assignment with a `list` gets two wants: `list`, and then indexes into `inOrder(files)`. Files that are wanted by index may share a
+ * frame.
  */
 export type Want = {
   readonly type: 'want';
@@ -105,21 +109,29 @@ export type Want = {
   readonly files: readonly { readonly source: SourcePath; readonly key: string }[] | readonly number[] | 'list';
 };
 
-/** Delivered: files swapped, handle fired without an error. Confirmed: `verify` proved it. Booted: in place before the app started; nothing was fired. Adopted: the files were these already. */
+/**
+ * - Delivered: the files were swapped, and the handle was fired without an error.
+ * - Confirmed: `verify` passed too.
+ * - Booted: the files were in place before the app started, so nothing was fired.
+ * - Adopted: the pod had these files already.
+ */
 export type Proof = 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
 
-/** How the pod stands to one (revision, attempt). `agoMs` is measured by the sidecar's monotonic clock, so that no two wall clocks are compared. */
+/** The result of one (revision, attempt). `agoMs` comes from the sidecar's monotonic clock, so no two wall clocks are compared. */
 export type Outcome =
   | { readonly kind: 'applied'; readonly proof: Proof /** When the app took it, or the files were in place. */; readonly agoMs: number }
   | {
       readonly kind: 'refused';
       readonly because: string;
       readonly agoMs: number;
-      /** The epoch that this pod has seen, where the assignment's is lower: nothing was tried, and another leader has spoken. */
+      /** Set if the pod has seen this epoch from a newer leader. The assignment was then not tried. */
       readonly seen?: Epoch | undefined;
     };
 
-/** Of a try, in this order. `assign`: the files are fetched and staged, and the app is looked for. `back`: after a refusal, files and app go back to the last good. */
+/**
+ * The steps of an attempt, in order. `assign` fetches and stages the files, and finds the app.
+ * `back` follows a refusal: files and app return to the last good revision.
+ */
 export const STEPS = ['assign', 'swap', 'fire', 'verify', 'back'] as const;
 export type Step = (typeof STEPS)[number];
 export type StepsMs = Readonly<Partial<Record<Step, number | undefined>>>;
@@ -131,11 +143,14 @@ export type Ack = {
   readonly content: string;
   readonly attempt: Attempt;
   readonly outcome: Outcome;
-  /** What the app runs: after a refusal, the content of the last good; null where it may not be back on that, or there are no files yet. */
+  /**
+   * The content that the app runs. After a refusal it is the last good content. Null if the return to it may have failed, or there are no
+   * files yet.
+   */
   readonly running: string | null;
-  /** Wall clock of this machine in ms since 1970 when the handle was fired, for reports only; null where nothing was fired. */
+  /** When the handle was fired, in ms since 1970 by the sidecar's clock, for reports only. Null if nothing was fired. */
   readonly firedAt: number | null;
-  /** Fire to proof, in ms; null where nothing was fired. */
+  /** The time from firing to the proof, in ms. Null if nothing was fired. */
   readonly tookMs: number | null;
   /** How long each step of the try took, for traces only. Absent where an answer is repeated, and from a sidecar that measures none. */
   readonly stepsMs?: StepsMs | undefined;
@@ -145,14 +160,14 @@ export type Hello = {
   readonly type: 'hello';
   readonly protocol: number;
   readonly sidecar: string;
-  /** Highest epoch ever seen, from the disk. */
+  /** The highest epoch that the sidecar has seen, from its journal. */
   readonly epoch: Epoch | null;
   /**
-   * Content and name of the files that the app runs; null when there are none yet (the pod is held), or when the app may not run them, since a
-   * way back failed. The name is null for files from the bootstrap volume.
+   * The files that the app runs. Null if there are none yet, or if a return to the last good files failed.
+   * `revision` is null for files from the bootstrap volume.
    */
   readonly running: { readonly content: string; readonly revision: string | null; readonly proof: Proof; readonly agoMs: number } | null;
-  /** The last try that ended in a refusal and has not been followed by another, from the journal. */
+  /** The last attempt, if it was refused. It comes from the journal. */
   readonly refused: {
     readonly content: string;
     readonly revision: string;
@@ -160,18 +175,18 @@ export type Hello = {
     readonly because: string;
     readonly agoMs: number;
   } | null;
-  /** The try that is under way, and of which an ack will come: a new leader must not take the pod for one that was never asked. */
+  /** The attempt that is under way. Its ack will follow, so a new leader must not treat the pod as unassigned. */
   readonly trying: { readonly content: string; readonly revision: string; readonly attempt: Attempt } | null;
   /** The app's container may run: the startup probe has passed once. */
   readonly booted: boolean;
-  /** sha256 in hex of the last `ca` that it was told and keeps: it need not hear that again. */
+  /** The sha256, in hex, of the last `ca` that the sidecar has stored. The operator need not send that one again. */
   readonly trusts: string | null;
 };
 
 /** The CA that will sign the operator's next certificate travels over the open stream. PEM, one or more. */
 export type TrustCa = { readonly type: 'ca'; readonly pem: string };
 
-/** Asks the app, for a gate whose login only the sidecar has. It is told nothing, and answers from its own loopback. */
+/** Makes the sidecar send a request to its app, for a gate whose login only the sidecar has. The request goes to the pod's loopback. */
 export type Question = {
   readonly type: 'question';
   readonly id: number;
@@ -181,13 +196,13 @@ export type Question = {
   readonly timeoutMs: number;
 };
 
-/** Once for each question. `wrong` is null where the app's answer is as expected. */
+/** The one answer to a `Question`. `wrong` is null if the app answered as expected. */
 export type Answer = { readonly type: 'answer'; readonly id: number; readonly wrong: string | null };
 
 export type FromSidecar = Hello | Want | Ack | Answer;
 export type FromOperator = Assign | TrustCa | Question;
 
-/** Both sides count the places of files in this order, wherever they have their list from. */
+/** Sorts files by source and key. Both sides use this order for the indexes in a `Want`. */
 export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(files: readonly F[]): readonly F[] {
   const named = files.map((file) => ({ file, name: `${file.source}/${file.key}` }));
   return named.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map(({ file }) => file);

@@ -9,31 +9,31 @@ export type SourceKind = 'ConfigMap' | 'Secret';
 
 export type SourceFile = { readonly key: string; readonly bytes: Buffer };
 
-/** What one source said when it was read. An optional source that is not there has no digest and no files. */
+/** The content of one source. An optional source that is absent has no digest and no files. */
 export type SourceContent = {
   readonly kind: SourceKind;
   readonly name: string;
-  /** 16 hex digits; a Secret's is keyed. */
+  /** 16 hex digits, from `digestOf`. */
   readonly digest: string | null;
   readonly files: readonly SourceFile[];
-  /** A machine renews it, as its object says now. */
+  /** A controller, such as cert-manager, renews this source. */
   readonly isRenewed?: boolean;
 };
 
 /** The content of all sources of a policy at one moment. */
 export type RevisionContent = {
   readonly name: Revision;
-  /** What sidecars compare: `contentOf(files)`. Not keyed, and so never shown. */
+  /** `contentOf(files)`, which sidecars compare. It is not keyed, so it is never shown. */
   readonly content: string;
   readonly sources: readonly SourceContent[];
   readonly files: readonly FileEntry[];
   readonly bytes: (file: FileEntry) => Buffer;
 };
 
-/** Up to so many files it is their bytes that count. Of more, each one takes room and time, however small it is. */
+/** Up to this many files, only their total size matters. With more files, timeouts and volumes grow with the file count. */
 export const FEW_FILES = 350;
 
-/** As the kubelet gives files that name no mode of their own. */
+/** The kubelet's default mode for files. */
 const FILE_MODE = 0o644;
 
 export function revisionOf(sources: readonly SourceContent[]): RevisionContent {
@@ -56,7 +56,7 @@ export function revisionOf(sources: readonly SourceContent[]): RevisionContent {
 
 type Named = Pick<SourceContent, 'kind' | 'name'> & { readonly digest?: string | null | undefined };
 
-/** Made of the sources' digests, in no order: equal content is an equal revision. */
+/** Returns a digest of the sources' digests. Their order does not matter, so equal content gives an equal revision. */
 export function revisionName(sources: readonly Named[]): Revision {
   const lines = sources.map(({ kind, name, digest }) => `${kind}/${name} ${digest ?? '-'}\n`).toSorted();
   return sha256(lines.join('')).slice(0, 16);
@@ -66,7 +66,7 @@ export function sizeOf({ files }: RevisionContent): number {
   return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** Of the largest one. */
+/** Returns the file count of the largest revision. */
 export function maxFilesIn(contents: readonly RevisionContent[]): number {
   return Math.max(0, ...contents.map(({ files }) => files.length));
 }
@@ -79,70 +79,72 @@ function sha256(bytes: Buffer | string): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-/** Up to this size a revision goes out in its assignment: to be asked for it would cost ten thousand pods more than to tell them at once. */
+/** A revision up to this size is sent inside its assignment. That is cheaper than a `want` from each of ten thousand pods. */
 export const ENCLOSED_BYTES = 16 * 1024;
 
-/** The bytes of all its files, for `Assign.enclosed`; null where they are too many, and travel in frames of their own. */
+/** Returns the content of all files for `Assign.enclosed`. Returns null if it is too large, and must be sent in binary frames. */
 export function enclosedOf(content: RevisionContent): Assign['enclosed'] | null {
   if (sizeOf(content) > ENCLOSED_BYTES) return null;
   return Object.fromEntries(content.files.map((file) => [file.sha256, content.bytes(file).toString('base64')]));
 }
 
 /**
- * 16 hex digits that name the content of one source. Keyed: names are shown in status and logs, and an unkeyed digest would let anybody try
- * passwords against it, or look for two contents of one name.
+ * Returns 16 hex digits that name the content of one source. The digest is keyed, because it is shown in status and logs.
+ * Without a key, anybody could test passwords against it, or search for two contents with the same digest.
  */
 export function digestOf(files: readonly SourceFile[], key: Buffer): string {
   const hash = createHmac('sha256', key);
-  // Lengths before the bytes: no two different sets of files are fed alike.
+  // The lengths come first, so that two different sets of files never give the same input.
   for (const file of files.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
     hash.update(`${file.key.length}:${file.key}${file.bytes.length}:`).update(file.bytes);
   }
   return hash.digest('hex').slice(0, 16);
 }
 
-/** Tells which key named an object, and nothing of the key. */
+/** Returns a fingerprint that identifies the digest key without revealing it. */
 export function keyPrint(key: Buffer): string {
   return createHash('sha256').update('fleet-reload digest key').update(key).digest('hex').slice(0, 8);
 }
 
-const NAME = 'fleet-reload-digest-key';
+const DIGEST_KEY_SECRET = 'fleet-reload-digest-key';
 
-/** The key of Secrets' digests: made once in the operator's namespace, and never rotated by itself, since every revision's name would change. */
+/**
+ * Reads the digest key from the operator's namespace, or creates it. The key is never rotated, because every revision's name would change.
+ */
 export async function digestKeyOf(kube: Pick<Kube, 'get' | 'create'>, namespace: string): Promise<Buffer> {
   const secrets = { apiVersion: 'v1', plural: 'secrets' };
   const read = async () => {
-    const secret = await kube.get<{ data?: { key?: string } }>(pathOf(secrets, { namespace, name: NAME }));
+    const secret = await kube.get<{ data?: { key?: string } }>(pathOf(secrets, { namespace, name: DIGEST_KEY_SECRET }));
     return secret === null ? null : Buffer.from(secret.data?.key ?? '', 'base64');
   };
   const present = await read();
-  if (present !== null) return checked(present);
+  if (present !== null) return validKey(present);
   try {
     const key = randomBytes(32);
     await kube.create(pathOf(secrets, { namespace }), {
       apiVersion: 'v1',
       kind: 'Secret',
-      metadata: { name: NAME, labels: { 'app.kubernetes.io/managed-by': 'fleet-reload' } },
+      metadata: { name: DIGEST_KEY_SECRET, labels: { 'app.kubernetes.io/managed-by': 'fleet-reload' } },
       immutable: true,
       data: { key: key.toString('base64') },
     });
     return key;
   } catch (error) {
-    // Two operators start at once: the first one's key is everybody's.
+    // Two replicas started at once. Both use the key that was created first.
     if (!isKube(error, 'AlreadyExists')) throw error;
-    return checked((await read()) ?? Buffer.alloc(0));
+    return validKey((await read()) ?? Buffer.alloc(0));
   }
 }
 
-function checked(key: Buffer): Buffer {
-  if (key.length < 32) throw new Error(`Secret ${NAME} has no usable key: delete it, and the next start makes one`);
+function validKey(key: Buffer): Buffer {
+  if (key.length < 32) throw new Error(`Secret ${DIGEST_KEY_SECRET} has no usable key: delete it, and the next start makes one`);
   return key;
 }
 
-/** What several have alike, made once: for as long as one of them has it, and while it is being made. */
+/** A cache that holds its values weakly. Callers with the same key share one value, and one call of `make`. */
 export type Shared<T extends object> = (key: string, make: () => Promise<T | string>) => Promise<T | string>;
 
-/** A sentence in place of the thing is not kept: the next one asks anew. */
+/** If `make` returns a string, that is an error message. It is not cached. */
 export function createShared<T extends object>(): Shared<T> {
   const known = new Map<string, WeakRef<T>>();
   const making = new Map<string, Promise<T | string>>();
@@ -151,8 +153,8 @@ export function createShared<T extends object>(): Shared<T> {
   });
 
   return async (key, make) => {
-    const there = known.get(key)?.deref();
-    if (there !== undefined) return there;
+    const cached = known.get(key)?.deref();
+    if (cached !== undefined) return cached;
     const begun = making.get(key) ?? make().finally(() => making.delete(key));
     making.set(key, begun);
     const made = await begun;

@@ -6,9 +6,17 @@ import type { SourceFault } from '../../operator/plan/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
 import { createShared, digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
 import { MAX_KEYS } from './source-kinds.ts';
-import { createObjects, lastOf, MAX_NAMESPACE_BYTES, namespaceOf, placeOf, type ReadObject, sizeOfValues } from './source-cache.ts';
+import {
+  createSourceCache,
+  latestEdit,
+  MAX_NAMESPACE_BYTES,
+  namespaceOf,
+  keyOfSource,
+  type ReadObject,
+  sizeOfValues,
+} from './source-cache.ts';
 
-/** What the sources of a policy say now. `renewed`: what machines renew, where it is no part of the revision. */
+/** The current content of a policy's sources. `renewed` lists renewed sources that are not part of the revision. */
 export type Reading = { readonly renewed?: readonly Renewed[] } & (
   | {
       readonly kind: 'present';
@@ -28,29 +36,29 @@ export type Renewed = { readonly source: string; readonly digest: string };
 export type Observed = { readonly kind: 'ConfigMap' | 'Secret'; readonly name: string; readonly resourceVersion: string };
 
 type HowToRead = {
-  /** What machines renew is no part of the revision. */
+  /** Leaves the sources that a controller renews out of the revision. */
   readonly isRenewedApart?: boolean;
-  /** Each object is read, also where the watch knows of no change: it may be late. */
+  /** Reads each object even if the watch knows of no change. The watch may lag. */
   readonly isFresh?: boolean;
 };
 
-/** By the key of a policy, `NAMESPACE/NAME`. */
+/** Reads sources. `policy` is the policy's key, `NAMESPACE/NAME`. */
 export type SourceReader = {
   readonly read: (policy: string, sources: readonly Source[], how?: HowToRead) => Promise<Reading>;
-  /** The policy is gone: what it alone named is not kept any longer. */
+  /** Drops the cached objects that only this policy names. */
   readonly forget: (policy: string) => void;
 };
 
-/** One for each source; null where it is not there. */
+/** One entry for each source. Null means that the object does not exist. */
 type Found = readonly (ReadObject | null)[];
 
-/** `versionOf` is the resourceVersion that the watch knows, or null where there is no such object: only what changed is read again. */
+/** `versionOf` returns the resourceVersion from the watch, or null if there is no such object. Only changed objects are read again. */
 export function sourceReader(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   digestKey: Buffer,
 ): SourceReader {
-  const objects = createObjects(kube, versionOf);
+  const objects = createSourceCache(kube, versionOf);
   /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
   const revisions = createShared<RevisionContent>();
 
@@ -59,7 +67,7 @@ export function sourceReader(
     read: async (policy, sources, { isRenewedApart = false, isFresh = false } = {}) => {
       try {
         const found = await objects.read(policy, sources, isFresh);
-        return await (isRenewedApart ? withoutRenewed : known)(namespaceOf(policy), sources, found);
+        return await (isRenewedApart ? withoutRenewed : readCached)(namespaceOf(policy), sources, found);
       } catch (error) {
         // A read error is never a change.
         if (error instanceof KubeError) return { kind: 'unknown', message: error.message };
@@ -71,9 +79,9 @@ export function sourceReader(
   async function withoutRenewed(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
     const isApart = (_: unknown, i: number) => found[i]?.isRenewed === true;
     const isWritten = (_: unknown, i: number) => found[i]?.isRenewed !== true;
-    const renewed = await known(namespace, sources.filter(isApart), found.filter(isApart));
-    const written = await known(namespace, sources.filter(isWritten), found.filter(isWritten));
-    // Without a revision, such as of an object that is too large, nothing is known to be renewed.
+    const renewed = await readCached(namespace, sources.filter(isApart), found.filter(isApart));
+    const written = await readCached(namespace, sources.filter(isWritten), found.filter(isWritten));
+    // If the renewed sources give no revision, for example because one is too large, no renewal is reported.
     if (written.kind === 'unknown' || renewed.kind !== 'present') return written;
     const contents = renewed.revision.sources.map(({ kind, name, digest }) => ({ source: `${kind}/${name}`, digest: digest ?? '' }));
     const observed = [...written.observed, ...renewed.observed];
@@ -82,15 +90,15 @@ export function sourceReader(
   }
 
   /** The same objects are digested once, however many reconciles and policies look at them. */
-  function known(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
-    return readingOf(sources, found, () => {
+  function readCached(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
+    return buildReading(sources, found, () => {
       const versions = found.map((object) => object?.resourceVersion);
       return revisions(hash('sha256', JSON.stringify([namespace, sources, versions])), async () => digest(sources, found, digestKey));
     });
   }
 }
 
-async function readingOf(
+async function buildReading(
   sources: readonly Source[],
   objects: Found,
   makeRevision: () => Promise<RevisionContent | string>,
@@ -150,21 +158,23 @@ function selectFiles(files: readonly SourceFile[], keys: Source['keys']): readon
   return files.filter(({ key }) => wanted.has(key));
 }
 
-/** Null if the sources say something else: a person who goes to another revision has not changed the sources. */
+/**
+ * Returns who last edited the sources, if they still give this revision. Otherwise nobody edited them to get it, and the result is null.
+ */
 export function editorOfRevision(reading: Reading, revision: string | null): string | null {
   return reading.kind === 'present' && reading.revision.name === revision ? reading.changedBy : null;
 }
 
-/** Who edited last, as the API server has it: `kubectl-client-side-apply`, `argocd-controller`. */
+/** Returns the field manager of the last edit, such as `kubectl-client-side-apply` or `argocd-controller`. */
 function changedBy(objects: Found): string | null {
-  return lastOf(objects.flatMap((object) => object?.lastEdit ?? []))?.manager ?? null;
+  return latestEdit(objects.flatMap((object) => object?.lastEdit ?? []))?.manager ?? null;
 }
 
 function editTimes(sources: readonly Source[], objects: Found): ReadonlyMap<string, number> {
   return new Map(
     sources.flatMap((source, i) => {
       const time = objects[i]?.lastEdit?.time;
-      return time === undefined ? [] : [[placeOf(source), Date.parse(time)] as const];
+      return time === undefined ? [] : [[keyOfSource(source), Date.parse(time)] as const];
     }),
   );
 }

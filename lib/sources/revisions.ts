@@ -6,31 +6,33 @@ import { pathOf } from '../kube/paths.ts';
 import { createShared, digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
 import { kinds, type SourceData } from './source-kinds.ts';
 
-/** On everything that we keep; nothing without it is ever rewritten or collected. */
+/** This label is on every object that the operator stores. An object without it is never rewritten or collected. */
 export const KEPT_LABEL = 'fleetreload.dev/kept';
 
-/** The source that it is a copy of. Its name has the digest. A later policy knows by this which source a pinned pod reads. */
+/** This annotation names the source of a copy. It tells a later policy which source a pinned pod reads. */
 export const SOURCE_ANNOTATION = 'fleetreload.dev/source';
 
-/** Which key named it. Anybody who may write the object can change this: it makes a sentence clearer, and proves nothing. */
+/** This annotation has the fingerprint of the digest key. Users can change it, so it only improves a message and proves nothing. */
 const KEY_ANNOTATION = 'fleetreload.dev/digest-key';
 
-/** What a revision is made of, as status has it. */
+/** One source of a revision, as the status lists it. */
 export type SourceRef = { readonly kind: SourceKind; readonly name: string; readonly digest?: string | null | undefined };
 
 /** Revisions, content-addressed: an immutable object of the source's own kind for each source and digest. */
 export type Revisions = {
-  /** Null when all of it is kept, made again where somebody deleted it; a sentence where the API server refuses it, or keeps other bytes there. */
+  /** Stores the copies, and recreates deleted ones. Returns null, or a message if a copy is refused or exists with other content. */
   readonly store: (namespace: string, revision: RevisionContent) => Promise<string | null>;
-  /** The bytes are digested again; a sentence where they are gone or other ones. */
+  /** Loads the copies and checks their digests. Returns a message if a copy is gone or has other content. */
   readonly load: (namespace: string, sources: readonly SourceRef[]) => Promise<RevisionContent | string>;
-  /** We made it: it has our mark, is immutable, and its name is what our own key makes of its bytes. Anybody who may write it could have put the mark on. */
+  /**
+   * Whether the operator created the object. The label alone can be forged, so the object must also be immutable and have the right digest.
+   */
   readonly isKept: (kind: SourceKind, object: SourceData) => boolean;
-  /** Tells which key names what is kept, and nothing of the key. Status has it beside the names. */
+  /** The fingerprint of the digest key. The status stores it with the revisions' names. */
   readonly digestKey: string;
 };
 
-/** `web-config` at 3f2a… is kept in `web-config-3f2a…`. Cut, so that the longest name has room for its digest. */
+/** `web-config` with digest 3f2a… is stored in `web-config-3f2a…`. A long name is cut, so that the digest fits. */
 export function keptName(source: string, digest: string): string {
   return `${shortName(source, 200)}-${digest}`;
 }
@@ -42,12 +44,12 @@ function shortName(name: string, max: number): string {
   return name.slice(0, end);
 }
 
-/** What pods start on while nobody answers. */
+/** Returns the name of the object that pods start on while the operator does not answer. */
 export function stableName(source: string): string {
   return `${shortName(source, 246)}-stable`;
 }
 
-/** The same for a policy whose source an older policy has too: what passed the gates of one may have failed those of the other. */
+/** Like `stableName`, for a source that an older policy has too. Content that passed one policy's gates may have failed the other's. */
 export function stableNameFor(source: string, policy: string): string {
   const name = `${source}${FOR}${policy}`;
   if (name.length <= 246) return stableName(name);
@@ -66,7 +68,7 @@ export function ownStablePrefix(source: string): string {
 
 const FOR = '-for-';
 
-/** `isMarked` is what the watch knows, which may be a moment late: the object is there, and has our mark. */
+/** `isMarked` says whether the object exists and has our label. It reads the watch's cache, which may lag. */
 export function createRevisions(
   kube: Pick<Kube, 'get' | 'create'>,
   digestKey: Buffer,
@@ -74,8 +76,8 @@ export function createRevisions(
   now: () => number = Date.now,
 ): Revisions {
   const made = createMade();
-  const print = keyPrint(digestKey);
-  /** Twenty policies on the same ConfigMaps have one stable revision. */
+  const keyFingerprint = keyPrint(digestKey);
+  /** Policies with the same sources share one loaded revision. */
   const shared = createShared<RevisionContent>();
 
   return {
@@ -100,26 +102,26 @@ export function createRevisions(
         name.endsWith(`-${digestOf(kinds[kind].filesOf(object), digestKey)}`)
       );
     },
-    digestKey: print,
+    digestKey: keyFingerprint,
   };
 
   async function storeSource(namespace: string, { kind, name, digest, files }: SourceContent): Promise<string | null> {
     if (digest === null) return null;
     const kept = keptName(name, digest);
     const { plural, bodyOf } = kinds[kind];
-    const place = `${kind}/${namespace}/${kept}`;
+    const cacheKey = `${kind}/${namespace}/${kept}`;
     if (isMarked(kind, namespace, kept)) {
-      made.delete(place);
+      made.delete(cacheKey);
       return null;
     }
-    if (made.isRecent(place, now())) return null;
+    if (made.isRecent(cacheKey, now())) return null;
     try {
       await kube.create(pathOf({ apiVersion: 'v1', plural }, { namespace }), {
         ...bodyOf(files),
         immutable: true,
-        metadata: { ...metadataOf(kept, 'revision'), annotations: { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: print } },
+        metadata: { ...metadataOf(kept, 'revision'), annotations: { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint } },
       });
-      made.add(place, now());
+      made.add(cacheKey, now());
       return null;
     } catch (error) {
       if (isKube(error, 'AlreadyExists')) return await differs(namespace, { kind, name, digest });
@@ -140,7 +142,7 @@ export function createRevisions(
     return kept ?? `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`;
   }
 
-  /** Null where it is not there; a sentence where its bytes are not those that our own key gave its name. */
+  /** Returns null if the copy does not exist, and a message if it is not ours or does not match its digest. */
   async function readSource(
     namespace: string,
     { kind, name, digest }: SourceRef & { digest: string },
@@ -149,12 +151,12 @@ export function createRevisions(
     const kept = keptName(name, digest);
     const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: kept }));
     if (object === null) return null;
-    // Its maker could change it later, while pods run on it.
+    // The user who created the object could replace it later, while pods run on it.
     if (object.metadata.labels?.[KEPT_LABEL] === undefined) return `${kind} ${kept} is not ours, and has the name of a revision`;
     const files = filesOf(object);
     if (digestOf(files, digestKey) === digest) return { kind, name, digest, files };
     const namedBy = object.metadata.annotations?.[KEY_ANNOTATION];
-    return namedBy === undefined || namedBy === print
+    return namedBy === undefined || namedBy === keyFingerprint
       ? `${kind} ${kept} has other content than its name says`
       : `${kind} ${kept} was named with another digest key, and so its content cannot be checked`;
   }
@@ -164,7 +166,7 @@ export function metadataOf(name: string, role: 'revision' | 'stable') {
   return { name, labels: { [KEPT_LABEL]: role, 'app.kubernetes.io/managed-by': 'fleet-reload' } };
 }
 
-/** Of an optional source that was not there: an object of that name is never made. */
+/** The digest of an optional source that is absent. No object with this digest is ever created. */
 const ABSENT = '0000000000000000';
 
 /** The name by which a pinned pod refers to a source. */

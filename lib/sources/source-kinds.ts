@@ -31,7 +31,7 @@ export type SourceData = {
 /** The API server lets in an object with 150,000 keys, which would take 100 MB here. */
 export const MAX_KEYS = MAX_REVISION_FILES;
 
-/** Of an object that has more keys, one more than that: so it is told apart, and no two of its contents are taken for one that is kept. */
+/** Reads at most MAX_KEYS + 1 keys. The extra key shows that the object is too large, so a part of it is never taken for the whole. */
 function filesIn(data: Readonly<Record<string, string>>, encoding: 'utf8' | 'base64', before = 0): readonly SourceFile[] {
   const files: SourceFile[] = [];
   for (const key in data) {
@@ -47,7 +47,7 @@ export const configMap: SourceObject = {
     const files = filesIn(data, 'utf8');
     return [...files, ...filesIn(binaryData, 'base64', files.length)];
   },
-  /** Text where the bytes are text, so that people can read what is kept. */
+  /** UTF-8 goes into `data`, so that people can read the copy. */
   bodyOf: (files) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -59,7 +59,7 @@ export const configMap: SourceObject = {
 export const secret: SourceObject = {
   plural: 'secrets',
   filesOf: ({ data = {} }) => filesIn(data, 'base64'),
-  /** Opaque: a kept kubernetes.io/tls would have to have keys that the policy may have left out. */
+  /** Copies are Opaque: a type such as kubernetes.io/tls requires keys that the policy may have left out. */
   bodyOf: (files) => ({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -68,19 +68,13 @@ export const secret: SourceObject = {
   }),
 };
 
-/** A file a kind. */
 export const kinds: Readonly<Record<SourceKind, SourceObject>> = { ConfigMap: configMap, Secret: secret };
 
-/**
- * Bytes that are kept, in memory of their own: small ones of `Buffer.from` lie in a slab of some KiB with whatever was made beside them, and hold all of
- * it for as long as they live.
- */
+/** Decodes a text into a buffer with its own memory. A small buffer from `Buffer.from` keeps a shared pool of some KiB alive. */
 export function ownBytes(text: string, encoding: 'utf8' | 'base64'): Buffer {
   const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text, encoding));
   return bytes.subarray(0, bytes.write(text, encoding));
 }
-
-/** Tells what people write from what machines renew, by the marks that default installations leave on an object. */
 
 type Owner = {
   readonly apiVersion?: string;
@@ -100,8 +94,8 @@ export type Marked = {
 type Writer = { readonly by: 'people' | 'machine'; readonly owner?: string; readonly mark?: string };
 
 /**
- * In this order: our own ExternalConfigs, Sealed Secrets, cert-manager, External Secrets, Vault Secrets Operator, Secrets Store CSI driver.
- * The first one that fits counts.
+ * Known writers of sources, and how their default installations mark an object. The first match counts.
+ * In order: our ExternalConfigs, Sealed Secrets, cert-manager, External Secrets, Vault Secrets Operator, Secrets Store CSI driver.
  */
 const WRITERS: readonly Writer[] = [
   { by: 'people', owner: GROUP },
@@ -112,7 +106,7 @@ const WRITERS: readonly Writer[] = [
   { by: 'machine', mark: 'secrets-store.csi.k8s.io/managed' },
 ];
 
-/** What another controller writes is renewed as well, whoever that is: its old content may be worth nothing. */
+/** Whether a machine renews the object, so that its old content may have expired. An object of an unknown controller counts as renewed. */
 export function isRenewed(object: Marked): boolean {
   const { labels = {}, annotations = {}, ownerReferences = [] } = object;
   const groups = ownerReferences.map(({ apiVersion = '' }) => apiVersion.split('/')[0]);
@@ -122,7 +116,7 @@ export function isRenewed(object: Marked): boolean {
   return writer === undefined ? ownerReferences.some(({ controller }) => controller === true) : writer.by === 'machine';
 }
 
-/** Who wrote an object last, for people. What an ExternalConfig copied was changed elsewhere: its annotations say by whom, and in which version. */
+/** Returns the editor to show to people. For a copy by an ExternalConfig, the annotations name the original editor and version. */
 export function editorOf(manager: string, { annotations = {} }: Marked): string {
   if (manager !== COPIER) return manager;
   const { [CHANGED_BY]: by = manager, [VERSION]: version } = annotations;

@@ -6,38 +6,41 @@ import { digestOf, type RevisionContent, revisionOf, type SourceContent, type So
 import { kinds, type SourceData } from './source-kinds.ts';
 import { KEPT_LABEL, metadataOf, stableName, stableNameFor } from './revisions.ts';
 
-/** The policy whose stable it is. */
+/** This label names the policy that wrote a stable object. */
 export const POLICY_LABEL = 'fleetreload.dev/policy';
-/** Keyed, and over the policy and all its sources: who does not have the key can neither write one nor take one from another policy. */
+/** This annotation has a keyed digest of the policy's name and all its sources. Users cannot forge it, or copy it from another policy. */
 const TOGETHER_ANNOTATION = 'fleetreload.dev/together';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
 const ABSENT_ANNOTATION = 'fleetreload.dev/absent';
 
-/** What a pod boots on when nobody answers: `<source>-stable`, one object a source, rewritten only when a revision becomes stable. */
+/**
+ * Writes and reads the objects `<source>-stable`, on which pods start while the operator does not answer. They change when a revision
+ * becomes stable.
+ */
 export type Stables = {
-  /** Whether all of them are there and nobody wrote them since we did, as far as the watch knows. */
-  readonly isStableWritten: (owner: Owner, revision: RevisionContent) => boolean;
-  /** Null, or a sentence where it may not be written: it is a user's, or the API server refuses it. */
-  readonly writeStable: (owner: Owner, revision: RevisionContent) => Promise<string | null>;
-  /** Null where a source that is required has none, or they are not the policy's, or not of one revision. */
-  readonly loadStable: (owner: Owner, sources: readonly Source[]) => Promise<RevisionContent | null>;
-  /** The policy of that key, `NAMESPACE/NAME`, is gone: nothing is remembered for it any more. */
+  /** Whether all stable objects exist and are unchanged since we wrote them, as far as the watch knows. */
+  readonly isStableWritten: (owner: StableOwner, revision: RevisionContent) => boolean;
+  /** Returns null, or a message if an object belongs to a user or the API server refuses the write. */
+  readonly writeStable: (owner: StableOwner, revision: RevisionContent) => Promise<string | null>;
+  /** Returns null if a required source has no stable object, or if the objects belong to another policy or to different revisions. */
+  readonly loadStable: (owner: StableOwner, sources: readonly Source[]) => Promise<RevisionContent | null>;
+  /** Forgets a deleted policy. `policy` is `NAMESPACE/NAME`. */
   readonly forgetStable: (policy: string) => void;
 };
 
 /** One revision that the operator wrote for pods to start on, and the policy for which it wrote it. */
 type Found = { readonly policy: string; readonly content: RevisionContent };
 
-export type Owner = {
+export type StableOwner = {
   readonly namespace: string;
   readonly policy: string;
   /** An older policy has the source too, and `<source>-stable` with it. */
   readonly isSecondOn: (source: Pick<SourceContent, 'kind' | 'name'>) => boolean;
-  /** There is no policy of that name any more: this one may be the same under another name. */
+  /** Whether the policy of that name was deleted. The owner may then be the same policy under a new name. */
   readonly isGone?: (policy: string) => boolean;
 };
 
-/** `versionOf` is what the watch knows, which may be a moment late. */
+/** `versionOf` reads the watch's cache, which may lag. */
 export function createStables(
   kube: Pick<Kube, 'get' | 'create' | 'replace'>,
   digestKey: Buffer,
@@ -54,12 +57,12 @@ export function createStables(
         namesFor(owner, source).every((stable) => {
           const version = versionOf(source.kind, owner.namespace, stable);
           const last = written.get(keyOf(owner))?.get(`${source.kind}/${stable}`);
-          // The watch may still tell of the one before.
+          // The watch may still have an older version.
           return version !== null && last !== undefined && BigInt(version) <= BigInt(last);
         }),
       ),
     writeStable: async (owner, { sources }) => {
-      const together = togetherOf(owner, sources, digestKey);
+      const together = signSources(owner, sources, digestKey);
       // A policy that writes its stable knows it, and does not read it again.
       loaded.delete(keyOf(owner));
       written.set(keyOf(owner), new Map());
@@ -94,14 +97,14 @@ export function createStables(
     },
   };
 
-  /** Where pods have started on the policy's own object, it is kept also when the older policy is gone. */
-  function namesFor(owner: Owner, source: Pick<SourceContent, 'kind' | 'name'>): readonly [string, ...string[]] {
+  /** Returns the stable objects of a source. The policy's own object stays up to date after the older policy is gone: pods may mount it. */
+  function namesFor(owner: StableOwner, source: Pick<SourceContent, 'kind' | 'name'>): readonly [string, ...string[]] {
     const own = stableNameFor(source.name, owner.policy);
     if (owner.isSecondOn(source)) return [own];
     return versionOf(source.kind, owner.namespace, own) === null ? [stableName(source.name)] : [stableName(source.name), own];
   }
 
-  async function tryToWrite(owner: Owner, source: SourceContent, stable: string, together: string): Promise<string | null> {
+  async function tryToWrite(owner: StableOwner, source: SourceContent, stable: string, together: string): Promise<string | null> {
     try {
       return await write(owner, source, stable, together);
     } catch (error) {
@@ -111,7 +114,7 @@ export function createStables(
   }
 
   async function write(
-    { namespace, policy }: Owner,
+    { namespace, policy }: StableOwner,
     { kind, digest, files }: SourceContent,
     stable: string,
     together: string,
@@ -160,7 +163,7 @@ export function createStables(
       if (content.digest === null && !source.optional) return null;
       contents.push(content);
     }
-    if (first === undefined || first.together !== togetherOf({ namespace, policy: first.policy }, contents, digestKey)) return null;
+    if (first === undefined || first.together !== signSources({ namespace, policy: first.policy }, contents, digestKey)) return null;
     return { policy: first.policy, content: revisionOf(contents) };
   }
 
@@ -171,19 +174,19 @@ export function createStables(
   }
 }
 
-function togetherOf(
-  { namespace, policy }: Pick<Owner, 'namespace' | 'policy'>,
+function signSources(
+  { namespace, policy }: Pick<StableOwner, 'namespace' | 'policy'>,
   sources: readonly SourceContent[],
   digestKey: Buffer,
 ): string {
   const owner = { key: 'policy', bytes: Buffer.from(`${namespace}/${policy}`) };
-  const files = sources.flatMap(({ kind, name, files: its }): readonly SourceFile[] =>
-    its.map(({ key, bytes }) => ({ key: `${kind}/${name}/${key}`, bytes })),
+  const files = sources.flatMap(({ kind, name, files: sourceFiles }): readonly SourceFile[] =>
+    sourceFiles.map(({ key, bytes }) => ({ key: `${kind}/${name}/${key}`, bytes })),
   );
   return digestOf([owner, ...files], digestKey);
 }
 
-function keyOf({ namespace, policy }: Pick<Owner, 'namespace' | 'policy'>): string {
+function keyOf({ namespace, policy }: Pick<StableOwner, 'namespace' | 'policy'>): string {
   return `${namespace}/${policy}`;
 }
 

@@ -4,7 +4,7 @@ import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { isShort, LOOK_AGAIN_MS } from '../../lib/kube/kube-events.ts';
+import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';
 import { templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { newestTemplates } from '../observe/observe-workloads.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -43,7 +43,7 @@ export function planExemptions(
     // The sidecar depends on the template. A pin is the same for all.
     const pods = isPinning ? own : own.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached);
     const workload = workloadOf(owner);
-    if (workload !== undefined && isShort(workload, own)) pollTimes.push(now + LOOK_AGAIN_MS);
+    if (workload !== undefined && lacksPods(workload, own)) pollTimes.push(now + EVENT_POLL_MS);
     return [{ template, pods: pods.map((pod) => startingPod(pod, policy)), refused: readRefusal(workload, isPinning) }];
   });
   const exempting = decideExemptions({

@@ -10,7 +10,7 @@ import { maxFilesIn } from '../../lib/sources/content.ts';
 import { countJobPods, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan } from '../plan/situation.ts';
-import { type Facts, statusOf } from '../../lib/policy/status.ts';
+import { type StatusFacts, statusOf } from '../../lib/policy/status.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** The policy as it stands after the record, and when counts that are not worth a write now should be. */
@@ -37,7 +37,7 @@ export async function record(
   if (before?.epoch !== undefined && before.epoch > context.lead.transitions()) await context.lead.raiseAbove(before.epoch);
 
   const alive = [progress.stable, progress.candidate];
-  const facts: Facts = {
+  const facts: StatusFacts = {
     progress,
     generation: policy.metadata.generation ?? 0,
     epoch: context.lead.transitions(),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import { test } from 'node:test';
 import { turnedClock } from '../link/testing/turned-clock.ts';
-import { createAsk, type Question } from '../../lib/http/ask.ts';
+import { createAsk, type HttpRequest } from '../../lib/http/ask.ts';
 import { createReads, createShares, REQUESTS } from './measuring.ts';
 
 const never = new Promise<never>(() => {});
@@ -10,7 +10,7 @@ const never = new Promise<never>(() => {});
 test('pods that never answer hold the requests of their own namespace, and of no other', async () => {
   const asked: string[] = [];
   const shareOf = createShares(({ path }) => (asked.push(path), never), turnedClock());
-  const ask = (namespace: string) => void shareOf(namespace).ask({ path: namespace } as Question, new AbortController().signal);
+  const ask = (namespace: string) => void shareOf(namespace).ask({ path: namespace } as HttpRequest, new AbortController().signal);
   for (let i = 0; i < 1_000; i++) ask('silent');
   ask('shop');
   await new Promise(setImmediate);

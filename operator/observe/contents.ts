@@ -9,7 +9,7 @@ import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { digestIn, indexReferences, type SourceRef } from '../../lib/sources/revisions.ts';
 import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../lib/sources/source-cache.ts';
-import type { Owner } from '../../lib/sources/stable.ts';
+import type { StableOwner } from '../../lib/sources/stable.ts';
 import { openRequests } from './actions-and-requests.ts';
 import { withKnownContent } from './derived-revisions.ts';
 import type { Workloads } from './observe-workloads.ts';
@@ -126,12 +126,13 @@ async function loadPinnedEarlier(policy: ReloadPolicy, read: Reading, context: C
 }
 
 /** Whose pods start on what is written. */
-export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'policies'>): Owner {
+export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'policies'>): StableOwner {
   const { namespace, name } = policy.metadata;
   const others = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
   const isGone = (policyName: string) => !others.some(({ metadata }) => metadata.name === policyName);
   let ofOlder: ReadonlySet<string> | undefined;
-  const isSecondOn: Owner['isSecondOn'] = (source) => (ofOlder ??= sourcesOfOlder(policy, others)).has(`${source.kind}/${source.name}`);
+  const isSecondOn: StableOwner['isSecondOn'] = (source) =>
+    (ofOlder ??= sourcesOfOlder(policy, others)).has(`${source.kind}/${source.name}`);
   return { namespace, policy: name, isSecondOn, isGone };
 }
 

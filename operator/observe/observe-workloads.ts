@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { provesReleases, replacesPods } from '../../lib/inject/claim.ts';
-import { isShort } from '../../lib/kube/kube-events.ts';
+import { lacksPods } from '../../lib/kube/kube-events.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
@@ -40,7 +40,7 @@ export async function observeWorkloads(policy: ReloadPolicy, progress: Progress 
   for (const owner of new Set(templates.map((template) => template.owner))) {
     const workload = context.workloadOf(namespace, owner);
     const pods = (podsByOwner.get(owner) ?? []).filter(({ phase }) => phase !== 'ended');
-    if (workload !== undefined && isShort(workload, pods)) stuck.set(owner, await context.refusals.completed(workload, pods));
+    if (workload !== undefined && lacksPods(workload, pods)) stuck.set(owner, await context.refusals.withStuckReason(workload, pods));
   }
   const workloadOf = (owner: string) => found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
   // Where a person brings out a release pod by pod, it is no release that the config came with.

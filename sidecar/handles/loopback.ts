@@ -7,7 +7,7 @@ import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization, tlsFor } from '../../lib/http/auth-headers.ts';
 import { PLAIN, readKeys } from './access.ts';
-import { type Judge, lookFor, wrongWith } from '../../lib/http/expect.ts';
+import { type JudgeOptions, matchExpression, wrongWith } from '../../lib/http/expect.ts';
 
 /** An answer is read up to here; one that is larger is none that we ask for. */
 const BODY_BYTES = 64 * 1024;
@@ -42,7 +42,11 @@ export async function ask(request: Request, timeoutMs: number, signal: AbortSign
   const dial = dialFor(access, logins);
   if (typeof dial === 'string') return { kind: 'failed', because: `${askedAt('127.0.0.1', request)} was not sent: ${dial}`, told: false };
   // An app may repeat the login that it was sent.
-  const judge: Judge = { quote: quotingFor(access, quote), login: access.auth?.secret ?? null, look: lookingFor(access.expect.matches) };
+  const judge: JudgeOptions = {
+    quote: quotingFor(access, quote),
+    login: access.auth?.secret ?? null,
+    match: lookingFor(access.expect.matches),
+  };
   const answer = await askAt('127.0.0.1', request, timeoutMs, signal, dial, judge);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
   // Nobody was told. It may be one that listens on IPv6 alone.
@@ -71,10 +75,10 @@ function dialFor({ scheme, ca, auth }: Access, logins: string): Dial | string {
 }
 
 /** RE2 takes memory: it is loaded only where a policy has an expression. */
-function lookingFor(matches: string | null): Judge['look'] {
+function lookingFor(matches: string | null): JudgeOptions['match'] {
   return async (value) => {
     const { RE2JS } = await import('re2js');
-    return lookFor(RE2JS.compile(matches ?? ''), value);
+    return matchExpression(RE2JS.compile(matches ?? ''), value);
   };
 }
 
@@ -93,7 +97,7 @@ function askAt(
   timeoutMs: number,
   signal: AbortSignal,
   { tls, login }: Dial,
-  judge: Judge,
+  judge: JudgeOptions,
 ): Promise<Answer> {
   const { port, path, method, headers, body = '', access = PLAIN } = request;
   const authority = authorityOf(host, port);

@@ -77,9 +77,9 @@ test('the operator keeps revisions and what pods start on, and deletes them', as
 test('the operator makes its keys, changes its CA in time, and tells pods and the API server of it', async () => {
   const hour = 3_600_000;
   await digestKeyOf(operator, OWN);
-  const { bundle } = await keepAuthority(operator, OWN, Date.now(), { toldSince: 0, lifeMs: hour });
+  const { bundle } = await keepAuthority(operator, OWN, Date.now(), { publishedSince: 0, lifeMs: hour });
   assert.equal(await publishCa(operator, SHOP, bundle), null);
-  const later = await keepAuthority(operator, OWN, Date.now() + hour * 0.8, { toldSince: Date.now(), lifeMs: hour });
+  const later = await keepAuthority(operator, OWN, Date.now() + hour * 0.8, { publishedSince: Date.now(), lifeMs: hour });
   assert.notEqual(later.bundle, bundle);
   assert.equal(await publishCa(operator, SHOP, later.bundle), null);
   await operator.patch(CONFIGURATION, bundlePatch((await configuration()) as WebhookConfiguration, bundle), 'json');
@@ -102,7 +102,7 @@ test('the operator runs checks of content that no pod has yet', async () => {
     },
   });
   const check = createCheck(operator, checkedFor(ReloadPolicy.parse(policy), contentOf('one'), 'Deployment web'));
-  assert.deepEqual(await check.look(), { kind: 'running' });
+  assert.deepEqual(await check.poll(), { kind: 'running' });
   const { items } = await admin.list(at('configmaps'), { query: { labelSelector: `${KEPT}=check` } });
   assert.equal(items.length, 1);
   await check.end();

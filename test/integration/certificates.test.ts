@@ -69,7 +69,7 @@ async function anOperator(t: TestContext) {
   const clock = turnedClock(Date.now());
   const acked = new Map<string, string[]>();
   const ca = await keepServing({
-    authority: (toldSince) => keepAuthority(kube, namespace, clock.now(), { toldSince, lifeMs: CA_LIFE_MS }),
+    authority: (toldSince) => keepAuthority(kube, namespace, clock.now(), { publishedSince: toldSince, lifeMs: CA_LIFE_MS }),
     dnsNames: ['localhost'],
     clock,
     log: SILENT,
@@ -110,7 +110,7 @@ async function anOperator(t: TestContext) {
     /** And the looks that are due then are over. */
     turn: async (ms: number) => {
       clock.turn(ms);
-      await ca.look();
+      await ca.refresh();
     },
   };
 }

@@ -34,7 +34,7 @@ export function contextOf(
     kube,
     workloadOf: () => undefined,
     scales: { workloadFor: async () => null },
-    refusals: { completed: async (workload) => workload },
+    refusals: { withStuckReason: async (workload) => workload },
     templatesOf: () => [],
     isLabelled: () => false,
     discovery: { sourcesFor: async () => [] },

@@ -230,7 +230,7 @@ const looks: readonly [string, string, string, string][] = [
 ];
 for (const [text, value, expected, title] of looks) {
   test(`an expression is found: ${title}`, async () => {
-    assert.equal(await parsed(text).look(value), expected);
+    assert.equal(await parsed(text).probe(value), expected);
   });
 }
 
@@ -242,7 +242,7 @@ test('what is no expression says so', () => {
 test('between two looks the operator does its other work', async () => {
   const order: string[] = [];
   const expression = parsed('ok');
-  const looking = [1, 2, 3].map(() => expression.look('ok').then(() => order.push('look')));
+  const looking = [1, 2, 3].map(() => expression.probe('ok').then(() => order.push('look')));
   const work = (left: number): void => {
     order.push('work');
     if (left > 1) setImmediate(work, left - 1);

@@ -22,7 +22,7 @@ import { type Bake, type Edge, type Gate, type GateRunner, type GatedPolicy, mis
 import { millis } from '../../../crds/duration.ts';
 
 const REVISION = 'fleetreload.dev/revision';
-/** Kept for so long, for people. */
+/** A finished Job is kept for this time, so that people can read its log. */
 const KEPT_SECONDS = 3600;
 const POLL_MS = 2_000;
 const WORDS_MAX = 160;
@@ -32,10 +32,10 @@ export const job: GateRunner<JobSpec> = {
   measure: jobGate,
 };
 
-/** Runs one Job in each bake. Named by the rollout and the wave, so that the next leader takes it up again and makes no second one. */
+/** Runs one Job in each bake. The Job's name has the rollout and the wave, so the next leader finds it and creates no second Job. */
 export function jobGate(spec: JobSpec, { kube, podOf }: Pick<Edge, 'kube' | 'podOf'>): Gate {
-  let isLeft = false;
-  /** Of ours, by uid, as long as it runs. */
+  let isBakeOver = false;
+  /** The uid of our Job while it runs. */
   let running: string | null = null;
 
   return {
@@ -48,27 +48,27 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<Edge, 'kube' | 'pod
       if (matches(bake.policy.spec.targets.selector, (labels ?? {}) as Readonly<Record<string, string>>))
         return mistake("the Job's pod would be part of the fleet: take the labels of spec.targets out of gates.job.template");
       try {
-        const outcome = await look(bake);
-        // The bake ended while the API server thought.
-        if (isLeft && running !== null) await remove(bake, running);
+        const outcome = await poll(bake);
+        // The bake ended during the request.
+        if (isBakeOver && running !== null) await remove(bake, running);
         return outcome;
       } catch (error) {
-        return outcomeOf(error);
+        return outcomeOfError(error);
       }
     },
     leave: async (bake) => {
-      isLeft = true;
+      isBakeOver = true;
       if (running !== null) await remove(bake, running);
     },
   };
 
-  async function look(bake: Bake): Promise<Outcome> {
-    const job = await kube.get<Job>(pathOf(JOBS, { ...placeOf(bake), name: jobName(bake) }));
-    if (job === null) return await make(bake);
+  async function poll(bake: Bake): Promise<Outcome> {
+    const job = await kube.get<Job>(pathOf(JOBS, { ...inNamespace(bake), name: jobName(bake) }));
+    if (job === null) return await createJob(bake);
     if (!isOfPolicy(job, bake.policy)) return mistake(`a Job ${jobName(bake)} is there that is not ours: delete it`);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
-    // Of an earlier bake of this wave, or of another template. The next look makes ours.
-    if (job.metadata.annotations?.[MADE_FOR] !== printOf(spec, bake)) {
+    // The Job is from an earlier bake of this wave, or from another template. The next poll creates a new one.
+    if (job.metadata.annotations?.[MADE_FOR] !== fingerprint(spec, bake)) {
       await remove(bake, job.metadata.uid);
       return RUNNING;
     }
@@ -83,58 +83,58 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<Edge, 'kube' | 'pod
     return { kind: 'job', state: 'failed', words: words ?? firstLine(condition.message ?? condition.reason ?? '', WORDS_MAX) };
   }
 
-  async function make(bake: Bake): Promise<Outcome> {
-    const manifest = manifestOf(spec, bake, reachable(bake.measure, podOf));
-    const { metadata } = await kube.create<Job>(pathOf(JOBS, placeOf(bake)), manifest);
+  async function createJob(bake: Bake): Promise<Outcome> {
+    const manifest = buildJob(spec, bake, reachable(bake.measure, podOf));
+    const { metadata } = await kube.create<Job>(pathOf(JOBS, inNamespace(bake)), manifest);
     running = metadata.uid;
     return RUNNING;
   }
 
   async function remove(bake: Bake, uid: string): Promise<void> {
-    const path = pathOf(JOBS, { ...placeOf(bake), name: jobName(bake) });
+    const path = pathOf(JOBS, { ...inNamespace(bake), name: jobName(bake) });
     await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid } });
   }
 }
 
 const RUNNING: Outcome = { kind: 'job', state: 'running', words: '' };
 
-function placeOf({ policy }: Bake) {
+function inNamespace({ policy }: Bake) {
   return { namespace: policy.metadata.namespace };
 }
 
-function outcomeOf(error: unknown): Outcome {
+function outcomeOfError(error: unknown): Outcome {
   if (!(error instanceof KubeError)) throw error;
-  // Made by the leader before us, a moment ago.
+  // The previous leader has just created the Job.
   if (error.reason === 'AlreadyExists') return RUNNING;
   const refusal = refusalIn(error);
   if (refusal !== null) return mistake(refusal);
   return unknown(`its Job cannot be looked at: ${wordsIn(error)}`);
 }
 
-/** `web-3-w1-gate`. Its pod's name and labels begin with it, which leaves 63 characters. */
+/** Returns a name such as `web-3-w1-gate`. It becomes a label of the Job's pod, so it has at most 63 characters. */
 function jobName({ policy, measure }: Bake): string {
   return `${shortened(policy.metadata.name)}-${measure.rollout}-w${measure.wave + 1}-gate`;
 }
 
-/** The owner is asked by uid: a policy of that name that was deleted had Jobs too. */
+/** Compares the owner's uid: a deleted policy of the same name may have left Jobs. */
 function isOfPolicy({ metadata }: Job, policy: GatedPolicy): boolean {
   return (
     metadata.labels?.[MANAGED_BY] === 'fleet-reload' && metadata.ownerReferences?.some(({ uid }) => uid === policy.metadata.uid) === true
   );
 }
 
-function printOf({ template, timeout }: JobSpec, { measure }: Bake): string {
+function fingerprint({ template, timeout }: JobSpec, { measure }: Bake): string {
   return digest(JSON.stringify([measure.candidate, measure.since, template, timeout])).slice(0, 16);
 }
 
-function manifestOf(spec: JobSpec, bake: Bake, canary: readonly { readonly name: string; readonly ip: string }[]): object {
+function buildJob(spec: JobSpec, bake: Bake, canary: readonly { readonly name: string; readonly ip: string }[]): object {
   const { policy, measure } = bake;
   const { apiVersion, kind, metadata } = policy;
   const stable = policy.status?.stableRevision;
   const env = [
     { name: 'FLEET_RELOAD_REVISION', value: measure.candidate },
     ...(stable === undefined ? [] : [{ name: 'FLEET_RELOAD_STABLE', value: stable }]),
-    // Side by side: the first address is that of the first name.
+    // The two lists have the same order.
     { name: 'FLEET_RELOAD_CANARIES', value: canary.map(({ name }) => name).join(',') },
     { name: 'FLEET_RELOAD_CANARY_IPS', value: canary.map(({ ip }) => ip).join(',') },
   ];
@@ -144,15 +144,14 @@ function manifestOf(spec: JobSpec, bake: Bake, canary: readonly { readonly name:
     metadata: {
       name: jobName(bake),
       labels: { [MANAGED_BY]: 'fleet-reload', [POLICY]: metadata.name },
-      annotations: { [REVISION]: measure.candidate, [MADE_FOR]: printOf(spec, bake) },
-      // It goes with its policy.
+      annotations: { [REVISION]: measure.candidate, [MADE_FOR]: fingerprint(spec, bake) },
+      // The Job is deleted with its policy.
       ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
     },
     spec: {
       ...ONE_TRY,
       activeDeadlineSeconds: Math.ceil(millis(spec.timeout) / 1000),
       ttlSecondsAfterFinished: KEPT_SECONDS,
-      // A pod that was drained off its node, say, is no failed test: it runs again elsewhere.
       template: {
         ...spec.template,
         spec: {
@@ -168,16 +167,16 @@ function manifestOf(spec: JobSpec, bake: Bake, canary: readonly { readonly name:
 
 type Env = readonly { readonly name: string; readonly value: string }[];
 
-/** What is no list of containers is left as it is: the API server says so better. */
+/** Adds the variables to each container. An invalid list is left as it is, because the API server gives a better error. */
 function withEnv(spec: Readonly<Record<string, unknown>>, field: 'containers' | 'initContainers', env: Env): object {
   const containers = spec[field];
-  return Array.isArray(containers) ? { [field]: containers.map((container: unknown) => equipped(container, env)) } : {};
+  return Array.isArray(containers) ? { [field]: containers.map((container: unknown) => withGateFields(container, env)) } : {};
 }
 
-function equipped(container: unknown, env: Env): unknown {
+function withGateFields(container: unknown, env: Env): unknown {
   if (typeof container !== 'object' || container === null) return container;
   const own = (container as { env?: unknown }).env;
   const others = Array.isArray(own) ? own.filter((it: { name?: unknown } | null) => env.every(({ name }) => name !== it?.name)) : [];
-  // Its last lines come by the pod's status: so no right to read logs is needed.
+  // The pod's status then has the last log lines, so the operator needs no right to read logs.
   return { terminationMessagePolicy: 'FallbackToLogsOnError', ...container, env: [...env, ...others] };
 }

@@ -3,22 +3,22 @@ import { millis } from '../../../crds/duration.ts';
 import type { Measure } from '../../../operator/plan/situation.ts';
 import { type Edge, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
 import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
-import { type Answer, trustIn } from '../../http/ask.ts';
+import { type HttpAnswer, loadCa } from '../../http/ask.ts';
 import { cut } from '../../text/cut.ts';
 import { firstLine } from '../../text/one-line.ts';
 
 const TIMEOUT_MS = 10_000;
 const BODY_BYTES = 1024 * 1024;
-/** Names of each side in the query: more make it slow, and a sample says as much. */
-const NAMES = 100;
-/** With them: 400 times {{canary}} would be 10 MB. */
+/** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
+const MAX_NAMES = 100;
+/** The longest query after the names are filled in. 400 times {{canary}} would be 10 MB. */
 const QUERY_MAX = 256 * 1024;
-/** No pod is called so. An empty expression would not do: it matches what has no such label at all. */
-const NOBODY = '-';
-/** What a header can carry. */
+/** Matches no pod. An empty expression would match every series without the label. */
+const NO_POD = '-';
+/** The characters that are valid in a header. */
 const TOKEN = /^[\x21-\x7e]+$/;
 
-/** In a query: the names of pods on stable, to compare with. */
+/** This placeholder becomes the names of pods on stable, for comparison. */
 const CONTROL = '{{control}}';
 
 export const metrics: GateRunner<MetricsSpec> = {
@@ -29,7 +29,7 @@ export const metrics: GateRunner<MetricsSpec> = {
   measure: metricsGate,
 };
 
-/** Asks Prometheus, of the canary and the control at the same time. First after an interval: before that it has nothing of the bake. */
+/** Queries Prometheus. The first query waits for one interval, because Prometheus has no data of the bake before that. */
 export function metricsGate(
   spec: MetricsSpec,
   { kube, ask, inTurn, fewAtOnce, podOf }: Pick<Edge, 'kube' | 'ask' | 'inTurn' | 'fewAtOnce' | 'podOf'>,
@@ -50,12 +50,12 @@ export function metricsGate(
     const [bearer, certificates] = await Promise.all([readSecretFor(base.origin, kube, namespace, token), readSecret(kube, namespace, ca)]);
     if (typeof bearer === 'string') return mistake(bearer);
     if (typeof certificates === 'string') return mistake(certificates);
-    const secureContext = certificates && (await trustIn(certificates.value, inTurn));
+    const secureContext = certificates && (await loadCa(certificates.value, inTurn));
     if (typeof secureContext === 'string') return mistake(secureContext);
     if (bearer && !TOKEN.test(bearer.value)) return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
-    const asked = filledIn(query, measure, podOf);
-    if (asked.length > QUERY_MAX)
-      return mistake(`the query has ${asked.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`);
+    const expanded = filledIn(query, measure, podOf);
+    if (expanded.length > QUERY_MAX)
+      return mistake(`the query has ${expanded.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`);
     const answer = await ask(
       {
         origin: base.origin,
@@ -66,7 +66,7 @@ export function metricsGate(
           accept: 'application/json',
           ...(bearer && { authorization: `Bearer ${bearer.value}` }),
         },
-        body: new URLSearchParams({ query: asked, timeout: `${TIMEOUT_MS / 1000}s` }).toString(),
+        body: new URLSearchParams({ query: expanded, timeout: `${TIMEOUT_MS / 1000}s` }).toString(),
         tls: secureContext ? { secureContext } : {},
         timeoutMs: TIMEOUT_MS,
         maxBytes: BODY_BYTES,
@@ -78,33 +78,35 @@ export function metricsGate(
   }
 }
 
-/** `{{canary}}` becomes `(?:web-1|web-2[.]a)`: with `[.]`, which needs no escaping whatever quotes are around it. */
+/**
+ * Replaces `{{canary}}` and `{{control}}` by an expression such as `(?:web-1|web-2[.]a)`. Unlike a backslash, `[.]` works in any quotes.
+ */
 export function filledIn(query: string, { canary, control }: Measure, podOf: PodOf): string {
   const namesOf = (uids: readonly string[]) => {
-    const names = uids.flatMap((uid) => podOf(uid)?.name ?? []).slice(0, NAMES);
-    return names.length === 0 ? NOBODY : `(?:${names.map((name) => name.replaceAll('.', '[.]')).join('|')})`;
+    const names = uids.flatMap((uid) => podOf(uid)?.name ?? []).slice(0, MAX_NAMES);
+    return names.length === 0 ? NO_POD : `(?:${names.map((name) => name.replaceAll('.', '[.]')).join('|')})`;
   };
   return query.replaceAll('{{canary}}', () => namesOf(canary)).replaceAll(CONTROL, () => namesOf(control));
 }
 
 const WORDS_MAX = 160;
 const ORIGIN_MAX = 60;
-/** Of more values only the least and the most are kept: no bound can lie between others. */
+/** If there are more values, only the smallest and the largest are kept. These two decide whether `min` and `max` hold. */
 const VALUES_MAX = 16;
 
 /**
- * What an instant query to that origin brought. `isQuoted`: it was sent no token, which it could repeat. All that is not Prometheus is told in the same words:
- * others would tell who writes policies which ports are open where only the operator is let in.
+ * Converts the answer to an instant query. `isQuoted`: errors may be quoted, because no token was sent that they could repeat.
+ * All answers that are not from Prometheus get the same message. Otherwise a policy's author could scan ports through the operator.
  */
-export function readAnswer(answer: Answer, origin: string, isQuoted: boolean): Outcome {
-  const who = `Prometheus at ${cut(origin, ORIGIN_MAX)}`;
-  if (answer.kind === 'never asked') return mistake(`${who} ${answer.message}`);
-  const body = answer.kind === 'answer' ? parsed(answer.body) : null;
-  if (answer.kind !== 'answer' || !isOfPrometheus(body)) return unknown(`${who} gives no answer that can be read: ${TO_SEE}`);
-  return readBody(answer.status, body, who, isQuoted);
+export function readAnswer(answer: HttpAnswer, origin: string, isQuoted: boolean): Outcome {
+  const server = `Prometheus at ${cut(origin, ORIGIN_MAX)}`;
+  if (answer.kind === 'never asked') return mistake(`${server} ${answer.message}`);
+  const body = answer.kind === 'answer' ? parseBody(answer.body) : null;
+  if (answer.kind !== 'answer' || !isOfPrometheus(body)) return unknown(`${server} gives no answer that can be read: ${HINT}`);
+  return readBody(answer.status, body, server, isQuoted);
 }
 
-const TO_SEE = 'see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values';
+const HINT = 'see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values';
 
 type Body = {
   readonly status?: unknown;
@@ -118,11 +120,11 @@ function isOfPrometheus(body: Body | null): body is Body {
   return body?.status === 'error' && typeof body.errorType === 'string';
 }
 
-function readBody(status: number, body: Body, who: string, isQuoted: boolean): Outcome {
+function readBody(status: number, body: Body, server: string, isQuoted: boolean): Outcome {
   if (body.status === 'error') {
-    const said = isQuoted && typeof body.error === 'string' ? `: ${firstLine(body.error, WORDS_MAX)}` : '';
+    const detail = isQuoted && typeof body.error === 'string' ? `: ${firstLine(body.error, WORDS_MAX)}` : '';
     const isRefused = status === 400 || status === 422;
-    return isRefused ? mistake(`${who} refuses the query${said}`) : unknown(`${who} cannot answer now${said}`);
+    return isRefused ? mistake(`${server} refuses the query${detail}`) : unknown(`${server} cannot answer now${detail}`);
   }
   const { resultType, result } = body.data ?? {};
   if (resultType === 'scalar') return valuesOf([{ value: result }]);
@@ -137,7 +139,7 @@ function valuesOf(samples: readonly Sample[]): Outcome {
   const values = samples.flatMap((sample) => {
     const value: unknown = Array.isArray(sample?.value) ? sample.value[1] : undefined;
     const number = typeof value === 'string' ? numberOf(value) : Number.NaN;
-    // 0/0: nothing was asked of the app, which is no data.
+    // NaN counts as no data. It comes from 0/0, when the app had no requests.
     return Number.isNaN(number) ? [] : [number];
   });
   const kept = values.length <= VALUES_MAX ? values : [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
@@ -150,7 +152,7 @@ function numberOf(text: string): number {
   return text === '' ? Number.NaN : Number(text);
 }
 
-function parsed(text: string): Body | null {
+function parseBody(text: string): Body | null {
   try {
     return JSON.parse(text) as Body | null;
   } catch {

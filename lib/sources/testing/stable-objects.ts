@@ -1,9 +1,13 @@
 import type { SourceKind } from '../content.ts';
-import type { Owner } from '../stable.ts';
+import type { StableOwner } from '../stable.ts';
 import { type aStore, at } from './a-store.ts';
 
 /** `second`: an older policy has that source too. */
-export const owner = (policy: string, second?: string): Owner => ({ namespace: 'shop', policy, isSecondOn: ({ name }) => name === second });
+export const owner = (policy: string, second?: string): StableOwner => ({
+  namespace: 'shop',
+  policy,
+  isSecondOn: ({ name }) => name === second,
+});
 
 export const web = { kind: 'ConfigMap' as const, name: 'web', keys: null, optional: false };
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
 import type { Reload, ReloadStatus } from '../../../crds/reload.ts';
-import type { Answer, Question } from '../../../lib/http/ask.ts';
+import type { HttpAnswer, HttpRequest } from '../../../lib/http/ask.ts';
 import type { CallOptions } from '../../../lib/kube/client.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { aReload } from '../history/testing/a-shop.ts';
@@ -99,7 +99,7 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
   const { time, pass } = passingTime();
   const reloads = new Map(made.map((reload) => [reload.metadata.name, reload]));
   const answers = new Map<string, number>();
-  const asked: Question[] = [];
+  const asked: HttpRequest[] = [];
   const accepted: string[] = [];
   let refusing = false;
   const messages = parseMessages('{"receivers":[{"name":"team","kind":"Webhook"},{"name":"pager","kind":"CloudEvents"}]}');
@@ -130,7 +130,7 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
       },
       addressOf: async ({ name }) => ({ url: new URL(`https://${name}.example/hook`), key: 'whsec_c2VjcmV0', ca: null }),
       onAnswer() {},
-      ask: async (question): Promise<Answer> => {
+      ask: async (question): Promise<HttpAnswer> => {
         asked.push(question);
         const receiver = nameIn(question);
         const id = question.headers?.['webhook-id'] ?? '';
@@ -154,6 +154,6 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
   };
 }
 
-function nameIn({ origin }: Question): string {
+function nameIn({ origin }: HttpRequest): string {
   return new URL(origin).hostname.replace('.example', '');
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createCa, createCaPublisher } from './ca.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
-import type { Kube } from '../../../lib/pki/authority.ts';
+import type { CaClient } from '../../../lib/pki/authority.ts';
 import { certificatesIn } from '../../../lib/pki/certificates.ts';
 import { OVERLAP_MS } from '../../../lib/pki/ca-secret.ts';
 import { until } from '../../link/testing/a-link.ts';
@@ -54,7 +54,7 @@ test('a CA that cannot be read is no reason to end a pass, but an API server tha
   assert.equal(await ca.publish('shop'), null);
 });
 
-function aReplica(kube: Kube, clock: ReturnType<typeof turnedClock>) {
+function aReplica(kube: CaClient, clock: ReturnType<typeof turnedClock>) {
   const quiet = () => {};
   return createCa({
     kube,
@@ -72,7 +72,7 @@ function aReplica(kube: Kube, clock: ReturnType<typeof turnedClock>) {
 function aCluster() {
   const objects: Record<string, { metadata?: object; data?: Record<string, string> }> = {};
   const broken: { by: Error | null } = { by: null };
-  const kube: Kube = {
+  const kube: CaClient = {
     get: async <T>(path: string) => {
       if (broken.by) throw broken.by;
       return (objects[path] ?? null) as T | null;

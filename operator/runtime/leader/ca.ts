@@ -2,7 +2,7 @@ import { KubeError } from '../../../lib/kube/errors.ts';
 import {
   keepAuthority,
   keepServing,
-  type Kube,
+  type CaClient,
   publishCa,
   type Renewal,
   type RenewOptions,
@@ -23,7 +23,7 @@ type Ca = Pick<Renewal, 'serving' | 'stop'> & {
 };
 
 type CaOptions = Omit<RenewOptions, 'authority'> & {
-  readonly kube: Kube;
+  readonly kube: CaClient;
   /** The operator's own. */
   readonly namespace: string;
   /** How long a CA lives that we make. */
@@ -39,12 +39,12 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
     ...options,
     authority: (saidSince) => {
       const toldSince = ledSince === null || saidSince === null ? null : Math.max(saidSince, ledSince);
-      return keepAuthority(kube, namespace, clock.now(), { toldSince, lifeMs: caLifeMs });
+      return keepAuthority(kube, namespace, clock.now(), { publishedSince: toldSince, lifeMs: caLifeMs });
     },
   });
 
   const look = async () => {
-    const its = (looked ??= renewal.look());
+    const its = (looked ??= renewal.refresh());
     try {
       await its;
     } catch (error) {

@@ -37,7 +37,7 @@ import { KEPT_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { ConcernedPolicies } from './concerned-policies.ts';
 import { type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
-import type { Place, Reflectors } from '../../../lib/kube/reflectors.ts';
+import type { Scope, Reflectors } from '../../../lib/kube/reflectors.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
 /** What a change in the cluster means for the leader. */
@@ -272,8 +272,8 @@ export function watchPolicies({ reflectors, listener, rights, once, log }: Watch
   return policies;
 }
 
-function listed(resource: Resource, places: readonly Place[]) {
-  return { name: resource.plural, in: places, at: (place: Place) => ({ path: pathIn(resource, place) }) };
+function listed(resource: Resource, places: readonly Scope[]) {
+  return { name: resource.plural, in: places, at: (place: Scope) => ({ path: pathIn(resource, place) }) };
 }
 
 function isSame(a: object, b: object): boolean {
