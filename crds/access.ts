@@ -6,10 +6,10 @@
 /** `configmaps/NAME` or `secrets/NAME`. */
 export type SourcePath = `configmaps/${string}` | `secrets/${string}`;
 
-/** A key of a ConfigMap or Secret that is mounted into the sidecar alone. */
+/** A key of a ConfigMap or Secret that is mounted only into the sidecar. */
 export type MountedKey = { readonly source: SourcePath; readonly key: string };
 
-/** How a request reaches the app, where that is not plain HTTP without a login, and what is expected of its answer. No login is in it, only the name of the Secret that has it. */
+/** The scheme, CA and login of a request, and the expected response. `auth` has only the name of a Secret, never a password. */
 export type Access = {
   readonly scheme: 'HTTP' | 'HTTPS';
   readonly ca: MountedKey | null;
@@ -17,21 +17,21 @@ export type Access = {
   readonly expect: Expect;
 };
 
-/** What a good answer looks like. Null: any 2xx, the whole body, any value. */
+/** Describes a good response. Null means any 2xx status, the whole body, and any value, in this order. */
 export type Expect = {
   readonly status: readonly number[] | null;
   readonly jsonPath: string | null;
-  /** In RE2's syntax. */
+  /** A regular expression in RE2 syntax. */
   readonly matches: string | null;
 };
 
 export const SCHEMES = ['HTTP', 'HTTPS'] as const;
-/** Each kind of login, and the keys that its Secret has. */
+/** The keys that a Secret must have for each type of login. */
 const LOGIN_KEYS = { Basic: ['username', 'password'], Bearer: ['token'] } as const;
 export const LOGINS = ['Basic', 'Bearer'] as const;
 
 type KeyIn = { readonly name: string; readonly key: string };
-/** These fields in a policy. */
+/** The same fields as users write them in a policy. */
 export type AccessSpec = {
   readonly scheme: (typeof SCHEMES)[number];
   readonly ca?: { readonly configMap?: KeyIn | undefined; readonly secret?: KeyIn | undefined } | undefined;
@@ -52,7 +52,7 @@ export function tellExpect({ status = null, jsonPath = null, matches = null }: A
   return { status, jsonPath, matches };
 }
 
-/** What the sidecar has to read for it. */
+/** Returns the keys that must be mounted for this request: its CA and its login. */
 export function keysOf(spec: AccessSpec): readonly MountedKey[] {
   const { ca, auth } = tellAccess(spec);
   return [...(ca === null ? [] : [ca]), ...(auth === null ? [] : loginKeys(auth))];
@@ -67,7 +67,7 @@ function caOf(ca: AccessSpec['ca']): MountedKey | null {
   return ca?.secret === undefined ? null : { source: `secrets/${ca.secret.name}`, key: ca.secret.key };
 }
 
-/** The keys of a Secret that signs requests, in the order in which `signed` takes their values. */
+/** The keys of a Secret that signs requests to a bucket. The sidecar reads them in this order. */
 export const SIGNING_KEYS = ['accessKeyId', 'secretAccessKey'] as const;
 
 export function signingKeys(secret: string): readonly MountedKey[] {

@@ -1,56 +1,58 @@
+/** The actions with which people control a rollout: abort, pause, promote, approve and retry. */
+
 import { z } from 'zod';
 import { messageField, LISTED_MESSAGE_MAX } from './message.ts';
 import { time } from './time.ts';
 
-/** Longest name of a user. */
+/** The maximum length of a user name. */
 export const BY_MAX = 253;
-/** As many as a policy can have. */
+/** The maximum number of waves in a policy. */
 export const WAVES_MAX = 16;
 
-/** Who: the user where admission checked it. */
+/** The `by` field. An admission policy checks that it is the name of the user who sends the request. */
 export function by() {
   return z
     .string()
     .min(1)
     .max(BY_MAX)
-    .describe("Who says so: your own user name, and no other one. Without it the write's field manager is who said it.");
+    .describe("Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.");
 }
 
-const said = { by: by().optional(), reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why, for people.') };
+const authorFields = { by: by().optional(), reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why you do this, in your own words.') };
 const wave = () => z.int().min(1).max(WAVES_MAX);
 
-/** Small writes to a rollout's Reload. Each is heard once, and stands until it is taken away. */
+/** Fields of a Reload's spec. The operator handles each action once. The action stays in effect until the field is removed. */
 export const actions = {
-  abort: z.object(said).optional().describe('End the rollout: pods with the edit go back to stable, and the edit is in quarantine.'),
-  pause: z.object(said).optional().describe('Hold the rollout: nobody is newly asked, and no wave opens. Take it away to go on.'),
+  abort: z.object(authorFields).optional().describe('End the rollout: pods with the edit go back to stable, and the edit is in quarantine.'),
+  pause: z.object(authorFields).optional().describe('Hold the rollout: no other pod gets the edit, and no wave opens. Remove the field to resume.'),
   promote: z
     .object({
-      wave: wave().optional().describe('The last one that opens so; the first wave is 1. Without it, all of them.'),
-      ...said,
+      wave: wave().optional().describe('The last wave to open this way. The first wave is 1. Without it, all waves open.'),
+      ...authorFields,
     })
     .optional()
     .describe('Open waves without waiting for bake, gates or approvals.'),
   approve: z
-    .object({ wave: wave().describe('The wave that may open; the first one is 1.'), ...said })
+    .object({ wave: wave().describe('The wave that may open; the first one is 1.'), ...authorFields })
     .optional()
     .describe('Let a wave open that needs approval.'),
   retry: z
     .object({
       by: by().optional(),
-      reason: messageField(LISTED_MESSAGE_MAX).min(1).describe('Why it should go well now, for people.'),
+      reason: messageField(LISTED_MESSAGE_MAX).min(1).describe('Why the edit should succeed now, in your own words.'),
     })
     .optional()
-    .describe('Lift the quarantine of what failed in this rollout; where the sources still say it, it is rolled out again.'),
+    .describe('Lift the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.'),
 } as const;
 
 const Acknowledged = z.object({
   verb: z.enum(['abort', 'pause', 'promote', 'approve']).describe('The action.'),
-  wave: wave().optional().describe('Of promote and approve: the wave.'),
-  by: z.string().max(BY_MAX).describe('Who said it: the user where admission checked it, else the field manager of the write.'),
-  reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why, as it was said.'),
-  at: time().describe('When it was heard.'),
-  refused: messageField(LISTED_MESSAGE_MAX).optional().describe('Why it makes no sense. Absent where it was taken up.'),
+  wave: wave().optional().describe('The wave, for promote and approve.'),
+  by: z.string().max(BY_MAX).describe('The user, if admission checked the name. Otherwise the field manager of the write.'),
+  reason: messageField(LISTED_MESSAGE_MAX).optional().describe('The reason that the user gave.'),
+  at: time().describe('When the operator handled the action.'),
+  refused: messageField(LISTED_MESSAGE_MAX).optional().describe('Why the operator refused the action. Absent if it was accepted.'),
 });
 
-/** What became of the actions, one of each at most. */
+/** The result of each action. The list has at most one entry for each action. */
 export const AcknowledgedActions = z.array(Acknowledged).max(4);

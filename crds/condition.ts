@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { MESSAGE_MAX, messageField } from './message.ts';
-import { ruled, matches } from './rule.ts';
+import { mapOf, matches, ruled } from './rule.ts';
 import { time } from './time.ts';
-import { mapOf } from './unique.ts';
 
 export type Condition = z.output<typeof Condition>;
 const Condition = conditionOf(
@@ -13,14 +12,14 @@ const Condition = conditionOf(
     ),
 );
 
-/** After kstatus, so that kubectl wait, Argo CD, Flux and Helm agree. */
+/** The conditions follow kstatus, so that kubectl wait, Argo CD, Flux and Helm read them the same way. */
 export const Conditions = mapOf('type', z.array(Condition).max(8));
 
 export function conditionOf<Type extends z.ZodType<string>>(type: Type) {
   return z.object({
     type,
-    status: z.enum(['True', 'False', 'Unknown']).describe('Whether it is so.'),
-    observedGeneration: z.int().min(0).optional().describe('The generation of the spec that this was said of.'),
+    status: z.enum(['True', 'False', 'Unknown']).describe('Whether the condition is met.'),
+    observedGeneration: z.int().min(0).optional().describe('The generation of the spec that this condition describes.'),
     lastTransitionTime: time().describe('When status changed last.'),
     reason: ruled(z.string().min(1).max(64), matches(/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/, 'reason must be one word')).describe(
       'The reason in one word, for programs.',

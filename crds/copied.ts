@@ -1,7 +1,7 @@
-/** What the program for ExternalConfigs leaves on a ConfigMap or Secret, so that the operator can say who changed it. */
+/** The marks that the ExternalConfig program writes on a ConfigMap or Secret. The operator reads them to report the author of an edit. */
 
-/** In managedFields. */
+/** The program's field manager, in `managedFields`. */
 export const COPIER = 'fleet-reload-external';
-/** Annotations: what the server calls the content, and who changed it there. */
+/** Annotations with the server's version of the content, and with the author of the change on that server. */
 export const VERSION = 'fleetreload.dev/version';
 export const CHANGED_BY = 'fleetreload.dev/changed-by';

@@ -6,9 +6,8 @@ import { contains } from './external/fields.ts';
 import { SERVERS } from './external/servers.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { objectName } from './names.ts';
-import { type Rule, ruled } from './rule.ts';
+import { mapOf, type Rule, ruled } from './rule.ts';
 import { time } from './time.ts';
-import { mapOf } from './unique.ts';
 
 const names = Object.keys(SERVERS) as readonly (keyof typeof SERVERS)[];
 
@@ -47,14 +46,14 @@ type EventSchemas = { readonly [Name in keyof typeof BROKERS]: z.ZodOptional<(ty
 const events = Object.fromEntries(
   Object.entries(BROKERS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
 ) as unknown as EventSchemas;
-const speakers = ['webhook', ...Object.keys(BROKERS)] as const;
+const triggerKinds = ['webhook', ...Object.keys(BROKERS)] as const;
 
 const RefreshOn = ruled(
   z.object({
     webhook: Webhook.optional().describe('POST /look/NAMESPACE/NAME, signed by that Secret as GitHub, Gitea and MLflow sign.'),
     ...events,
   }),
-  exactlyOne('an entry of refreshOn', speakers),
+  exactlyOne('an entry of refreshOn', triggerKinds),
 );
 
 export type ExternalConfigSpec = z.output<typeof ExternalConfigSpec>;
@@ -70,7 +69,7 @@ export const ExternalConfigSpec = z.object({
     .array(RefreshOn)
     .max(4)
     .optional()
-    .describe('Who may say that the server should be asked now. Nothing of what they say gets into the ConfigMap.'),
+    .describe('Webhooks and brokers that can start a refresh at once. The content of their messages never gets into the ConfigMap.'),
 });
 
 const Ready = conditionOf(z.enum(['Ready']).describe('Whether the ConfigMap or Secret has what the server has.'));
@@ -105,6 +104,6 @@ export const externalConfigKind: Kind = {
   ],
 };
 
-/** An ExternalConfig as the API server gives it. */
+/** An ExternalConfig as the API server returns it. */
 export type ExternalConfig = z.output<typeof ExternalConfig>;
 export const ExternalConfig = objectOf('ExternalConfig', ExternalConfigSpec, ExternalConfigStatus);

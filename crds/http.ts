@@ -1,10 +1,10 @@
+/** Schemas for the fields of an HTTP request, which handles, gates and ExternalConfigs share. */
+
 import { z } from 'zod';
 import { LOGINS, SCHEMES } from './access.ts';
-import { jsonPath } from './json-path.ts';
 import { dataKey, objectName } from './names.ts';
 import { expression } from './re2.ts';
-import { matches, type Rule, ruled } from './rule.ts';
-import { setOf } from './unique.ts';
+import { matches, type Rule, ruled, setOf } from './rule.ts';
 
 export function port() {
   return z.int().min(1).max(65_535).describe("The app's port, on the pod's own loopback.");
@@ -22,7 +22,7 @@ function keyIn(kind: string) {
   });
 }
 
-/** `whose` namespace, such as "the policy's". */
+/** The schema of a reference to a CA. `whose` names the owner of the namespace in descriptions, such as "the policy's". */
 export function caIn(whose: string) {
   return ruled(
     z.object({
@@ -56,7 +56,7 @@ const Expect = z.object({
   matches: expression('matches').optional().describe('What the value must match, anywhere in it, such as ^(ok|warm)$. RE2.'),
 });
 
-/** The fields that each request to an app has: one in `handle.http`, `verify.http` and `gates.http`. */
+/** The fields that `handle.http`, `verify.http` and `gates.http` share. */
 export function access() {
   return {
     scheme: z
@@ -80,3 +80,10 @@ export const caNeedsHttps: Rule<{ readonly scheme: string; readonly ca?: unknown
   message: 'ca goes with scheme: HTTPS only',
   holds: ({ scheme, ca }) => ca === undefined || scheme === 'HTTPS',
 };
+
+/** The subset of JSONPath that the sidecar and the operator support: `$.a.b[0]['c d']`. */
+const JSON_PATH = /^\$(\.[A-Za-z_][-A-Za-z0-9_]*|\[[0-9]{1,9}\]|\['[^']+'\])*$/;
+
+export function jsonPath() {
+  return ruled(z.string().max(256), matches(JSON_PATH, "jsonPath must be a path such as $.config.version or $.items[0]['a name']"));
+}

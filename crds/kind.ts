@@ -1,30 +1,29 @@
 import { z } from 'zod';
-import { ObjectMeta } from './metadata.ts';
 
 export const GROUP = 'fleetreload.dev';
 export const VERSION = 'v1alpha1';
 export const API_VERSION = `${GROUP}/${VERSION}` as const;
 
-/** A kind of the API: all that its definition and its reference page are made of. */
+/** Everything that is needed to generate a kind's CRD and its reference page. */
 export type Kind = {
   readonly kind: string;
   readonly plural: string;
   readonly singular: string;
   readonly shortName: string;
   readonly description: string;
-  /** The longest name of an object, in bytes; null where Kubernetes' own limit of 253 is the one. */
+  /** The maximum length of an object's name, in bytes. Null keeps Kubernetes' limit of 253. */
   readonly nameMax: number | null;
-  /** On the whole object, beside those of its fields. */
+  /** Rules for the whole object. Rules for single fields are in `spec` and `status`. */
   readonly rules: readonly ObjectRule[];
   readonly spec: z.ZodType;
   readonly status: z.ZodType;
   readonly columns: readonly Column[];
 };
 
-/** A rule in CEL that spans metadata, spec and status: `self` is the object, `oldSelf` what it was. `fieldPath`: the field that a refusal names. */
+/** A CEL rule over metadata, spec and status. `self` is the new object, and `oldSelf` the old one. The error names `fieldPath`. */
 export type ObjectRule = { readonly cel: string; readonly message: string; readonly fieldPath: string };
 
-/** What `kubectl get` shows; one of priority 1 with `-o wide` only. */
+/** A column of `kubectl get`. A column with priority 1 appears only with `-o wide`. */
 export type Column = {
   readonly name: string;
   readonly type: 'string' | 'integer' | 'date';
@@ -32,7 +31,7 @@ export type Column = {
   readonly priority?: number;
 };
 
-/** An object of a kind as the API server gives it; fields that this version does not know are left out. */
+/** The schema of a whole object as the API server returns it. Parsing drops fields that this version does not know. */
 export function objectOf<K extends string, Spec extends z.ZodType, Status extends z.ZodType>(kind: K, spec: Spec, status: Status) {
   return z.object({
     apiVersion: z.literal(API_VERSION),
@@ -42,3 +41,24 @@ export function objectOf<K extends string, Spec extends z.ZodType, Status extend
     status: status.optional(),
   });
 }
+
+/** The metadata fields that the operator reads. Parsing keeps all other fields. */
+export type ObjectMeta = z.output<typeof ObjectMeta>;
+export const ObjectMeta = z.looseObject({
+  name: z.string(),
+  namespace: z.string(),
+  uid: z.string(),
+  resourceVersion: z.string(),
+  generation: z.int().optional(),
+  creationTimestamp: z.string().optional(),
+  deletionTimestamp: z.string().optional(),
+  labels: z.record(z.string(), z.string()).optional(),
+  annotations: z.record(z.string(), z.string()).optional(),
+  finalizers: z.array(z.string()).optional(),
+  /** The last writer of each field. `fieldsV1` is a tree with a key `f:NAME` for each field. */
+  managedFields: z
+    .array(
+      z.object({ manager: z.string().optional(), time: z.string().optional(), fieldsV1: z.record(z.string(), z.unknown()).optional() }),
+    )
+    .optional(),
+});

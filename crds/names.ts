@@ -1,10 +1,12 @@
+/** Schemas for names that Kubernetes restricts: objects, containers, data keys and labels. */
+
 import { z } from 'zod';
 import { matches, ruled } from './rule.ts';
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 export const DNS_LABEL = new RegExp(`^${LABEL}$`);
 const DNS_NAME = new RegExp(`^${LABEL}(\\.${LABEL})*$`);
-/** Of a ConfigMap or Secret: neither `.` nor `..`, and nothing that begins with `..`. */
+/** A key of a ConfigMap or Secret must not be `.`, and must not begin with `..`. */
 const DATA_KEY = /^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$/;
 
 /** The name of an object in the API, such as a ConfigMap's. */
@@ -22,4 +24,16 @@ export function dataKey(field: string) {
     z.string().min(1).max(253),
     matches(DATA_KEY, `${field} must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front`),
   );
+}
+
+export const LABEL_KEY = /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
+export const LABEL_KEY_MAX = 317;
+const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;
+
+export function labelKey(field: string, example: string) {
+  return ruled(z.string().max(LABEL_KEY_MAX), matches(LABEL_KEY, `${field} must be a label's key such as ${example}`));
+}
+
+export function labelValue(field: string) {
+  return ruled(z.string().max(63), matches(LABEL_VALUE, `${field}: a label's value has letters, digits, -, _ and . only`));
 }

@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import { durationField } from './duration.ts';
-import { matches, ruled } from './rule.ts';
-import { setOf } from './unique.ts';
+import { matches, ruled, setOf } from './rule.ts';
 
-/** What an edit may do to a file that stable has. */
+/** Changes that preflight rejects unless the policy lists them in `preflight.allow`. */
 export const ALLOWED = ['Empty', 'RemovedKey'] as const;
 
 const KeySchema = z.object({
@@ -15,7 +14,7 @@ const KeySchema = z.object({
     .describe('A JSON Schema, of draft 2020-12 where its $schema names no other one. It must hold all that it refers to.'),
 });
 
-/** The app's own judgement, in a pod that serves nobody. */
+/** Runs the app's own config check in a pod that gets no traffic. */
 const Checker = ruled(
   z.object({
     container: z
@@ -51,7 +50,7 @@ export const Preflight = z.object({
     .default([])
     .describe('What keys must look like. The reason names the place in the key that does not.'),
   command: Checker.optional().describe(
-    "The app's own checker, or a trial start, in a pod beside the fleet. Needs the chart's value jobGate, since the operator makes a Job for it.",
+    "The app's own checker, or a trial start, in a separate pod. Needs the chart's value jobGate, since the operator makes a Job for it.",
   ),
   maxGrowth: ruled(z.string().max(6), matches(/^[1-9][0-9]{0,4}%$/, 'maxGrowth must be a percent such as 50%, from 1% to 99999%'))
     .default('90%')

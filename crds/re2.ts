@@ -4,13 +4,14 @@ import { ruled } from './rule.ts';
 
 const MUST_BE_RE2 = "must be a regular expression in RE2's syntax, without look-around and back references";
 
-/** A regular expression in RE2's syntax: its time is bounded, whatever the text. The API server says besides what is wrong with it. */
+/** The schema of a regular expression in RE2 syntax. RE2 matches in linear time, so no text can block the operator. */
 export function expression(field: string) {
   return ruled(z.string().min(1).max(256), {
-    // Always true; an expression that is none makes it an error, which neither || nor && may swallow.
+    // This rule is true for every valid expression. An invalid expression raises an error, which || or && could hide.
     cel: "''.matches(self) in [true, false]",
     message: `${field} ${MUST_BE_RE2}`,
-    // To compile may take 50 ms, and each replica reads every policy. The API server has checked those; `checkExpressions` is for files.
+    // Compiling can take 50 ms, and each replica parses every policy. The API server has already checked those policies.
+    // `checkExpressions` checks policies that come from files.
     holds: () => true,
   });
 }
@@ -24,13 +25,13 @@ export function checkExpressions(value: unknown, context: z.RefinementCtx, path:
     checkExpressions(inner, context, [...path, key]);
 }
 
-/** What makes RE2 slow to read an expression: counts, which repeat what they follow, and large classes of letters that are to match in either case. */
+/** Two things make RE2 slow to compile: counts such as `{1000}`, and large character classes that ignore case. */
 const EXPANDED_MAX = 2_256;
 const FOLDED_MAX = 3;
 
-/** Whether 256 characters may take seconds to read, such as `a{0,1000}|` over and over: the API server has time for that, and the operator has not. */
+/** Returns true if compiling could take seconds, as for `a{0,1000}|` repeated many times. The API server accepts such expressions. */
 export function isLaborious(text: string): boolean {
-  // `\pL`, `k-\x{10ffff}`, `A-ſ`
+  // Large classes look like `\pL`, `k-\x{10ffff}` or `A-ſ`.
   const folded = /\(\?[a-zA-Z]*i/.test(text) ? [...text.matchAll(/\\[pP]|-(?:\\x|[\u{80}-\u{10ffff}])/gu)].length : 0;
   return expandedLength(text) > EXPANDED_MAX || folded > FOLDED_MAX;
 }
@@ -78,7 +79,7 @@ function timesOf(least = '1', max = '0'): number {
 }
 
 function isRe2(text: string): boolean {
-  // Its gate says so.
+  // The expression is not compiled here. Its gate reports later that it is too slow.
   if (isLaborious(text)) return true;
   try {
     RE2JS.compile(text);

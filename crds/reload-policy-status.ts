@@ -2,15 +2,23 @@ import { z } from 'zod';
 import { MESSAGE_MAX, messageField, LISTED_MESSAGE_MAX } from './message.ts';
 import { Conditions } from './condition.ts';
 import { GATES_MAX } from './gates/gates.ts';
-import { RevisionSources, revisionName, SourceKind } from './revision.ts';
-import { Outcome, rolloutNumber, WaveRecords } from './rollout.ts';
-import { Release, RELEASES_MAX } from './release.ts';
+import {
+  Outcome,
+  Release,
+  RELEASES_MAX,
+  revisionName,
+  RevisionSources,
+  rolloutNumber,
+  SourceKind,
+  templateFields,
+  TEMPLATES_MAX,
+  WaveRecords,
+} from './rollout.ts';
 import { SOURCES_MAX } from './source.ts';
-import { templateFields, TEMPLATES_MAX } from './template.ts';
 import { time } from './time.ts';
 import { BY_MAX, AcknowledgedActions } from './action.ts';
 
-/** Longer lists are refused by the API server: the writer keeps the newest of `quarantined`, and any of `offenders`. */
+/** The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and any entries of `offenders`. */
 export const QUARANTINED_MAX = 20;
 export const OFFENDERS_MAX = 20;
 export const OTHER_WORKLOADS_MAX = 20;
@@ -23,7 +31,7 @@ const words = z.string().max(64);
 
 const PodCounts = z.object({
   total: count().describe('Pods that the selector matches, less those that have ended or are on their way out.'),
-  managed: count().describe('Those with our sidecar. The others are never waited for.'),
+  managed: count().describe('Those that have the sidecar, or can be replaced by the policy. A rollout never waits for the others.'),
   connected: count().describe('Those whose sidecar is connected.'),
   assigned: count().describe('Those to which the candidate is assigned, or stable between rollouts.'),
   applied: count().describe('Those that applied what is assigned.'),
@@ -158,7 +166,7 @@ const Gate = z.object({
   message: messageField(LISTED_MESSAGE_MAX).describe('What was measured.'),
 });
 
-/** The operator's only memory: the planner's Progress can be restored from it without loss. `rollout` is there once it has planned. */
+/** The operator's only persistent state. The planner's Progress can be restored from it. `rollout` is set after the first plan. */
 export type ReloadPolicyStatus = z.output<typeof ReloadPolicyStatus>;
 export const ReloadPolicyStatus = z.object({
   observedGeneration: count().optional().describe('The generation of the spec that this status was made from.'),
@@ -171,7 +179,7 @@ export const ReloadPolicyStatus = z.object({
     ),
   message: messageField(MESSAGE_MAX).optional().describe('Why this phase, such as "wave 1 of 3 bakes".'),
   reasons: z.array(Reason).max(8).optional().describe('The same as codes with their fields, the most important one first.'),
-  wakeAt: time().optional().describe('When the operator looks again if nothing happens first.'),
+  wakeAt: time().optional().describe('When the operator reconciles the policy again, if nothing happens before.'),
   stableRevision: revisionName('stableRevision').optional().describe('The last revision that passed its last gate.'),
   stableSince: time()
     .optional()
@@ -198,11 +206,11 @@ export const ReloadPolicyStatus = z.object({
   waves: WaveRecords.optional().describe('The waves that the rollout has opened, first to last.'),
   failed: messageField(MESSAGE_MAX).optional().describe('Why a gate failed, where onFailure: Pause leaves it to a person what to do.'),
   failedReason: words.optional().describe('The same as a code, such as MemberRefused.'),
-  forgiven: count().optional().describe('Failures of pods that a person passed over by promote.'),
-  heard: AcknowledgedActions.optional().describe("What became of abort, pause, promote and approve on the rollout's Reload."),
+  forgiven: count().optional().describe('The number of pod failures that a person skipped with promote.'),
+  heard: AcknowledgedActions.optional().describe("The results of abort, pause, promote and approve on the rollout's Reload."),
   undone: revisionName('undone')
     .optional()
-    .describe('What the sources said when a person went to another revision: passed over until they say something else.'),
+    .describe('The revision that the sources had when a person chose another revision. It is ignored until the sources change.'),
   templates: z
     .array(Template)
     .max(TEMPLATES_MAX)
@@ -252,7 +260,7 @@ export const ReloadPolicyStatus = z.object({
     .min(0)
     .max(1_000_000)
     .optional()
-    .describe('Files of the largest revision in use, where there are more than 350: new pods get room for so many.'),
+    .describe('Files of the largest revision in use, where there are more than 350: the volumes of new pods are sized for this number.'),
   restless: z
     .array(z.string().max(264))
     .max(SOURCES_MAX)

@@ -10,13 +10,11 @@ import { Selector } from './selector.ts';
 import { shareField } from './share.ts';
 import { Sources, sourcesOf } from './source.ts';
 import { UNWRITTEN } from './structural.ts';
-import { Trigger } from './trigger.ts';
-import { Waves } from './wave.ts';
-import { Windows } from './window.ts';
+import { Trigger, Waves, Windows } from './schedule.ts';
 
-const Targets = z.object({ selector: Selector.describe("Which pods of the policy's own namespace are pods.") });
+const Targets = z.object({ selector: Selector.describe("Selects pods in the policy's own namespace.") });
 
-/** Long enough for an app that runs for a minute on a bad edit, and then ends. */
+/** The first bake is long enough to catch an app that runs for a minute on a bad edit and then crashes. */
 const DEFAULT_WAVES = [
   { upTo: 1, bake: '2m' },
   { upTo: '10%', bake: '1m' },
@@ -28,7 +26,7 @@ const UnruledSpec = z.object({
   sources: Sources.default([]).describe(
     'Up to 64 ConfigMaps and Secrets. One revision spans all of them: cert and config arrive together or not at all. Left out, with restart: those that the pods refer to.',
   ),
-  targets: Targets.describe('The fleet.'),
+  targets: Targets.describe('The pods that get the config.'),
   handle: Handle.prefault({ restart: {} })
     .meta({ [UNWRITTEN]: true })
     .describe(`How the app of a pod gets another revision: exactly one of restart, ${Object.keys(HANDLES).join(', ')}. Left out: restart.`),
@@ -43,11 +41,11 @@ const UnruledSpec = z.object({
   maxUnavailable: shareField('maxUnavailable', { atLeast: 1 })
     .default('25%')
     .describe(
-      'Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of the fleet, rounded down and at least 1.',
+      'Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of all pods, rounded down and at least 1.',
     ),
   maxFailures: shareField('maxFailures', { atLeast: 0 })
     .default(0)
-    .describe('Pods that may fail before the rollout does: a count, or a share of the fleet. With 0 the first failure rolls back.'),
+    .describe('Pods that may fail before the rollout does: a count, or a share of all pods. With 0 the first failure rolls back.'),
   deadline: durationField('deadline', { from: '10s', upTo: '720h' })
     .default('1h')
     .describe(
@@ -137,13 +135,13 @@ export const reloadPolicyKind: Kind = {
   singular: 'reloadpolicy',
   shortName: 'rp',
   description: 'A ReloadPolicy says which sources go to which pods, how their app reloads, in which waves and behind which gates.',
-  // It is a label's value.
+  // The policy's name is used as a label value.
   nameMax: 63,
   rules: [],
-  spec: ReloadPolicySpec.describe('What is wanted.'),
-  // Of no generation yet: else kstatus takes a policy that nobody has looked at for one that is done.
+  spec: ReloadPolicySpec.describe('The desired behaviour.'),
+  // Without this default, kstatus would report a new policy as ready before the operator has seen it.
   status: ReloadPolicyStatus.default({ observedGeneration: 0 }).describe(
-    'How far it is. Written by the operator, whose only memory it is.',
+    'The progress of rollouts. The operator writes it, and keeps no other state.',
   ),
   columns: [
     { name: 'Phase', type: 'string', jsonPath: '.status.phase' },
@@ -158,6 +156,6 @@ export const reloadPolicyKind: Kind = {
   ],
 };
 
-/** A policy as the API server gives it. */
+/** A policy as the API server returns it. */
 export type ReloadPolicy = z.output<typeof ReloadPolicy>;
 export const ReloadPolicy = objectOf('ReloadPolicy', ReloadPolicySpec, ReloadPolicyStatus);

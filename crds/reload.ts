@@ -1,27 +1,75 @@
+/** The Reload kind: the record of one rollout, or a request for a revision. */
+
 import { z } from 'zod';
-import { MESSAGE_MAX, messageField, LISTED_MESSAGE_MAX } from './message.ts';
-import { type Kind, objectOf } from './kind.ts';
+import { AcknowledgedActions, actions, by } from './action.ts';
+import { type Kind, objectOf, type ObjectRule } from './kind.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField } from './message.ts';
 import { objectName } from './names.ts';
-import { RELOAD_RULES, SPEC_RULES } from './reload-rules.ts';
-import { RevisionSources, revisionName } from './revision.ts';
-import { Outcome, rolloutNumber, WaveRecords } from './rollout.ts';
-import { ruled } from './rule.ts';
-import { templateFields, TEMPLATES_MAX } from './template.ts';
+import { Outcome, revisionName, RevisionSources, rolloutNumber, templateFields, TEMPLATES_MAX, WaveRecords } from './rollout.ts';
+import { type Rule, ruled } from './rule.ts';
 import { time } from './time.ts';
-import { by, AcknowledgedActions, actions } from './action.ts';
+
+const RECORD = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'changedBy', 'because', 'by'];
+const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
+
+type Spec = { readonly rollout?: number | undefined } & Partial<Record<(typeof ACTIONS)[number], unknown>>;
+
+const isRecord = RECORD.map(
+  (field): Rule<Spec> => ({
+    cel: isSame(field),
+    message: `spec.${field} is a record and does not change: make a new Reload`,
+    // zod does not have the old object, so only the API server checks this rule.
+    holds: () => true,
+  }),
+);
+
+const actionsGoToRollouts: Rule<Spec> = {
+  cel: `has(self.rollout) || (${ACTIONS.map((action) => `!has(self.${action})`).join(' && ')})`,
+  message: 'abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request',
+  holds: (spec) => spec.rollout !== undefined || ACTIONS.every((action) => spec[action] === undefined),
+};
+
+const SPEC_RULES: readonly Rule<Spec>[] = [...isRecord, actionsGoToRollouts];
+
+const BEGINS = "self.metadata.name.startsWith(self.spec.policy + '-')";
+const REST = 'self.metadata.name.substring(self.spec.policy.size() + 1)';
+
+/** Rules for the whole object. Only the API server checks them. */
+const RELOAD_RULES: readonly ObjectRule[] = [
+  {
+    cel: `!has(self.spec.rollout) || (${BEGINS} && ${REST}.matches('^[1-9][0-9]{0,8}$') && int(${REST}) == self.spec.rollout)`,
+    message: "a Reload with spec.rollout is the operator's, and its name is <policy>-<rollout>",
+    fieldPath: '.metadata.name',
+  },
+  {
+    cel: `has(self.spec.rollout) || !${BEGINS} || !${REST}.matches('^[0-9]+$')`,
+    message: "<policy>-<n> are the operator's names: use generateName, such as web-undo-",
+    fieldPath: '.metadata.name',
+  },
+  {
+    cel: `!has(oldSelf.status) || !has(oldSelf.status.outcome) || (${['abort', 'pause', 'promote', 'approve'].map((action) => isSame(`spec.${action}`)).join(' && ')})`,
+    message: 'the rollout has ended: of it only retry can still be said',
+    fieldPath: '.spec',
+  },
+];
+
+/** CEL's `==` fails if a field is absent. The API server rejects optionals (`self.?by`), because it cannot estimate their cost. */
+function isSame(path: string): string {
+  return `(has(self.${path}) ? has(oldSelf.${path}) && self.${path} == oldSelf.${path} : !has(oldSelf.${path}))`;
+}
 
 export type ReloadSpec = z.output<typeof ReloadSpec>;
 export const ReloadSpec = ruled(
   z.object({
     policy: objectName('policy').describe('The name of the policy, in the same namespace.'),
-    revision: revisionName('revision').describe('The revision that was rolled out. In a request: the one that the fleet should go to.'),
+    revision: revisionName('revision').describe('The revision that was rolled out. In a request: the revision that the pods should get.'),
     rollout: rolloutNumber({ atLeast: 1 })
       .optional()
       .describe(
         "The number of the rollout that the Reload records, <policy>-<rollout>. The operator's: nobody else makes one with it, and a request has none.",
       ),
     from: revisionName('from').optional().describe('The stable revision that it came from. Absent for a first one.'),
-    fromSources: RevisionSources.optional().describe('What that one is made of: by it the fleet can be asked to go back there.'),
+    fromSources: RevisionSources.optional().describe('The sources of that revision. They are needed to go back to it.'),
     sources: RevisionSources.optional().describe('What the revision is made of. A request names none: the operator knows.'),
     changedBy: z
       .string()
@@ -35,7 +83,7 @@ export const ReloadSpec = ruled(
   ...SPEC_RULES,
 );
 
-/** Receivers of messages that an operator can have, and some that it had. */
+/** Allows for all receivers of messages that an operator can have, and for some that were removed. */
 const RECEIVERS_MAX = 64;
 
 const PodCounts = z.object({
@@ -44,7 +92,7 @@ const PodCounts = z.object({
   refused: z.int().min(0).describe('Those that refused it.'),
 });
 
-/** A record stays some KB small, however large the fleet is. */
+/** The maximum length of a list of pod names. This limit keeps a Reload at a few KB. */
 export const PODS_MAX = 100;
 const podNames = () => z.array(z.string().max(253)).max(PODS_MAX);
 
@@ -56,8 +104,8 @@ const Pods = z.object({
 
 const sha256 = () => z.string().max(64);
 
-const Answer = z.object({
-  refused: messageField(MESSAGE_MAX).optional().describe('Why nothing comes of it. Absent where it was taken up.'),
+const RequestResult = z.object({
+  refused: messageField(MESSAGE_MAX).optional().describe('Why the operator refused the request. Absent if it was accepted.'),
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe('The rollout that it became: the Reload <policy>-<rollout>. Absent where it became none.'),
@@ -85,13 +133,13 @@ export const ReloadStatus = z.object({
     .optional()
     .describe('The SHA-256 of this record, written as the rollout ended. `kubectl reload history --audit` checks it.'),
   previous: sha256().optional().describe('The digest of the record of the rollout before. Absent where that was not there.'),
-  heard: AcknowledgedActions.optional().describe('What became of abort, pause, promote and approve, until the rollout ended.'),
+  heard: AcknowledgedActions.optional().describe('The results of abort, pause, promote and approve, until the rollout ended.'),
   templates: z
     .array(z.object(templateFields))
     .max(TEMPLATES_MAX)
     .optional()
     .describe('The templates that the revision came with: their pods start with it. Absent where it came alone, and went out in waves.'),
-  answer: Answer.optional().describe('What became of a request, or of retry.'),
+  answer: RequestResult.optional().describe('The result of a request, or of retry.'),
   messages: z
     .record(z.string(), z.string().max(16))
     .meta({ maxProperties: RECEIVERS_MAX })
@@ -105,7 +153,7 @@ export const reloadKind: Kind = {
   singular: 'reload',
   shortName: 'rl',
   description:
-    'A Reload is the record of one rollout of a policy, and where actions are said to it. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the fleet should go to that revision, or try it again.',
+    'A Reload is the record of one rollout of a policy, and takes the actions for that rollout. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the pods should get that revision, or try it again.',
   // Kubernetes' own. It bounds what the rules on the name cost.
   nameMax: 253,
   rules: RELOAD_RULES,
@@ -120,6 +168,6 @@ export const reloadKind: Kind = {
   ],
 };
 
-/** A Reload as the API server gives it. */
+/** A Reload as the API server returns it. */
 export type Reload = z.output<typeof Reload>;
 export const Reload = objectOf('Reload', ReloadSpec, ReloadStatus);

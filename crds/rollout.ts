@@ -1,15 +1,42 @@
+/** Fields that describe a rollout, in a policy's status and in a Reload: revisions, waves, pod templates and releases. */
+
 import { z } from 'zod';
-import { time } from './time.ts';
 import { WAVES_MAX } from './action.ts';
+import { LISTED_MESSAGE_MAX, messageField } from './message.ts';
+import { matches, ruled } from './rule.ts';
+import { SOURCES_MAX } from './source.ts';
+import { time } from './time.ts';
+
+const HEX_16 = /^[0-9a-f]{16}$/;
+
+/** A revision's name has 16 hex digits. Equal content has the same name. */
+export function revisionName(field: string) {
+  return ruled(z.string().max(16), matches(HEX_16, `${field} must be a revision's name: 16 hex digits`));
+}
+
+export const SourceKind = z.enum(['ConfigMap', 'Secret']);
+
+const RevisionSource = z.object({
+  kind: SourceKind.describe('The kind of the source.'),
+  name: z.string().max(253).describe('The name of the source.'),
+  digest: ruled(z.string().max(16), matches(HEX_16, 'digest must be 16 hex digits'))
+    .optional()
+    .describe(
+      'Names the content: the object <source>-<digest> holds it. That of a Secret is keyed. Absent where an optional source was not there.',
+    ),
+});
+
+/** The sources of one revision, each with the digest of its content. */
+export const RevisionSources = z.array(RevisionSource).max(SOURCES_MAX);
 
 /** How a rollout ended. Paused is a state, not an end. */
 export type Outcome = z.output<typeof Outcome>;
 export const Outcome = z.enum(['Succeeded', 'RolledBack', 'RollbackFailed', 'Superseded', 'Aborted']);
 
-/** Longest name of who approved a wave: it keeps the status under 16 KiB. */
+/** The maximum length of an approver's name. This limit keeps the status under 16 KiB. */
 export const APPROVED_BY_MAX = 128;
 
-/** The number of a policy's rollout, which names its Reload: nine digits at most. */
+/** The number of a rollout. It is part of the Reload's name, and has at most nine digits. */
 export function rolloutNumber({ atLeast }: { readonly atLeast: 0 | 1 }) {
   return z.int().min(atLeast).max(999_999_999);
 }
@@ -24,3 +51,29 @@ const WaveRecord = z.object({
 
 /** The waves that a rollout has opened, first to last. */
 export const WaveRecords = z.array(WaveRecord).max(WAVES_MAX);
+
+/** The maximum number of pod templates in a status, for all workloads of the policy together. */
+export const TEMPLATES_MAX = 20;
+
+/** Identifies one pod template of a workload. */
+export const templateFields = {
+  owner: z.string().max(270).describe('The workload, such as Deployment web.'),
+  template: z.string().max(253).describe('Its ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
+};
+
+export const RELEASES_MAX = 10;
+
+/** The state of a Deployment's release, for a policy with `releases: Canary`. */
+export const Release = z.object({
+  ...templateFields,
+  spec: z.string().max(16).describe('A digest of the spec of its pods, without annotations and hashes of config.'),
+  state: z
+    .enum(['Proving', 'Failed', 'Passed'])
+    .describe(
+      'Proving: new pods wait for the first one. Failed: the first one failed, and the others wait until the release is undone. Passed: no pod waits.',
+    ),
+  revision: revisionName('revision').optional().describe('The revision with which its pods start. Another one is another try.'),
+  since: time().describe('Since when.'),
+  readyAt: time().optional().describe('When the first pod was Ready. The others wait for two minutes more at most.'),
+  message: messageField(LISTED_MESSAGE_MAX).optional().describe('Why it failed, or why no pod waited.'),
+});

@@ -1,21 +1,23 @@
+/** Validation rules that both the API server and zod check. */
+
 import type { z } from 'zod';
 
-/** One rule, told twice: in CEL for the API server, and as a question for zod at the operator's own border. */
+/** One rule in two forms: `cel` for the API server, and `holds` for zod. Both forms must accept the same values. */
 export type Rule<T> = {
   /** `self` is the field's value. */
   readonly cel: string;
-  /** What the user reads: names the field and says what to do. */
+  /** The error for the user. It names the field and says what to do. */
   readonly message: string;
   readonly holds: (value: T) => boolean;
 };
 
-/** The schema with rules. Once per schema: a second call would replace the first one's CEL. */
+/** Adds rules to a schema. Call it only once for each schema, because a second call replaces the CEL rules of the first. */
 export function ruled<S extends z.ZodType>(schema: S, ...rules: readonly Rule<z.output<S>>[]): S {
   const checked = rules.reduce((checking, { holds, message }) => checking.refine(holds, message), schema);
   return checked.meta({ 'x-kubernetes-validations': rules.map(({ cel, message }) => ({ rule: cel, message })) });
 }
 
-/** A text that matches. The expression is read by RE2 too, so no look-around. */
+/** A rule that a string matches `pattern`. The API server uses RE2, so the pattern must have no look-around. */
 export function matches(pattern: RegExp, message: string): Rule<string> {
   return { cel: `self.matches(${celText(pattern)})`, message, holds: (text) => pattern.test(text) };
 }
@@ -23,4 +25,20 @@ export function matches(pattern: RegExp, message: string): Rule<string> {
 /** An expression as a CEL string: `/^a\/b$/` → `"^a/b$"`. */
 export function celText(pattern: RegExp): string {
   return JSON.stringify(pattern.source.replaceAll('\\/', '/'));
+}
+
+/** A list of texts or numbers, each at most once. */
+export function setOf<S extends z.ZodType<readonly (string | number)[]>>(list: S): S {
+  return list.refine(isUnique, 'an entry is there twice').meta({ 'x-kubernetes-list-type': 'set' });
+}
+
+/** A list of objects with a unique `key`. Server-side apply merges the list by that key. */
+export function mapOf<K extends string, S extends z.ZodType<readonly Readonly<Record<K, string>>[]>>(key: K, list: S): S {
+  return list
+    .refine((entries) => isUnique(entries.map((entry) => entry[key])), `a ${key} is there twice`)
+    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': [key] });
+}
+
+function isUnique(entries: readonly (string | number)[]): boolean {
+  return new Set(entries).size === entries.length;
 }

@@ -1,7 +1,6 @@
 import { z } from 'zod';
-import { LABEL_KEY, LABEL_KEY_MAX, labelKey, labelValue } from './label.ts';
-import { celText, type Rule, ruled } from './rule.ts';
-import { setOf } from './unique.ts';
+import { LABEL_KEY, LABEL_KEY_MAX, labelKey, labelValue } from './names.ts';
+import { celText, type Rule, ruled, setOf } from './rule.ts';
 
 const MAX_LABELS = 16;
 
@@ -26,7 +25,7 @@ const valuesFit: Rule<Expression> = {
   holds: ({ operator, values = [] }) => (operator === 'In' || operator === 'NotIn') === values.length > 0,
 };
 
-/** Which pods of the policy's namespace. One that would select all of them by being empty is refused. */
+/** Selects pods in the policy's namespace. An empty selector would select all pods, so it is rejected. */
 export const Selector = ruled(
   z.object({
     matchLabels: MatchLabels.optional().describe('Labels that a pod must have, such as {app: checkout}.'),

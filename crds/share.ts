@@ -1,26 +1,26 @@
 import { z } from 'zod';
 import { ruled } from './rule.ts';
 
-/** A count of pods, or a share of the fleet. */
+/** A number of pods, or a percentage of all pods of a policy. */
 export type Share = number | `${number}%`;
 
 /** 1% to 100%, in order. */
 const PERCENTS: readonly string[] = Array.from({ length: 100 }, (_, i) => `${i + 1}%`);
 /**
- * The same, as a list in CEL, since API servers up to 1.33 refuse a regular expression here: whatever `maxLength` says, they estimate its
- * cost for a text of 3 MB.
+ * `PERCENTS` as a CEL list. API servers up to 1.33 reject a regular expression on an int-or-string field:
+ * they ignore `maxLength`, and estimate the cost for a string of 3 MB.
  */
 export const CEL_PERCENTS = JSON.stringify(PERCENTS);
-/** More pods than a cluster holds. */
+/** The largest count. A policy never has this many pods. */
 const MAX = 100_000;
 
-/** `10%` → `10%`, `3` → 3, and null for what is neither. */
+/** Parses `10%` to `10%`, and `3` to 3. Returns null for other text. */
 export function shareOf(text: string): Share | null {
   if (isPercent(text)) return text;
   return /^(0|[1-9][0-9]{0,5})$/.test(text) && Number(text) <= MAX ? Number(text) : null;
 }
 
-/** `3` or `10%` in YAML. 0% is no share: where none is meant and allowed, it is the count 0. */
+/** The schema of `3` or `10%`. `0%` is rejected: write the count 0, if `atLeast` allows it. */
 export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1 }) {
   const share = z
     .union([z.int(), z.string().max(32) as z.ZodType<Share & string>])

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { dataKey, objectName } from './names.ts';
-import { type Rule, ruled } from './rule.ts';
-import { setOf } from './unique.ts';
+import { type Rule, ruled, setOf } from './rule.ts';
 
 const keys = setOf(z.array(dataKey('an entry of keys')).min(1).max(64))
   .optional()
@@ -31,23 +30,23 @@ const SourceEntry = z.object({
   secret: SecretSource.optional().describe('A Secret to watch. Its bytes never appear in a status, log, event or metric.'),
 });
 
-/** One ConfigMap or Secret that a policy watches, as one value. */
+/** One ConfigMap or Secret that a policy watches. */
 export type Source = {
   readonly kind: 'ConfigMap' | 'Secret';
   readonly name: string;
-  /** Null: all of them. */
+  /** Null means all keys. */
   readonly keys: readonly string[] | null;
   readonly optional: boolean;
-  /** Pods read it again by themselves: it is left to them. */
+  /** The app rereads this source by itself, so the operator does not pin it. */
   readonly live?: boolean | undefined;
 };
 
-/** Of a policy, and of a revision. */
+/** The maximum number of sources in a policy or a revision. */
 export const SOURCES_MAX = 64;
 
 export const Sources = ruled(z.array(ruled(SourceEntry, exactlyOne)).max(SOURCES_MAX), namedOnce('configMap'), namedOnce('secret'));
 
-/** What `spec.sources` names, in its order. */
+/** Converts the entries of `spec.sources`, and keeps their order. */
 export function sourcesOf(entries: z.output<typeof Sources>): readonly Source[] {
   return entries.flatMap(({ configMap, secret }) => [
     ...(configMap ? [{ kind: 'ConfigMap' as const, ...configMap, keys: configMap.keys ?? null }] : []),
@@ -55,7 +54,7 @@ export function sourcesOf(entries: z.output<typeof Sources>): readonly Source[] 
   ]);
 }
 
-/** What is looked at of a policy to know its sources. */
+/** The fields of a policy that `sourcesOfPolicy` reads. */
 export type Sourced = {
   readonly spec: { readonly sources: z.output<typeof Sources> };
   readonly status?:
@@ -67,7 +66,7 @@ export type Sourced = {
 };
 type Ref = Pick<Source, 'kind' | 'name'> & { readonly digest?: string | undefined };
 
-/** Those that the policy names. Where it names none: those that its revisions are made of, which were found in its pods. */
+/** Returns `spec.sources`. If that list is empty, returns the sources in the status, which the operator discovered in the pods. */
 export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
   if (spec.sources.length > 0) return sourcesOf(spec.sources);
   const found = new Map<string, Source>();
@@ -82,7 +81,7 @@ export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
   return [...found.values()];
 }
 
-/** The same as `spec.sources` has them. */
+/** Converts sources back into entries of `spec.sources`. The `live` field is dropped. */
 export function entriesOf(sources: readonly Source[]): z.output<typeof Sources> {
   return sources.map(({ kind, name, keys, optional }) => {
     const source = { name, optional, ...(keys !== null && { keys: [...keys] }) };

@@ -1,4 +1,7 @@
+/** Converts zod schemas into a CustomResourceDefinition. */
+
 import { z } from 'zod';
+import { GROUP, type Kind, VERSION } from './kind.ts';
 
 /** The part of OpenAPI v3 that Kubernetes calls structural: a type at every field, no references, no unions. */
 export type Structural = {
@@ -26,7 +29,7 @@ export type Structural = {
   readonly 'x-kubernetes-validations'?: readonly { readonly rule: string; readonly message: string }[];
 };
 
-/** In the order in which they are written. */
+/** The generated YAML has the keywords in this order. */
 const KEYWORDS: readonly string[] = [
   'description',
   'type',
@@ -53,51 +56,91 @@ const KEYWORDS: readonly string[] = [
 ] satisfies readonly (keyof Structural)[];
 
 /**
- * In a field's meta: its default is ours alone. One that the API server wrote into the object would stand beside what `kubectl apply` gives later, where only one
- * of the two may be.
+ * Put this key into a field's meta to keep the field's default out of the CRD. Only zod then applies the default.
+ * Example: a stored default `handle.restart` would stay when a user later applies `handle.signal`, and only one handle is allowed.
  */
 export const UNWRITTEN = 'x-unwritten';
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** What zod says of a field, as the API server wants to read it. Throws on what has no structural form, and says where. */
+/** Converts a zod schema into a structural schema. Throws, with the field's path, if a keyword has no structural form. */
 export function structural(schema: z.ZodType, path = 'spec'): Structural {
-  return shape(z.toJSONSchema(schema, { target: 'openapi-3.0', io: 'input', reused: 'inline', cycles: 'throw' }), path);
+  return convertNode(z.toJSONSchema(schema, { target: 'openapi-3.0', io: 'input', reused: 'inline', cycles: 'throw' }), path);
 }
 
-function shape(said: Json, path: string): Structural {
-  const node = withoutNoise(said);
-  const stranger = Object.keys(node).find((keyword) => !KEYWORDS.includes(keyword));
-  if (stranger) throw new Error(`${path}: ${stranger} has no structural form`);
+function convertNode(jsonSchema: Json, path: string): Structural {
+  const node = withoutNoise(jsonSchema);
+  const unsupported = Object.keys(node).find((keyword) => !KEYWORDS.includes(keyword));
+  if (unsupported) throw new Error(`${path}: ${unsupported} has no structural form`);
   const whole: Json = {
     ...node,
-    ...(node.properties ? { properties: shapes(node.properties as Record<string, Json>, path) } : {}),
-    ...(node.additionalProperties ? { additionalProperties: shape(node.additionalProperties as Json, `${path}[*]`) } : {}),
-    ...(node.items ? { items: shape(node.items as Json, `${path}[]`) } : {}),
+    ...(node.properties ? { properties: convertProperties(node.properties as Record<string, Json>, path) } : {}),
+    ...(node.additionalProperties ? { additionalProperties: convertNode(node.additionalProperties as Json, `${path}[*]`) } : {}),
+    ...(node.items ? { items: convertNode(node.items as Json, `${path}[]`) } : {}),
   };
   return Object.fromEntries(KEYWORDS.filter((keyword) => keyword in whole).map((keyword) => [keyword, whole[keyword]]));
 }
 
-function shapes(properties: Readonly<Record<string, Json>>, path: string) {
-  return Object.fromEntries(Object.entries(properties).map(([name, property]) => [name, shape(property, `${path}.${name}`)]));
+function convertProperties(properties: Readonly<Record<string, Json>>, path: string) {
+  return Object.fromEntries(Object.entries(properties).map(([name, property]) => [name, convertNode(property, `${path}.${name}`)]));
 }
 
-/** What zod states for the sake of completeness, and Kubernetes knows by itself or does not want to hear. */
+/** Removes keywords that Kubernetes does not need or does not accept. */
 function withoutNoise(node: Json): Json {
   const noise = (keyword: string, value: unknown) =>
     keyword === '$schema' ||
     keyword === UNWRITTEN ||
     (keyword === 'default' && node[UNWRITTEN]) ||
-    // The two kinds of an int-or-string are its meaning; their bounds are in its CEL.
+    // An int-or-string already implies both types. Its bounds are in its CEL rule.
     (keyword === 'anyOf' && node['x-kubernetes-int-or-string']) ||
-    // A 250 character expression for what the format says.
+    // This pattern has 250 characters and only repeats the format.
     (keyword === 'pattern' && node.format === 'date-time') ||
     (keyword === 'minimum' && value === Number.MIN_SAFE_INTEGER) ||
     (keyword === 'maximum' && value === Number.MAX_SAFE_INTEGER) ||
-    // Unknown fields are pruned, or refused by strict clients; the keyword may not stand beside `properties`.
+    // The API server prunes unknown fields anyway, and rejects this keyword beside `properties`.
     (keyword === 'additionalProperties' && value === false) ||
-    // All of them are kept.
+    // The other keyword already keeps all fields.
     (keyword === 'additionalProperties' && node['x-kubernetes-preserve-unknown-fields']) ||
     (keyword === 'required' && (value as readonly string[]).length === 0);
   return Object.fromEntries(Object.entries(node).filter(([keyword, value]) => !noise(keyword, value)));
+}
+
+/** The CustomResourceDefinition of a kind. */
+export function definition({ kind, plural, singular, shortName, description, nameMax, rules, spec, status, columns }: Kind) {
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: `${plural}.${GROUP}` },
+    spec: {
+      group: GROUP,
+      scope: 'Namespaced',
+      names: { kind, listKind: `${kind}List`, plural, singular, shortNames: [shortName] },
+      versions: [
+        {
+          name: VERSION,
+          served: true,
+          storage: true,
+          subresources: { status: {} },
+          additionalPrinterColumns: columns,
+          schema: {
+            openAPIV3Schema: {
+              description,
+              type: 'object',
+              required: ['spec'],
+              properties: {
+                apiVersion: { type: 'string' },
+                kind: { type: 'string' },
+                metadata: { type: 'object', ...(nameMax ? { properties: { name: { type: 'string', maxLength: nameMax } } } : {}) },
+                spec: structural(spec, 'spec'),
+                status: structural(status, 'status'),
+              },
+              ...(rules.length > 0 && {
+                'x-kubernetes-validations': rules.map(({ cel, message, fieldPath }) => ({ rule: cel, message, fieldPath })),
+              }),
+            },
+          },
+        },
+      ],
+    },
+  };
 }

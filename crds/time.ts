@@ -1,11 +1,11 @@
 import { z } from 'zod';
 
-/** When something happened, by the operator's clock, to the millisecond: `2026-11-24T22:41:07.123Z`. */
+/** The schema of a timestamp from the operator's clock, such as `2026-11-24T22:41:07.123Z`. */
 export function time() {
   return z.iso.datetime({ offset: true });
 }
 
-/** That text, of milliseconds since 1970. */
+/** Formats milliseconds since 1970 as such a timestamp. */
 export function timeOf(at: number): string {
   return new Date(at).toISOString();
 }

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { access, caNeedsHttps, httpPath, port } from './http.ts';
-import { jsonPath } from './json-path.ts';
+import { access, caNeedsHttps, httpPath, jsonPath, port } from './http.ts';
 import { dataKey, objectName } from './names.ts';
 import { ruled } from './rule.ts';
 

@@ -9,16 +9,16 @@ import { matches, type Rule, ruled } from '../rule.ts';
 const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
 const WITH_QUERY = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/+,:=@]*)?(\?[-A-Za-z0-9._~%/+,:=@&]*)?$/;
 
-/** `isWhole`: nothing follows the address, so it may have a query. */
+/** With `isWhole`, the program appends no path to the address, so the address may have a query. */
 export function address(example: string, isWhole = false) {
-  const says = `address must be an http or https address without user${isWhole ? ' and fragment' : ', query and fragment'}, such as ${example}`;
-  return ruled(z.string().max(1024), matches(isWhole ? WITH_QUERY : ADDRESS, says)).describe(`Where the server is, such as ${example}.`);
+  const message = `address must be an http or https address without user${isWhole ? ' and fragment' : ', query and fragment'}, such as ${example}`;
+  return ruled(z.string().max(1024), matches(isWhole ? WITH_QUERY : ADDRESS, message)).describe(`Where the server is, such as ${example}.`);
 }
 
-/** Of a server that speaks no HTTP. */
+/** The address of a server that does not use HTTP. */
 export function socketAddress(example: string) {
-  const says = `address must be tcp:// or tls:// with a host and a port, such as ${example}`;
-  return ruled(z.string().max(300), matches(/^(tcp|tls):\/\/[-A-Za-z0-9._:[\]]+:[0-9]{1,5}$/, says)).describe(
+  const message = `address must be tcp:// or tls:// with a host and a port, such as ${example}`;
+  return ruled(z.string().max(300), matches(/^(tcp|tls):\/\/[-A-Za-z0-9._:[\]]+:[0-9]{1,5}$/, message)).describe(
     `Where the server is, such as ${example}. With tls:// the connection is encrypted.`,
   );
 }
@@ -32,7 +32,7 @@ export function ca() {
 }
 
 export function auth() {
-  return authIn(WHOSE).optional().describe(`The login to send. ${ONLY_THERE}`);
+  return authIn(WHOSE).optional().describe(`The login to send. ${SEND_TO_NOTE}`);
 }
 
 export function token() {
@@ -40,7 +40,7 @@ export function token() {
   return z
     .object({ secret: key.describe(`A Secret of ${WHOSE} namespace.`) })
     .optional()
-    .describe(`The token to send. ${ONLY_THERE}`);
+    .describe(`The token to send. ${SEND_TO_NOTE}`);
 }
 
 export function password() {
@@ -49,7 +49,7 @@ export function password() {
       secret: z.object({ name: objectName('name').describe("The Secret's name.") }).describe('With the keys username and password.'),
     })
     .optional()
-    .describe(`The login. ${ONLY_THERE}`);
+    .describe(`The login. ${SEND_TO_NOTE}`);
 }
 
 export function certificate() {
@@ -57,18 +57,18 @@ export function certificate() {
   return z
     .object({ secret: secret.describe(`A Secret of ${WHOSE} namespace, with the keys tls.crt and tls.key.`) })
     .optional()
-    .describe(`The certificate to show, where the server asks for one. ${ONLY_THERE}`);
+    .describe(`The certificate to show, where the server asks for one. ${SEND_TO_NOTE}`);
 }
 
-export const ONLY_THERE =
+export const SEND_TO_NOTE =
   'The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com.';
 
-/** The key that gets a whole file. */
+/** The key of the ConfigMap or Secret that receives a whole file. */
 export function fileKey(example: string) {
   return dataKey('file').describe(`The key in the ConfigMap or Secret that gets the content, such as ${example}.`);
 }
 
-/** For servers whose keys are paths, such as `shop/app.yaml`. */
+/** Fields for servers whose keys are paths, such as `shop/app.yaml`. */
 export function treeFields() {
   return {
     key: ruled(z.string().max(512), matches(/[^/]$/, 'key must be a whole key, such as shop/app.yaml'))
@@ -100,9 +100,9 @@ function secretWithKeys() {
   return z.object({ name: objectName('name').describe("The Secret's name.") }).describe(`With the keys ${SIGNING_KEYS.join(' and ')}.`);
 }
 
-/** For servers that have no roles. */
+/** Credentials for servers that do not support AWS roles. */
 export function accessKey() {
-  return z.object({ secret: secretWithKeys() }).describe(`What requests are signed with. ${ONLY_THERE}`);
+  return z.object({ secret: secretWithKeys() }).describe(`What requests are signed with. ${SEND_TO_NOTE}`);
 }
 
 export function credentials() {
@@ -127,7 +127,7 @@ export const Model = z.object({
   path: z.string().min(1).max(256).describe("Where the object belongs below the version's folder, such as 1/model.onnx."),
 });
 
-/** Of each kind of bucket. `own`: what it has besides. */
+/** The fields that all kinds of buckets share. `own` has the additional fields of one kind. */
 export function objectFields<Own extends z.ZodRawShape, Credentials extends z.ZodType>(own: Own, credentials: Credentials) {
   return z.object({
     ...own,
@@ -143,7 +143,7 @@ export function objectFields<Own extends z.ZodRawShape, Credentials extends z.Zo
   });
 }
 
-/** The same filter for all. What is inside of a message, such as an event of S3 in one of SNS, has its names as they are. */
+/** The message filter of webhooks and brokers. It searches the raw text, so it also finds an S3 event inside an SNS message. */
 export function contains() {
   return z.string().min(1).max(256).optional().describe('Only messages with this text count, such as shop/app.yaml. Without it, all do.');
 }

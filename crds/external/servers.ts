@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jsonPath } from '../json-path.ts';
+import { jsonPath } from '../http.ts';
 import { matches, ruled } from '../rule.ts';
 import {
   accessKey,
@@ -18,6 +18,7 @@ import {
   treeFields,
 } from './fields.ts';
 
+/** The place in an HTTP response where a value is found. */
 export const Place = ruled(
   z.object({
     header: ruled(z.string().max(128), matches(/^[A-Za-z0-9-]+$/, 'header must be the name of a header, such as X-Version'))

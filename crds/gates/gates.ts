@@ -52,22 +52,22 @@ const ownNames = pairs.map(
 export type GatesSpec = z.output<typeof Gates>;
 export const Gates = ruled(UnruledGates, ...ownNames);
 
-/** So many measured gates a policy may have. */
-export const GATES_MAX = kinds.reduce((sum, [, { most }]) => sum + most, 0);
+/** The maximum number of measured gates in one policy. */
+export const GATES_MAX = kinds.reduce((sum, [, { maxGates }]) => sum + maxGates, 0);
 
-/** Every gate that the policy sets, by its kind's own functions. */
+/** Calls `use` for each measured gate of the policy, and returns the results. */
 export function gatesIn<Result>(
   gates: GatesSpec,
   use: <Entry>(kind: GateOf<Entry>, entry: Entry, name: GateName) => Result,
 ): readonly Result[] {
   return kinds.flatMap(([name, kind]) => {
-    // The compiler does not see that the kind and its entries are of one name.
-    const its = kind as unknown as GateKind<z.ZodType, unknown>;
-    return gates[name] === undefined ? [] : its.entries(gates[name]).map((entry) => use(its, entry, name));
+    // The compiler cannot see that `kind` and `gates[name]` belong to the same name.
+    const anyKind = kind as unknown as GateKind<z.ZodType, unknown>;
+    return gates[name] === undefined ? [] : anyKind.entries(gates[name]).map((entry) => use(anyKind, entry, name));
   });
 }
 
 type GateOf<Entry> = Pick<GateKind<z.ZodType, Entry>, 'mounts'>;
 
-/** One gate of that kind, as a policy has it. */
+/** One gate of the kind `Name`, as it appears in a policy. */
 export type GateEntry<Name extends GateName> = ReturnType<Kinds[Name]['entries']>[number];

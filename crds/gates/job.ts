@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { durationField } from '../duration.ts';
 import { oneOf } from './gate-kind.ts';
 
-/** As the user wrote it; what is wrong with it, the API server says when the Job is made. */
+/** Keeps the field as the user wrote it. The API server validates it later, when the operator creates the Job. */
 const asWritten = () => z.looseObject({}).meta({ 'x-kubernetes-preserve-unknown-fields': true });
 
 const PodTemplate = z.object({

@@ -66,7 +66,7 @@ const boundsMeet: Rule<MetricsSpec> = {
 };
 
 export const metrics = severalOf(ruled(MetricsGate, isBounded, boundsMeet), {
-  most: 8,
+  maxGates: 8,
   describe: 'Asked of Prometheus while the wave bakes: every value must be within min and max.',
   docs: 'a query to your Prometheus. With `{{canary}}` and `{{control}}` it compares pods with the edit and pods without it, so trouble that all pods have does not fail the edit. Try a new query with [`dryRun`](reference/reloadpolicy.md#spec.gates.metrics.dryRun) first. [`noData`](reference/reloadpolicy.md#spec.gates.metrics.noData) says what happens if the query has no data.',
 });

@@ -10,5 +10,5 @@ export const fileWatch = handleKind({
     needs: 'nothing. With `verify.http`, a file that the app refuses is replaced by the old one',
   },
   swapTells: true,
-  tell: () => ({}),
+  toWire: () => ({}),
 });

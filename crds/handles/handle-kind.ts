@@ -1,34 +1,34 @@
 import type { z } from 'zod';
 import type { MountedKey } from '../access.ts';
 
-/** A process that a handle reaches: the pod shares its process namespace, and the sidecar runs as the same user. */
+/** The process that a handle sends the signal `by` to. The pod shares its process namespace, and the sidecar runs as the same user. */
 export type Target = { readonly process: string; readonly container?: string | undefined; readonly by: string };
 
-/** What the API and the operator know of a kind of handle. The sidecar's part is in sidecar/handles/. */
-export type HandleKind<Schema extends z.ZodType, Told extends object> = {
+/** Defines a kind of handle for the API and the operator. The code that runs the handle is in sidecar/handles/. */
+export type HandleKind<Schema extends z.ZodType, Wire extends object> = {
   /** `spec.handle.<kind>`. */
   readonly schema: Schema;
-  /** For the API's reference. */
+  /** The field's description in the CRD and in the API reference. */
   readonly describe: string;
-  /** Its row in docs/reloadpolicy.md: for which apps, and what the pod needs. */
+  /** The handle's row in docs/reloadpolicy.md: which apps it suits, and what the pod needs. */
   readonly docs: { readonly when: string; readonly needs: string };
-  /** Which process it reaches; absent where it reaches none. */
+  /** Returns the process to signal. Absent if the handle sends no signal. */
   readonly target?: (spec: z.output<Schema>) => Target;
-  /** `verify.workers` can prove it: it reaches a master that has workers. */
+  /** The handle signals a master process that has workers, so `verify.workers` can check the reload. */
   readonly hasWorkers?: true;
-  /** The app answers when it has reloaded, and says what it dislikes: an answer that comes later is of the new files. */
+  /** The app responds only after it has reloaded, and reports errors. So any later response comes from the new config. */
   readonly answers?: true;
-  /** The swap of the files is what tells the app. */
+  /** The app watches its files, so swapping them starts the reload. */
   readonly swapTells?: true;
-  /** Keys of Secrets and ConfigMaps that the sidecar needs for it: they are mounted into the sidecar alone. */
+  /** The keys of Secrets and ConfigMaps that this handle needs. They are mounted only into the sidecar. */
   readonly mounts?: (spec: z.output<Schema>) => readonly MountedKey[];
-  /** A volume of the pod that the sidecar writes, besides those of sources. Null: none. */
+  /** Returns the name of an additional volume that the sidecar writes to, or null. */
   readonly writes?: (spec: z.output<Schema>) => string | null;
-  /** What the sidecar is told of the spec. */
-  readonly tell: (spec: z.output<Schema>) => Told;
+  /** Converts the spec into the data that the operator sends to the sidecar. */
+  readonly toWire: (spec: z.output<Schema>) => Wire;
 };
 
-/** Nothing but a place where the compiler finds out what a kind's functions take. */
-export function handleKind<Schema extends z.ZodType, Told extends object>(kind: HandleKind<Schema, Told>): HandleKind<Schema, Told> {
+/** Returns its argument. The call lets the compiler infer the parameter types of the kind's functions. */
+export function handleKind<Schema extends z.ZodType, Wire extends object>(kind: HandleKind<Schema, Wire>): HandleKind<Schema, Wire> {
   return kind;
 }

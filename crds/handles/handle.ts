@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { keysOf, type MountedKey } from '../access.ts';
 import { durationField } from '../duration.ts';
-import { matches, ruled } from '../rule.ts';
-import { setOf } from '../unique.ts';
+import { matches, ruled, setOf } from '../rule.ts';
 import { Verify } from '../verify.ts';
 import { fileWatch } from './file-watch.ts';
 import type { HandleKind, Target } from './handle-kind.ts';
@@ -90,7 +89,7 @@ export const Handle = ruled(
     holds: (handle) => handle.verify?.workers === undefined || withWorkers.some((name) => isGiven(handle, name)),
   },
   {
-    // After a signal or a swap the app may answer for some time as it did before.
+    // After a signal or a swap, the app may still respond from its old config for some time.
     cel: `!has(self.verify) || !has(self.verify.http) || has(self.verify.http.equals) || ${answering.map((name) => `has(self.${name})`).join(' || ')}`,
     message: `handle.verify.http without equals goes with ${answering.map((name) => `handle.${name}`).join(' or ')} only: after a signal, an old answer would be taken for a new one`,
     holds: (handle) =>
@@ -105,13 +104,13 @@ export const Handle = ruled(
 
 type HandleSpec = z.output<typeof Handle>;
 
-/** What a pod's sidecar is told of it, but for `verify`. */
+/** Returns the handle as the operator sends it to a sidecar, without `verify`. Throws for `restart`. */
 export function tellHandle(handle: HandleSpec): { readonly kind: HandleName } {
   const { name, kind, spec } = kindIn(handle);
-  return { ...kind.tell(spec), kind: name };
+  return { ...kind.toWire(spec), kind: name };
 }
 
-/** Keys of logins and certificates that the sidecar needs to tell the app, and to verify. */
+/** Returns the keys of the logins and CAs that the sidecar needs to reload the app and to verify the reload. */
 export function mountedFor(handle: HandleSpec): readonly MountedKey[] {
   if (handle.restart !== undefined) return [];
   const { kind, spec } = kindIn(handle);
@@ -119,21 +118,21 @@ export function mountedFor(handle: HandleSpec): readonly MountedKey[] {
   return [...(kind.mounts?.(spec) ?? []), ...(request === undefined ? [] : keysOf(request))];
 }
 
-/** The volume of the pod that the sidecar writes, besides those of sources; null where there is none. */
+/** Returns the name of an additional volume that the sidecar writes to, or null. */
 export function writtenFor(handle: HandleSpec): string | null {
   if (handle.restart !== undefined) return null;
   const { kind, spec } = kindIn(handle);
   return kind.writes?.(spec) ?? null;
 }
 
-/** The process that the sidecar has to reach, and which handle says so; null where it reaches none. */
+/** Returns the process that the sidecar signals, with the name of the handle. Null if the handle sends no signal. */
 export function targetOf(handle: HandleSpec): (Target & { readonly handle: HandleName }) | null {
   if (handle.restart !== undefined) return null;
   const { name, kind, spec } = kindIn(handle);
   return kind.target === undefined ? null : { ...kind.target(spec), handle: name };
 }
 
-/** The kind of the policy's handle, and its name in `spec.handle`; null with `restart`, which tells the app nothing. */
+/** Returns the kind of the handle, and its name in `spec.handle`. Null for `restart`, which needs no sidecar. */
 export function handleKindIn(handle: HandleSpec): { readonly name: HandleName; readonly kind: AnyKind } | null {
   return handle.restart === undefined ? kindIn(handle) : null;
 }

@@ -2,8 +2,7 @@ import { z } from 'zod';
 import { keysOf, tellAccess } from '../access.ts';
 import { access, caNeedsHttps, httpPath, port } from '../http.ts';
 import { dataKey } from '../names.ts';
-import { matches, ruled } from '../rule.ts';
-import { mapOf } from '../unique.ts';
+import { mapOf, matches, ruled } from '../rule.ts';
 import { METHODS } from './enums.ts';
 import { handleKind } from './handle-kind.ts';
 
@@ -45,7 +44,7 @@ export const http = handleKind({
   },
   answers: true,
   mounts: (spec) => keysOf(spec),
-  tell: ({ port, path: at, method, headers = [], body, ...more }) => ({
+  toWire: ({ port, path: at, method, headers = [], body, ...more }) => ({
     port,
     path: at,
     method,

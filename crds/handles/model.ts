@@ -3,8 +3,7 @@ import { type AccessSpec, keysOf, signingKeys, tellAccess } from '../access.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, httpPath, port } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
-import { matches, ruled } from '../rule.ts';
-import { setOf } from '../unique.ts';
+import { matches, ruled, setOf } from '../rule.ts';
 import { SERVER_NAMES } from './enums.ts';
 import { handleKind } from './handle-kind.ts';
 
@@ -17,7 +16,7 @@ const hostName = ruled(
 
 const step = (method: 'GET' | 'POST' = 'POST') =>
   z.object({
-    method: z.enum(['GET', 'POST', 'PUT', 'DELETE']).default(method).describe('Of the request.'),
+    method: z.enum(['GET', 'POST', 'PUT', 'DELETE']).default(method).describe('The method of the request.'),
     path: httpPath('/models/{{name}}/{{version}}'),
     body: z.string().max(4096).optional().describe('JSON, such as {"name": "{{name}}", "from": "{{uri}}"}.'),
   });
@@ -113,17 +112,17 @@ export const model = handleKind({
     when: 'the app is a model server: Triton, MLServer, vLLM, TensorFlow Serving, Ray Serve, or one of your own',
     needs: "the server's API must listen on the pod's loopback. See [models](models.md)",
   },
-  /** Its login and certificate are for the hosts of files. */
+  /** The login and the CA are for the hosts of the model's files, and not for the model server. */
   mounts: ({ fetch }) =>
     fetch === undefined
       ? []
       : [...keysOf({ ...fetch, scheme: 'HTTPS' }), ...(fetch.bucket === undefined ? [] : signingKeys(fetch.bucket.secret.name))],
   writes: ({ fetch }) => fetch?.volume ?? null,
-  tell: ({ server, port, grpcPort, steps, fetch, key, samples = [], tolerance = null, drain, unloadFirst }) => ({
+  toWire: ({ server, port, grpcPort, steps, fetch, key, samples = [], tolerance = null, drain, unloadFirst }) => ({
     server,
     port,
     grpcPort,
-    steps: steps === undefined ? null : tellSteps(steps),
+    steps: steps === undefined ? null : stepsToWire(steps),
     fetch: fetch === undefined ? null : { ...fetch, most: bytesOf(fetch.most), ...loginOf(fetch) },
     key,
     samples,
@@ -135,10 +134,10 @@ export const model = handleKind({
 
 type StepSpec = { readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'; readonly path: string; readonly body?: string | undefined };
 
-function tellSteps(steps: { readonly [Name in 'ready' | 'load' | 'swap' | 'unload' | 'infer']?: StepSpec | undefined }) {
-  const tellStep = (step: StepSpec | undefined) => (step === undefined ? null : { ...step, body: step.body ?? null });
+function stepsToWire(steps: { readonly [Name in 'ready' | 'load' | 'swap' | 'unload' | 'infer']?: StepSpec | undefined }) {
+  const stepToWire = (step: StepSpec | undefined) => (step === undefined ? null : { ...step, body: step.body ?? null });
   const { ready, load, swap, unload, infer } = steps;
-  return { ready: tellStep(ready), load: tellStep(load), swap: tellStep(swap), unload: tellStep(unload), infer: tellStep(infer) };
+  return { ready: stepToWire(ready), load: stepToWire(load), swap: stepToWire(swap), unload: stepToWire(unload), infer: stepToWire(infer) };
 }
 
 type BucketSpec = { readonly region: string; readonly secret: { readonly name: string } };

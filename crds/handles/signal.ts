@@ -24,5 +24,5 @@ export const signal = handleKind({
   },
   target: ({ signal: by, process, container }) => ({ by, process, container }),
   hasWorkers: true,
-  tell: ({ signal: by, process, container }) => ({ signal: by, process, container: container ?? null }),
+  toWire: ({ signal: by, process, container }) => ({ signal: by, process, container: container ?? null }),
 });

@@ -1,4 +1,4 @@
-/** The operator's side of the link, with nothing in front of it or behind it: no API server, no watches and no passes. */
+/** The child process of alone.ts. It runs only the operator's side of the link, without an API server, watches or reconciles. */
 
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { claimsOf } from '../../operator/link/authenticate.ts';
@@ -6,26 +6,26 @@ import { type Assignment, type Link, createLink, type SeenPod } from '../../oper
 import { keepHeapSmall, createLog } from '../../lib/process/process.ts';
 import { enclosedOf, revisionOf } from '../../lib/sources/content.ts';
 
-/** Pods are named by number, and so are their tokens. */
-export type AloneTold = { readonly kind: 'serve'; readonly pods: number } | { readonly kind: 'assign'; readonly text: string };
-export type AloneSaid = { readonly port: number; readonly ca: string };
+/** A message from the parent process. Pods and their tokens are numbered from 0. */
+export type AloneCommand = { readonly kind: 'serve'; readonly pods: number } | { readonly kind: 'assign'; readonly text: string };
+export type AloneAddress = { readonly port: number; readonly ca: string };
 
 const pods = new Map<string, SeenPod>();
 let link: Link | null = null;
 
 keepHeapSmall();
-process.on('message', (told: AloneTold) => {
-  switch (told.kind) {
+process.on('message', (command: AloneCommand) => {
+  switch (command.kind) {
     case 'serve':
-      return void serve(told.pods);
+      return void serve(command.pods);
     case 'assign':
-      return assign(Buffer.from(told.text));
+      return assign(Buffer.from(command.text));
   }
 });
 process.on('disconnect', () => process.exit());
 
-async function serve(targetPods: number): Promise<void> {
-  for (let i = 0; i < targetPods; i++) pods.set(`${i}`, { namespace: 'alone', name: `web-${i}`, managed: true });
+async function serve(total: number): Promise<void> {
+  for (let i = 0; i < total; i++) pods.set(`${i}`, { namespace: 'alone', name: `web-${i}`, managed: true });
   const authority = await makeAuthority(Date.now());
   link = await createLink({
     host: '127.0.0.1',
@@ -41,10 +41,10 @@ async function serve(targetPods: number): Promise<void> {
     log: createLog('info', 'alone'),
   });
   link.lead(1);
-  process.send?.({ port: link.port, ca: authority.cert } satisfies AloneSaid);
+  process.send?.({ port: link.port, ca: authority.cert } satisfies AloneAddress);
 }
 
-/** As a reconcile does it: what is the same for all is one object. */
+/** All pods share the objects of one assignment, as they do in a real reconcile. */
 function assign(bytes: Buffer): void {
   const revision = revisionOf([{ kind: 'ConfigMap', name: 'web', digest: null, files: [{ key: 'app', bytes }] }]);
   const { content, files } = revision;

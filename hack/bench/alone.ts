@@ -2,21 +2,19 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OPERATOR_ENV } from '../images/operator-process.ts';
+import { OPERATOR_ENV } from '../images/node-flags.ts';
 import { tokenOf } from '../../operator/link/testing/a-link.ts';
-import type { AloneSaid, AloneTold } from './alone-server.ts';
-import { median } from './median.ts';
+import type { AloneAddress, AloneCommand } from './alone-server.ts';
+import { type Findings, median } from './findings.ts';
 import { nodeFlags } from './operator.ts';
-import { cpuMsOf, memoryOf } from './process.ts';
+import { cpuMsOf, memoryOf, waitUntil } from './measure.ts';
 import { createCrowd } from './sidecar-crowd.ts';
-import type { Findings } from './table.ts';
-import { waitUntil } from './wait-until.ts';
 
 const SESSIONS = Number(process.env.ALONE_SESSIONS ?? 5_000);
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
 const IDLE_MS = Number(process.env.IDLE_MS ?? 30_000);
 
-/** The link without Kubernetes around it: what is left of the link's cost when passes, watches and TokenReviews are taken away. */
+/** Measures the cost of the link alone, without reconciles, watches and TokenReviews. */
 export async function aloneBench(): Promise<Findings> {
   const log = openSync(process.env.ALONE_LOG ?? '/dev/null', 'w');
   const server = fork(`${import.meta.dirname}/alone-server.ts`, {
@@ -25,11 +23,11 @@ export async function aloneBench(): Promise<Findings> {
     stdio: ['ignore', log, 'inherit', 'ipc'],
   });
   const pid = server.pid ?? 0;
-  const tell = (told: AloneTold) => void server.send(told);
+  const send = (command: AloneCommand) => void server.send(command);
   const crowd = createCrowd();
   try {
-    tell({ kind: 'serve', pods: SESSIONS });
-    const [{ port, ca }] = (await once(server, 'message')) as [AloneSaid];
+    send({ kind: 'serve', pods: SESSIONS });
+    const [{ port, ca }] = (await once(server, 'message')) as [AloneAddress];
     const dials = Array.from({ length: SESSIONS }, (_, i) => ({ operator: `localhost:${port}`, token: tokenOf(`${i}`), ca }));
     const first = Math.floor(SESSIONS / 4);
     await crowd.connect(dials.slice(0, first));
@@ -45,14 +43,14 @@ export async function aloneBench(): Promise<Findings> {
 
     const rounds: { readonly ms: number; readonly cpuMs: number }[] = [];
     for (let round = 0; round <= ROUNDS; round++) {
-      crowd.beginAnew();
+      crowd.resetCounts();
       const cpuBefore = cpuMsOf(pid);
-      tell({ kind: 'assign', text: `version: ${round}\n`.padEnd(1024, 'key: value\n') });
+      send({ kind: 'assign', text: `version: ${round}\n`.padEnd(1024, 'key: value\n') });
       await waitUntil('all have acked', async () => (await crowd.count()).acked >= SESSIONS);
       const { firstAssignedAt, lastAckedAt } = await crowd.count();
       rounds.push({ ms: lastAckedAt - firstAssignedAt, cpuMs: cpuMsOf(pid) - cpuBefore });
     }
-    // Their first files are for a pod that has none.
+    // The first round is not counted, because the pods have no files yet.
     const sent = rounds.slice(1);
     const afterwardsKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / (SESSIONS - first);
     const ofAll = (us: number) => ((us * 10_000) / 1e6).toFixed(2);
@@ -61,7 +59,7 @@ export async function aloneBench(): Promise<Findings> {
       tables: [
         {
           title: 'The link alone',
-          says: `${SESSIONS} sidecars, the operator's side with its flags and its log, and no Kubernetes. Medians of ${ROUNDS}.`,
+          description: `${SESSIONS} sidecars, the operator's side with its flags and its log, and no Kubernetes. Medians of ${ROUNDS}.`,
           columns: ['', 'measured', 'promised at 10,000'],
           rows: [
             ['memory a session, KB', memoryKb.toFixed(1), '60'],

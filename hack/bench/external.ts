@@ -8,8 +8,7 @@ import { startServer } from '../../test/partners/servers.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { machine } from '../../test/support/machine.ts';
 import { applyOperator, SYSTEM } from '../../test/support/operator.ts';
-import { median } from './median.ts';
-import type { Findings } from './table.ts';
+import { type Findings, median } from './findings.ts';
 
 const NAMESPACE = 'bench-external';
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
@@ -17,11 +16,11 @@ const HOOK = 's3cret';
 const KEY = 'shop/application.properties';
 const MAX_MS = 60_000;
 
-/** Changes it where it lives, and resolves when that server has it. */
+/** Writes a version to the external server, and resolves when that server has it. */
 type Change = (version: number) => Promise<void>;
-type Place = { readonly name: string; readonly promisedMs: number; readonly from: object; readonly change: Change };
+type ExternalSource = { readonly name: string; readonly promisedMs: number; readonly from: object; readonly change: Change };
 
-/** From a change in a real etcd and a real Consul, and from a push to Git behind a real Spring Cloud Config Server, to the first pod that serves it. */
+/** Measures the time from a change in etcd, Consul or Git (behind Spring Cloud Config) until the first pod serves it. */
 export async function externalBench(): Promise<Findings> {
   const ends: (() => unknown)[] = [];
   const test = { after: (end: () => unknown) => void ends.push(end) };
@@ -44,8 +43,8 @@ export async function externalBench(): Promise<Findings> {
       rows.push([name, Math.round(median(took)), Math.round(Math.max(...took)), promisedMs]);
     }
     const columns = ['change', 'median ms', 'longest ms', 'promised ms'];
-    const says = `Until the first of three pods serves it, by a handle that reloads. ${ROUNDS} rounds.`;
-    return { tables: [{ title: 'From a change elsewhere to the canary', says, columns, rows }], broken: [] };
+    const description = `Until the first of three pods serves it, by a handle that reloads. ${ROUNDS} rounds.`;
+    return { tables: [{ title: 'From a change elsewhere to the canary', description, columns, rows }], broken: [] };
   } finally {
     for (const end of ends) await end();
     await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']);
@@ -54,7 +53,7 @@ export async function externalBench(): Promise<Findings> {
 
 type Ends = { readonly after: (end: () => unknown) => void };
 
-async function createEtcd(test: Ends, here: string): Promise<Place> {
+async function createEtcd(test: Ends, here: string): Promise<ExternalSource> {
   const address = `http://${here}:12379`;
   const peer = 'http://127.0.0.1:12380';
   const options = {
@@ -79,7 +78,7 @@ async function createEtcd(test: Ends, here: string): Promise<Place> {
   return { name: 'a key in etcd', promisedMs: 1_000, from: { etcd: { address, key: KEY } }, change };
 }
 
-async function createConsul(test: Ends, here: string): Promise<Place> {
+async function createConsul(test: Ends, here: string): Promise<ExternalSource> {
   const address = `http://${here}:18500`;
   const ports = 'ports { http=18500 dns=-1 grpc=-1 grpc_tls=-1 server=18300 serf_lan=18301 serf_wan=18302 }';
   const args = [
@@ -102,7 +101,7 @@ async function createConsul(test: Ends, here: string): Promise<Place> {
   return { name: 'a key in Consul', promisedMs: 1_000, from: { consul: { address, key: KEY } }, change };
 }
 
-async function createGit(test: Ends, here: string): Promise<Place> {
+async function createGit(test: Ends, here: string): Promise<ExternalSource> {
   const address = `http://${here}:18888`;
   const folder = mkdtempSync(join(tmpdir(), 'bench-git-'));
   test.after(() => rmSync(folder, { recursive: true }));
@@ -135,7 +134,7 @@ async function createGit(test: Ends, here: string): Promise<Place> {
 }
 
 async function firstPod(change: Change, version: number): Promise<number> {
-  // Edits of people are further apart, and the rollout before is over.
+  // Wait until the previous rollout is over.
   await sleep(5_000);
   const ips = (await kubectl(['get', 'pods', '-n', NAMESPACE, '-o', 'jsonpath={.items[*].status.podIP}'])).split(' ');
   const start = performance.now();
@@ -169,7 +168,7 @@ function manifests(from: object): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
 }
 
-/** Answers with its file. */
+/** An app that responds with the content of its config file. */
 const SCRIPT = `
 const read = () => fs.readFileSync('/config/application.properties');
 http.createServer((_, to) => to.end(read())).listen(8080);

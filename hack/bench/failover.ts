@@ -5,18 +5,17 @@ import type { Pod } from '../../test/support/containers.ts';
 import { type Fleet, createFleet, since } from '../../test/support/fleet.ts';
 import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
-import { median } from './median.ts';
-import type { Findings } from './table.ts';
+import { type Findings, median } from './findings.ts';
 
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
 const PODS = 8;
-/** The rollout is in the middle. */
+/** The leader is killed when this number of pods has the edit. */
 const DONE = 3;
 
-/** `twice`: pods that were told, or pods that were replaced, more than once. */
+/** `twice` counts the pods that were reloaded or replaced more than once. */
 type Round = { readonly handle: string; readonly leadsMs: number; readonly nextMs: number; readonly twice: number };
 
-/** The leader's process is killed in the middle of a rollout: how long until another one leads, and until the next pod has its turn. */
+/** Kills the leader during a rollout. Measures the time until another replica leads, and until the next pod gets the edit. */
 export async function failoverBench(): Promise<Findings> {
   const cluster = await createCluster();
   try {
@@ -24,7 +23,7 @@ export async function failoverBench(): Promise<Findings> {
     const kind = appFleet({ replicas: PODS, waves: '[{ upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' });
     const hot = await createFleet('bench-failover-hot', kind, cluster, operator);
     const rounds: Round[] = [];
-    // On a busy machine an app may answer too late, so that its edit is rolled back: such a round tells nothing.
+    // On a busy machine an app may respond too late, and the edit is rolled back. Such a round is repeated.
     const repeat = async (act: (version: string) => Promise<Round | null>) => {
       const enough = rounds.length + ROUNDS;
       for (let version = 2; rounds.length < enough; version++) rounds.push(...[await act(`${version}`)].filter((round) => round !== null));
@@ -45,12 +44,12 @@ async function reload(fleet: Fleet, version: string): Promise<Round | null> {
   await fleet.operator.settle();
   await fleet.whole(PODS);
   const [before, rollout] = [fleet.told(), (fleet.status().rollout ?? 0) + 1];
-  const told = () => Object.values(since(before, fleet.told()));
-  const sum = () => told().reduce((all, count) => all + count, 0);
+  const reloadCounts = () => Object.values(since(before, fleet.told()));
+  const sum = () => reloadCounts().reduce((all, count) => all + count, 0);
   await fleet.edit(appConfig(version));
   const times = await killWhen(fleet.operator, sum);
   const { status } = await fleet.ended(rollout);
-  const twice = told().filter((count) => count > 1).length;
+  const twice = reloadCounts().filter((count) => count > 1).length;
   return status?.outcome === 'Succeeded' ? { handle: 'hot reload', ...times, twice } : null;
 }
 
@@ -68,12 +67,12 @@ async function restart(fleet: StartingFleet, operator: Operator, version: string
   return fleet.status().outcome === 'Succeeded' ? { handle: 'restart', ...times, twice } : null;
 }
 
-/** The operator has let go of the pod, or has ended it. */
+/** Returns true if the operator has detached or deleted the pod. */
 function isReplaced(pod: Pod | undefined): boolean {
   return pod?.metadata.deletionTimestamp !== undefined || pod?.metadata.labels?.['pod-template-hash']?.startsWith('released-') === true;
 }
 
-/** Kills the leader when so many pods have had their turn. */
+/** Kills the leader when `count` reaches DONE. */
 async function killWhen(operator: Operator, count: () => number): Promise<Pick<Round, 'leadsMs' | 'nextMs'>> {
   await soon(() => count() >= DONE);
   const leader = operator.identity();
@@ -92,20 +91,20 @@ async function soon(holds: () => boolean): Promise<void> {
 
 function findings(rounds: readonly Round[]): Findings {
   const seconds = (values: readonly number[]) => [median(values), Math.max(...values)].map((ms) => (ms / 1000).toFixed(1));
-  const rows = [...Map.groupBy(rounds, ({ handle }) => handle)].map(([handle, its]) => [
+  const rows = [...Map.groupBy(rounds, ({ handle }) => handle)].map(([handle, group]) => [
     handle,
-    ...seconds(its.map(({ leadsMs }) => leadsMs)),
-    ...seconds(its.map(({ nextMs }) => nextMs)),
-    its.reduce((sum, { twice }) => sum + twice, 0),
+    ...seconds(group.map(({ leadsMs }) => leadsMs)),
+    ...seconds(group.map(({ nextMs }) => nextMs)),
+    group.reduce((sum, { twice }) => sum + twice, 0),
   ]);
-  // A pod that is made while no leader can be found starts on stable, and is replaced once more: that is no broken promise.
-  const told = rounds.filter(({ handle, twice }) => handle === 'hot reload' && twice > 0);
-  const broken = told.map(({ twice }) => `${twice} pods were told twice`);
+  // Only hot reloads count. A pod that is created without a leader starts on stable, so it may be replaced twice.
+  const repeated = rounds.filter(({ handle, twice }) => handle === 'hot reload' && twice > 0);
+  const broken = repeated.map(({ twice }) => `${twice} pods were told twice`);
   return {
     tables: [
       {
         title: 'The leader is killed in the middle of a rollout',
-        says: `\`kill -9\` of its process when ${DONE} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`,
+        description: `\`kill -9\` of its process when ${DONE} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`,
         columns: ['handle', 'leads: median s', 'longest', 'next pod: median s', 'longest', 'twice'],
         rows,
       },

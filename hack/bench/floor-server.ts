@@ -1,30 +1,30 @@
-/** TLS and nothing on top of it: answers a ping with as many bytes, and sends everybody a kilobyte when it is told to. */
+/** The child process of floor.ts: a plain TLS server. It echoes pings, and sends 1 KiB to every client on request. */
 
 import { createServer, type TLSSocket } from 'node:tls';
 import { GROUPS } from '../../operator/link/accept.ts';
 import { keepHeapSmall } from '../../lib/process/process.ts';
 
-export type FloorTold = { readonly kind: 'serve'; readonly cert: string; readonly key: string } | { readonly kind: 'send' };
+export type FloorCommand = { readonly kind: 'serve'; readonly cert: string; readonly key: string } | { readonly kind: 'send' };
 
-/** As long as a ping of WebSocket, masked. */
+/** The size of a masked WebSocket ping. */
 export const PING = Buffer.alloc(6, 'p');
-/** As long as an ack. */
+/** The size of an ack. */
 export const ANSWER = Buffer.alloc(300, 'a');
 export const KILOBYTE = Buffer.alloc(1024, 'f');
 
 const streams: TLSSocket[] = [];
 
 keepHeapSmall();
-process.on('message', (told: FloorTold) => {
-  if (told.kind === 'send') {
+process.on('message', (command: FloorCommand) => {
+  if (command.kind === 'send') {
     for (const stream of streams) stream.write(KILOBYTE);
     return;
   }
-  const server = createServer({ cert: told.cert, key: told.key, ecdhCurve: process.env.FLOOR_GROUPS ?? GROUPS }, (stream) => {
+  const server = createServer({ cert: command.cert, key: command.key, ecdhCurve: process.env.FLOOR_GROUPS ?? GROUPS }, (stream) => {
     streams.push(stream);
     stream.on('error', () => {});
-    stream.on('data', (heard: Buffer) => {
-      if (heard.length === PING.length) stream.write(PING);
+    stream.on('data', (received: Buffer) => {
+      if (received.length === PING.length) stream.write(PING);
     });
   });
   server.listen({ port: 0, host: '127.0.0.1', backlog: 4096 }, () => process.send?.(server.address()));

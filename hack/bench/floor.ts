@@ -1,35 +1,33 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
-import { OPERATOR_ENV } from '../images/operator-process.ts';
+import { OPERATOR_ENV } from '../images/node-flags.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
-import { ANSWER, type FloorTold, KILOBYTE, PING } from './floor-server.ts';
-import { median } from './median.ts';
+import { ANSWER, type FloorCommand, KILOBYTE, PING } from './floor-server.ts';
+import { type Findings, median } from './findings.ts';
 import { nodeFlags } from './operator.ts';
-import { cpuMsOf, memoryOf } from './process.ts';
-import type { Findings } from './table.ts';
-import { waitUntil } from './wait-until.ts';
+import { cpuMsOf, memoryOf, waitUntil } from './measure.ts';
 
 const SESSIONS = Number(process.env.FLOOR_SESSIONS ?? 4_000);
 const ROUNDS = 10;
 const AT_ONCE = 50;
 
-/** What TLS alone costs in node, with no WebSocket, no protocol and no fleet behind it: below that the link cannot come. */
+/** Measures the cost of TLS alone in Node, without WebSocket or our protocol. The link cannot cost less than this. */
 export async function floorBench(): Promise<Findings> {
   const authority = await makeAuthority(Date.now());
   const serving = await issue(authority, ['floor'], Date.now());
   const server = fork(`${import.meta.dirname}/floor-server.ts`, { execArgv: [...nodeFlags()], env: { ...process.env, ...OPERATOR_ENV } });
   const pid = server.pid ?? 0;
-  const tell = (told: FloorTold) => void server.send(told);
-  tell({ kind: 'serve', ...serving });
+  const send = (command: FloorCommand) => void server.send(command);
+  send({ kind: 'serve', ...serving });
   const [{ port }] = (await once(server, 'message')) as [{ port: number }];
 
   const streams: TLSSocket[] = [];
-  let heard = 0;
+  let received = 0;
   const dial = async (): Promise<void> => {
     const stream = connect({ port, host: '127.0.0.1', ca: authority.cert, servername: 'floor' });
     stream.on('data', (bytes: Buffer) => {
-      heard += bytes.length;
+      received += bytes.length;
       if (bytes.length >= KILOBYTE.length) stream.write(ANSWER);
     });
     await once(stream, 'secureConnect');
@@ -38,17 +36,17 @@ export async function floorBench(): Promise<Findings> {
   const dialMany = async (many: number) => {
     for (let left = many; left > 0; left -= AT_ONCE) await Promise.all(Array.from({ length: Math.min(AT_ONCE, left) }, dial));
   };
-  /** CPU of the server in µs a session. */
+  /** Returns the server's CPU time for each session, in µs. */
   const cost = async (bytes: number, act: () => void): Promise<number> => {
-    heard = 0;
+    received = 0;
     const before = cpuMsOf(pid);
     act();
-    await waitUntil('all have heard', () => heard >= bytes * streams.length);
+    await waitUntil('all have heard', () => received >= bytes * streams.length);
     return ((cpuMsOf(pid) - before) * 1000) / streams.length;
   };
 
   try {
-    // What node itself takes as it warms up is no session's.
+    // The first quarter warms Node up, and is not measured.
     await dialMany(SESSIONS / 4);
     const before = { mb: memoryOf(pid).rssMb, cpuMs: cpuMsOf(pid), sessions: streams.length };
     await dialMany(SESSIONS - streams.length);
@@ -59,7 +57,7 @@ export async function floorBench(): Promise<Findings> {
     const sends: number[] = [];
     for (let round = 0; round < ROUNDS; round++) {
       pings.push(await cost(PING.length, () => streams.forEach((stream) => stream.write(PING))));
-      sends.push(await cost(KILOBYTE.length, () => tell({ kind: 'send' })));
+      sends.push(await cost(KILOBYTE.length, () => send({ kind: 'send' })));
     }
     const [ping, send] = [median(pings), median(sends)];
     const rows = [
@@ -74,7 +72,7 @@ export async function floorBench(): Promise<Findings> {
       tables: [
         {
           title: 'The floor of the link',
-          says: `TLS alone, ${SESSIONS} sessions, the server with the operator's flags. Medians of ${ROUNDS}.`,
+          description: `TLS alone, ${SESSIONS} sessions, the server with the operator's flags. Medians of ${ROUNDS}.`,
           columns: ['', 'measured', 'promised of the whole link'],
           rows,
         },

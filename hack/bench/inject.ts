@@ -1,15 +1,13 @@
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { inject, type Pod } from '../../lib/inject/inject.ts';
-import { largePod } from './large-pod.ts';
-import { median, p99 } from './median.ts';
-import type { Findings } from './table.ts';
+import { type Findings, median, p99 } from './findings.ts';
 
 const POLICIES = 1_000;
 const ROUNDS = 2_000;
 const PROMISED_MS = 10;
 const OPTIONS = { image: 'localhost/fleet-reload-sidecar:dev', operator: 'fleet-reload.fleet-reload-system.svc:8443' };
 
-/** How long injection decides about one pod, in a namespace of 1,000 policies: the webhook reads and writes JSON besides. */
+/** Measures `inject` for one pod in a namespace with 1,000 policies. The webhook's JSON handling is not included. */
 export function injectBench(): Findings {
   const policies = Array.from({ length: POLICIES }, (_, i) => aPolicy(i));
   const pods: Readonly<Record<string, Pod>> = {
@@ -23,9 +21,9 @@ export function injectBench(): Findings {
     return [name, times.length, inject(pod, policies, OPTIONS).kind, median(times).toFixed(2), p99(times).toFixed(2)];
   });
   const bytes = JSON.stringify(largePod('app-1')).length;
-  const says = `\`inject()\` with ${POLICIES.toLocaleString('en')} policies in the namespace, a pod of 30 containers and 40 volumes (${Math.round(bytes / 1000)} kB of JSON), in ms by the clock. Promised, together with the webhook: ${PROMISED_MS} ms.`;
+  const description = `\`inject()\` with ${POLICIES.toLocaleString('en')} policies in the namespace, a pod of 30 containers and 40 volumes (${Math.round(bytes / 1000)} kB of JSON), in ms by the clock. Promised, together with the webhook: ${PROMISED_MS} ms.`;
   return {
-    tables: [{ title: 'Injection', says, columns: ['pod', 'rounds', 'answer', 'median', 'p99'], rows }],
+    tables: [{ title: 'Injection', description, columns: ['pod', 'rounds', 'answer', 'median', 'p99'], rows }],
     broken: [],
   };
 }
@@ -67,4 +65,26 @@ function injected(pod: Pod, policies: readonly ReloadPolicy[]): Pod {
 function refused({ spec, ...pod }: Pod): Pod {
   const last = { name: 'last', envFrom: [{ configMapRef: { name: 'config-15' } }] };
   return { ...pod, spec: { ...spec, containers: [...spec.containers, last] } };
+}
+
+/** Returns a pod with 30 containers and 40 volumes. Half of the volumes use the sources `config-0` to `config-15`. */
+export function largePod(app: string): Pod {
+  const volumes = Array.from({ length: 40 }, (_, i) => ({
+    name: `volume-${i}`,
+    configMap: { name: i % 2 === 0 ? `config-${(i / 2) % 16}` : `other-${i}`, items: items(20), defaultMode: 0o644 },
+  }));
+  const containers = Array.from({ length: 30 }, (_, i) => ({
+    name: `app-${i}`,
+    image: 'registry.example.com/shop/app@sha256:0f8fad5bd9cb469fa16570867728950e0f8fad5bd9cb469fa16570867728950e',
+    env: Array.from({ length: 100 }, (_, e) => ({
+      name: `VARIABLE_${e}`,
+      valueFrom: { configMapKeyRef: { name: `other-${e}`, key: `key-${e}` } },
+    })),
+    volumeMounts: Array.from({ length: 10 }, (_, m) => ({ name: `volume-${(i + m) % 40}`, mountPath: `/etc/app/${m}` })),
+  }));
+  return { metadata: { labels: { app, tier: 'front' } }, spec: { securityContext: { runAsUser: 101, fsGroup: 101 }, containers, volumes } };
+}
+
+function items(count: number) {
+  return Array.from({ length: count }, (_, i) => ({ key: `key-${i}.conf`, path: `sites/${i}/key-${i}.conf` }));
 }

@@ -1,22 +1,22 @@
-/** A process that is many sidecars, and counts what happens to them. Ends when its parent lets go of it. */
+/** The child process of sidecar-crowd.ts. It runs many fake sidecars and counts their events. It ends when its parent disconnects. */
 
 import tls from 'node:tls';
 import type { Session } from '../../sidecar/link/operator-stream.ts';
-import { type Dial, madeUpSidecar } from './sidecar.ts';
+import { type Dial, startFakeSidecar } from './fake-sidecar.ts';
 
-export type Told =
+export type CrowdCommand =
   | { readonly kind: 'dial'; readonly dials: readonly Dial[]; readonly betweenMs: number }
   | { readonly kind: 'count' }
-  /** All but who is connected. */
+  /** Resets all counts except `connected`. */
   | { readonly kind: 'begin anew' };
 
 export type Count = {
   readonly connected: number;
   readonly assigned: number;
   readonly acked: number;
-  /** Of these, where an app would have been told. */
+  /** The number of acks for which a real sidecar would have fired its handle. */
   readonly fired: number;
-  /** By the clock of the machine since its start, in ms: all processes have the same. */
+  /** Times are in ms on the monotonic clock, which all processes share. */
   readonly firstAssignedAt: number;
   readonly lastAckedAt: number;
 };
@@ -27,10 +27,10 @@ const NOTHING: Count = { connected: 0, assigned: 0, acked: 0, fired: 0, firstAss
 const sessions: Session[] = [];
 let count: { -readonly [field in keyof Count]: Count[field] } = { ...NOTHING };
 
-process.on('message', (told: Told) => {
-  switch (told.kind) {
+process.on('message', (command: CrowdCommand) => {
+  switch (command.kind) {
     case 'dial':
-      return void dialAll(told.dials, told.betweenMs);
+      return void dialAll(command.dials, command.betweenMs);
     case 'count':
       return void process.send?.(count);
     case 'begin anew':
@@ -49,14 +49,14 @@ async function dialAll(dials: readonly Dial[], betweenMs: number): Promise<void>
   }
 }
 
-/** Answers at once: how long an app takes is not measured here. */
+/** The sidecar acks at once, because the time of the app is not measured here. */
 function counted(dial: Dial): Session {
   let isConnected = false;
   const turn = (now: boolean) => {
     if (now !== isConnected) count.connected += now ? 1 : -1;
     isConnected = now;
   };
-  return madeUpSidecar(
+  return startFakeSidecar(
     dial,
     {
       connected: () => turn(true),
@@ -79,7 +79,7 @@ function monotonicMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-/** The operator lets few dial at once from one address. Ours come from as many as there would be nodes. */
+/** The operator limits dials from one address. So the sidecars use one loopback address for each simulated node. */
 function comeFromNodes(): void {
   const dial: (options: object) => tls.TLSSocket = tls.connect;
   let dialled = process.pid;
@@ -87,6 +87,6 @@ function comeFromNodes(): void {
     const node = Math.floor(dialled++ / PODS_A_NODE);
     return `127.${1 + (process.pid % 250)}.${1 + (Math.floor(node / 250) % 250)}.${1 + (node % 250)}`;
   };
-  // As ws calls it.
+  // ws calls `tls.connect` with one options object.
   tls.connect = ((options: tls.ConnectionOptions) => dial({ ...options, localAddress: address() })) as typeof tls.connect;
 }

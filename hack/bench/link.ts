@@ -1,22 +1,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kube } from '../../lib/kube/client.ts';
 import { createCluster } from '../../test/support/cluster.ts';
-import { type LinkFleet, createLinkFleet } from './link-fleet.ts';
-import { median } from './median.ts';
+import { type Findings, median } from './findings.ts';
+import { mapConcurrently, type FakePod, makeNamespace, makePod, tokenOf } from './fake-pods.ts';
+import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
 import { nodeFlags, type Operator, startOperator } from './operator.ts';
-import { cpuMsOf, memoryOf, untilIdle } from './process.ts';
-import type { Findings } from './table.ts';
-import { waitUntil } from './wait-until.ts';
+import { createCrowd, type Crowd } from './sidecar-crowd.ts';
+import type { Dial } from './fake-sidecar.ts';
 
-/** Each is measured in a fleet of its own size; half of the first one, too, for the slope of the memory. */
+/** The numbers of pods to measure. Memory is also measured at half of the first number, to get a slope. */
 const SIZES = (process.env.LINK_SIZES ?? '10000 19000').split(' ').map(Number);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const IDLE_MS = 30_000;
-/** After a burst V8 looks through its heap a few times more. */
+/** After a burst, V8 runs a few more garbage collections. */
 const SETTLE_MS = 45_000;
 const NAMESPACE = 'link';
 
-/** The operator's streams: what one costs in memory, what all of them cost at rest, in a rollout, and when it comes back. */
+/** Measures the memory of one stream, and the CPU time of all streams: at rest, in a rollout, and after the operator restarts. */
 export async function linkBench(): Promise<Findings> {
   const cluster = await createCluster();
   const { kube } = cluster;
@@ -45,7 +45,7 @@ export async function linkBench(): Promise<Findings> {
       for (let round = 1; round <= ROUNDS; round++) {
         const stoppedAt = performance.now();
         await operator.stop();
-        fleet.beginAnew();
+        fleet.resetCounts();
         operator = await startOperator(kube, operator.ports);
         comebacks.push(await comeback(fleet, size, operator, stoppedAt));
       }
@@ -83,9 +83,9 @@ async function cpuAtRest({ pid }: Operator): Promise<number> {
 }
 
 type Broadcast = {
-  /** From the first pod's assignment until the last pod's ack has left it. */
+  /** The time from the first assignment until the last pod has sent its ack. */
   readonly ms: number;
-  /** From the edit until the operator is at rest again, beyond what it needs at rest: its passes, and what it records, too. */
+  /** The operator's CPU time from the edit until it is idle again, minus its usage at rest. It includes reconciles and status writes. */
   readonly cpuMs: number;
 };
 
@@ -97,7 +97,7 @@ async function broadcast(
   content: string,
   idleCpuMs: number,
 ): Promise<Broadcast> {
-  fleet.beginAnew();
+  fleet.resetCounts();
   const [from, cpuBefore] = [performance.now(), cpuMsOf(pid)];
   await kube.patch(`/api/v1/namespaces/${NAMESPACE}/configmaps/web`, { data: { app: content } }, 'merge');
   await waitUntil(`all ${size} have acked`, async () => (await fleet.count()).acked >= size);
@@ -108,7 +108,7 @@ async function broadcast(
 }
 
 type Comeback = {
-  /** From the end of the one process, and from when the next one is ready, until all are connected again. */
+  /** The time until all sidecars have reconnected: from the stop of the old process, and from the readiness of the new one. */
   readonly fromStopMs: number;
   readonly fromReadyMs: number;
   readonly cpuMs: number;
@@ -143,7 +143,7 @@ function findings(measured: readonly Measured[]): Findings {
     tables: [
       {
         title: 'Link',
-        says: `The operator as a process of its own, node flags ${nodeFlags().join(' ')}; made-up pods on a real API server, a session for each over TLS, with its own pod-bound token and TokenReview, from processes of ${'2,500'} on the same machine. Memory is the slope of RSS between the numbers of sessions. Medians of ${ROUNDS}.`,
+        description: `The operator as a process of its own, node flags ${nodeFlags().join(' ')}; made-up pods on a real API server, a session for each over TLS, with its own pod-bound token and TokenReview, from processes of ${'2,500'} on the same machine. Memory is the slope of RSS between the numbers of sessions. Medians of ${ROUNDS}.`,
         columns: ['', 'promised at 10,000', ...measured.map(({ size }) => `${size} sessions`)],
         rows: rows.map(([what, promised, of]) => [what, promised, ...measured.map(of)]),
       },
@@ -180,7 +180,43 @@ async function makePolicy(kube: Kube): Promise<void> {
   await waitUntil('the CA is published', async () => (await kube.get(path)) !== null);
 }
 
-/** A kilobyte. */
+/** Returns 1 KiB of config. */
 function contentOf(version: string): string {
   return `version: ${version}\n`.padEnd(1024, 'key: value\n');
+}
+
+/** Fake pods on a real API server. Each pod has a TLS session with its own pod-bound token. */
+type LinkFleet = Pick<Crowd, 'count' | 'beginAnew' | 'close'> & {
+  /** Creates pods until there are `pods` in total. Their sidecars do not connect yet. */
+  readonly grow: (pods: number) => Promise<void>;
+  /** Connects sidecars until `pods` are connected in total. */
+  readonly connect: (pods: number, link: string) => Promise<void>;
+};
+
+const LABELS = { app: 'web' };
+
+async function createLinkFleet(kube: Kube, namespace: string): Promise<LinkFleet> {
+  await makeNamespace(kube, namespace);
+  const pods: FakePod[] = [];
+  const crowd = createCrowd();
+  let dialled = 0;
+
+  return {
+    grow: async (total) => {
+      const names = Array.from({ length: total - pods.length }, (_, i) => `web-${pods.length + i}`);
+      pods.push(...(await mapConcurrently(names, (name) => makePod(kube, namespace, name, LABELS))));
+    },
+    connect: async (total, link) => {
+      const path = `/api/v1/namespaces/${namespace}/configmaps/fleetreload-ca`;
+      const ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(path))?.data['ca.crt'] ?? '';
+      const dials = await mapConcurrently(pods.slice(dialled, total), async (pod): Promise<Dial> => {
+        return { operator: link, token: await tokenOf(kube, pod), ca };
+      });
+      dialled = total;
+      await crowd.connect(dials);
+    },
+    count: crowd.count,
+    resetCounts: crowd.resetCounts,
+    close: crowd.close,
+  };
 }

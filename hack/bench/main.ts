@@ -1,10 +1,12 @@
 /**
- * Measures what is promised of sizes, counts, times and memory, and prints it as tables.
+ * Runs the benchmarks, and prints each result beside the promised value.
  *
  *     node hack/bench/main.ts [plan] [inject] [status] [sidecar] [writes] [memory] [tenants] [link] [floor] [alone] [rollout] [failover] [webhook] [external]
  *
- * To look closer: ROUNDS=1, SIZES='10 100' (of `writes`), LINK_SIZES='200 1000' (of `link`), POLICIES=100 EDITS=10 (of `tenants`), NODE_FLAGS='--max-semi-space-size=2' (of the operator that they start).
- * `writes`, `memory`, `tenants` and `link` need a control plane of their own, `rollout`, `failover`, `webhook` and `external` a whole cluster, as hack/make/bench.sh makes them. Ends with 1 where a count breaks a promise; a time never does.
+ * Variables: ROUNDS=1, SIZES='10 100' (`writes`), LINK_SIZES='200 1000' (`link`), POLICIES=100 EDITS=10 (`tenants`),
+ * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
+ * `writes`, `memory`, `tenants` and `link` need their own control plane. `rollout`, `failover`, `webhook` and `external` need a whole cluster.
+ * hack/make/bench.sh starts both. The exit code is 1 if a count breaks a promise. Times never change the exit code.
  */
 
 import { cpus, release, totalmem } from 'node:os';
@@ -22,7 +24,7 @@ import { memoryBench } from './memory.ts';
 import { tenantsBench } from './tenants.ts';
 import { webhookBench } from './webhook.ts';
 import { writesBench } from './writes.ts';
-import { type Findings, printed } from './table.ts';
+import { type Findings, renderTable } from './findings.ts';
 
 const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   plan: planBench,
@@ -41,7 +43,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   external: externalBench,
 };
 
-// Whoever ends us ends what we started, too.
+// `process.exit` runs the exit handlers, which kill the child processes.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
 
 const asked = process.argv.slice(2);
@@ -57,7 +59,7 @@ if (unknown !== undefined) {
   for (const [name, bench] of Object.entries(BENCHES)) {
     if (asked.length > 0 && !asked.includes(name)) continue;
     const findings = await bench();
-    for (const table of findings.tables) console.log(`\n${printed(table)}`);
+    for (const table of findings.tables) console.log(`\n${renderTable(table)}`);
     broken.push(...findings.broken);
   }
   for (const promise of broken) console.error(`\nbroken: ${promise}`);

@@ -2,31 +2,29 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
-import { each, makeNamespace, makePod, unlessThere } from './made-up-pods.ts';
-import { median } from './median.ts';
+import { mapConcurrently, makeNamespace, makePod, ignoreAlreadyExists } from './fake-pods.ts';
+import { type Findings, median } from './findings.ts';
 import { nodeFlags, startOperator } from './operator.ts';
-import { cpuMsOf, memoryOf, untilIdle } from './process.ts';
-import type { Findings } from './table.ts';
-import { waitUntil } from './wait-until.ts';
+import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
 
 const NAMESPACES = 100;
 const POLICIES_EACH = 10;
 const PODS = 10_000;
-/** The pods are those of every fourth policy, 40 a policy. */
+/** Every fourth policy has pods, 40 each. */
 const WITH_PODS = 4;
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const IDLE_MS = 30_000;
 const PROMISED_MB = 150;
 
-type Place = { readonly namespace: string; readonly name: string };
+type PolicyRef = { readonly namespace: string; readonly name: string };
 
-/** The operator's memory and idle CPU beside a large cluster of made-up pods. Their sidecars are not connected: each stream over TLS comes on top. */
+/** Measures the operator's memory and idle CPU in a large cluster of fake pods. No sidecar connects: link.ts measures the streams. */
 export async function memoryBench(): Promise<Findings> {
   const cluster = await createCluster();
   try {
-    const places = await fill(cluster.kube);
+    const refs = await fill(cluster.kube);
     const rounds: Round[] = [];
-    for (let round = 1; round <= ROUNDS; round++) rounds.push(await measure(cluster, places, round));
+    for (let round = 1; round <= ROUNDS; round++) rounds.push(await measure(cluster, refs, round));
     return findings(rounds);
   } finally {
     await cluster.close();
@@ -35,22 +33,22 @@ export async function memoryBench(): Promise<Findings> {
 
 type Round = {
   readonly syncMs: number;
-  /** All lists are whole, each policy was passed over, and nothing happens. */
+  /** RSS when the operator is idle, after it has listed all objects and reconciled each policy. */
   readonly syncedMb: number;
   readonly idleCpuMs: number;
   readonly editsMs: number;
-  /** A while after the edits of all sources. */
+  /** RSS when the operator is idle again, after all sources were edited. */
   readonly editedMb: number;
   readonly peakMb: number;
 };
 
-async function measure({ kube, follow }: Cluster, places: readonly Place[], round: number): Promise<Round> {
+async function measure({ kube, follow }: Cluster, refs: readonly PolicyRef[], round: number): Promise<Round> {
   const operator = await startOperator(kube);
   const { pid, syncMs } = operator;
   try {
     const policies = await follow<ReloadPolicy>('/apis/fleetreload.dev/v1alpha1/reloadpolicies');
     const ours = () => policies.list().filter(({ metadata }) => metadata.namespace?.startsWith('memory-'));
-    // A policy with pods is adopted when they had their time to report.
+    // The operator adopts a source only after the pods have had time to report.
     await waitUntil('all sources are adopted', () => ours().every(({ status }) => status?.stableRevision !== undefined));
     await untilIdle(pid);
     const syncedMb = memoryOf(pid).rssMb;
@@ -60,7 +58,7 @@ async function measure({ kube, follow }: Cluster, places: readonly Place[], roun
 
     const start = performance.now();
     const versions = new Map<string, string>();
-    await each(places, async ({ namespace, name }) => {
+    await mapConcurrently(refs, async ({ namespace, name }) => {
       const path = `/api/v1/namespaces/${namespace}/configmaps/${name}`;
       const { metadata } = await kube.patch<Edited>(path, { data: { app: contentOf(name, `edit ${round} at ${Date.now()}`) } }, 'merge');
       versions.set(`${namespace}/${name}`, metadata.resourceVersion);
@@ -88,7 +86,7 @@ function findings(rounds: readonly Round[]): Findings {
     tables: [
       {
         title: 'Memory of the operator',
-        says: `${PODS} pods, ${NAMESPACES * POLICIES_EACH} policies, a ConfigMap each; ${ROUNDS} processes one after another, node flags ${nodeFlags().join(' ')}; a first rollout of every policy is under way after the edits. Promised: ${PROMISED_MB} MB.`,
+        description: `${PODS} pods, ${NAMESPACES * POLICIES_EACH} policies, a ConfigMap each; ${ROUNDS} processes one after another, node flags ${nodeFlags().join(' ')}; a first rollout of every policy is under way after the edits. Promised: ${PROMISED_MB} MB.`,
         columns: ['', 'median', 'least', 'most'],
         rows: [
           row('from start to the first sync, s', ({ syncMs }) => syncMs / 1000, 1),
@@ -104,27 +102,27 @@ function findings(rounds: readonly Round[]): Findings {
   };
 }
 
-/** Once a cluster: what is there already is kept. */
-async function fill(kube: Kube): Promise<readonly Place[]> {
+/** Creates the namespaces, policies and pods. Objects from an earlier run are kept. */
+async function fill(kube: Kube): Promise<readonly PolicyRef[]> {
   const namespaces = Array.from({ length: NAMESPACES }, (_, i) => `memory-${i}`);
-  const places = namespaces.flatMap((namespace) => Array.from({ length: POLICIES_EACH }, (_, i) => ({ namespace, name: `app-${i}` })));
-  const populated = places.filter((_place, i) => i % WITH_PODS === 0);
-  await each(namespaces, (namespace) => makeNamespace(kube, namespace));
-  await each(places, async ({ namespace, name }) => {
+  const refs = namespaces.flatMap((namespace) => Array.from({ length: POLICIES_EACH }, (_, i) => ({ namespace, name: `app-${i}` })));
+  const populated = refs.filter((_ref, i) => i % WITH_PODS === 0);
+  await mapConcurrently(namespaces, (namespace) => makeNamespace(kube, namespace));
+  await mapConcurrently(refs, async ({ namespace, name }) => {
     const source = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { app: contentOf(name, 'first') } };
-    await unlessThere(kube.create(`/api/v1/namespaces/${namespace}/configmaps`, source));
-    await unlessThere(kube.create(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`, policyOf(name)));
+    await ignoreAlreadyExists(kube.create(`/api/v1/namespaces/${namespace}/configmaps`, source));
+    await ignoreAlreadyExists(kube.create(`/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`, policyOf(name)));
   });
-  await each(Array.from({ length: PODS }), async (_, i) => {
-    const place = populated[i % populated.length];
-    if (place === undefined) return;
-    const labels = { app: place.name, 'app.kubernetes.io/managed-by': 'Helm', 'pod-template-hash': '7d4b9c6f58' };
-    await unlessThere(makePod(kube, place.namespace, `${place.name}-7d4b9c6f58-${i}`, labels));
+  await mapConcurrently(Array.from({ length: PODS }), async (_, i) => {
+    const ref = populated[i % populated.length];
+    if (ref === undefined) return;
+    const labels = { app: ref.name, 'app.kubernetes.io/managed-by': 'Helm', 'pod-template-hash': '7d4b9c6f58' };
+    await ignoreAlreadyExists(makePod(kube, ref.namespace, `${ref.name}-7d4b9c6f58-${i}`, labels));
   });
-  return places;
+  return refs;
 }
 
-/** A kilobyte, as a small app has. */
+/** Returns about 1 KB of config, like that of a small app. */
 function contentOf(name: string, version: string): string {
   return `# ${name}\nversion: ${version}\n${'key: value\n'.repeat(90)}`;
 }

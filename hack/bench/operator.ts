@@ -1,34 +1,36 @@
+/** Starts the operator for a benchmark, and reads its requests from the API server's audit log. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createWriteStream, mkdirSync, writeFileSync } from 'node:fs';
+import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { bundle } from '../images/bundle.ts';
-import { OPERATOR_ENV, OPERATOR_FLAGS } from '../images/operator-process.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { waitUntil } from './wait-until.ts';
+import { bundle } from '../images/bundle.ts';
+import { OPERATOR_ENV, OPERATOR_FLAGS } from '../images/node-flags.ts';
+import { waitUntil } from './measure.ts';
 
-/** The operator as a process of its own, in the form and with the environment that its image has, as the ServiceAccount of the chart. */
+/** A running operator. It has the bundle, flags and variables of its image, and uses the chart's ServiceAccount. */
 export type Operator = {
   readonly pid: number;
   /** HOST:PORT that sidecars dial. */
   readonly link: string;
   readonly ports: Ports;
-  /** From the start of the process until /readyz says that all lists are whole. */
+  /** The time from the start of the process until /readyz succeeds. */
   readonly syncMs: number;
   readonly stop: () => Promise<void>;
 };
 
-/** Its next process is found where it was when it is given the last one's. */
+/** Pass the old ports to `startOperator` after a restart, so that the sidecars find the new process. */
 export type Ports = { readonly link: number; readonly http: number };
 
 const FOLDER = 'dist/bench';
 const NAMESPACE = 'fleet-reload-system';
 const ACCOUNT = 'fleet-reload';
-/** As the audit log names it. */
-export const OPERATOR_USER = `system:serviceaccount:${NAMESPACE}:${ACCOUNT}`;
-/** As the image's entrypoint has them. */
+/** The operator's user name in the audit log. */
+const OPERATOR_USER = `system:serviceaccount:${NAMESPACE}:${ACCOUNT}`;
+/** The flags of the image's entrypoint. */
 const IMAGE_FLAGS = ['--disable-sigusr1', ...OPERATOR_FLAGS];
-/** With the pod's files where the kubelet mounts them: a kubeconfig would cost 50 MB more. Nothing of the mount is seen outside. */
+/** Mounts the ServiceAccount's files at their path in a pod, in a private mount namespace. A kubeconfig would cost 50 MB more. */
 const IN_A_POD = [
   'mount -t tmpfs tmpfs /run',
   'mkdir -p /run/secrets/kubernetes.io',
@@ -36,13 +38,13 @@ const IN_A_POD = [
   'exec "$@"',
 ].join(' && ');
 
-/** Throws where it is not ready in time; its log is dist/bench/operator.log. */
+/** Starts the operator and waits until it is ready. Throws if it exits first. Its log is dist/bench/operator.log. */
 export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator> {
   mkdirSync(`${FOLDER}/serviceaccount`, { recursive: true });
   writeFileSync(`${FOLDER}/operator.mjs`, await bundle('operator/main.ts', 'esm'));
   await writeAccount(kube);
   const { link, http } = ports ?? { link: await freePort(), http: await freePort() };
-  // Not taken from it when the machine is busy: it is not the Lease that is measured.
+  // The Lease is long, so that the operator keeps it on a busy machine.
   const lease = ['--lease-duration', '120s', '--renew-deadline', '100s'];
   const program = [
     process.execPath,
@@ -75,13 +77,13 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
   return { pid: child.pid ?? 0, link: `localhost:${link}`, ports: { link, http }, syncMs: performance.now() - startedAt, stop };
 }
 
-/** Of the operator's process. To try others: NODE_FLAGS='--max-semi-space-size=2'. */
+/** Returns Node's flags for the operator. Add flags with NODE_FLAGS='--max-semi-space-size=2'. */
 export function nodeFlags(): readonly string[] {
   const more = process.env.NODE_FLAGS;
   return more ? [...IMAGE_FLAGS, ...more.split(' ')] : IMAGE_FLAGS;
 }
 
-/** Its own token, so that RBAC holds for it, and the audit log knows it. */
+/** Writes a token of the operator's ServiceAccount, so that RBAC applies and the audit log shows that user. */
 async function writeAccount(kube: Kube): Promise<void> {
   const path = `/api/v1/namespaces/${NAMESPACE}/serviceaccounts/${ACCOUNT}/token`;
   const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 24 * 3600 } };
@@ -113,4 +115,45 @@ async function isReady(port: number): Promise<boolean> {
     ({ ok }) => ok,
     () => false,
   );
+}
+
+/** One request of the operator, from the audit log. */
+export type ApiRequest = {
+  readonly verb: string;
+  readonly resource: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly status: number;
+};
+
+type Entry = {
+  readonly stage: string;
+  readonly verb: ApiRequest['verb'];
+  readonly user: { readonly username: string };
+  readonly objectRef?: { readonly resource: string; readonly namespace?: string; readonly name?: string; readonly subresource?: string };
+  readonly responseStatus?: { readonly code?: number };
+};
+
+const LOG = 'dist/bench/audit.log';
+
+const READS: ReadonlySet<string> = new Set(['get', 'list']);
+
+export function operatorsWrites(): readonly ApiRequest[] {
+  return operatorsRequests().filter(({ verb }) => !READS.has(verb));
+}
+
+/** Returns all requests except watches, including rejected ones. The API server logs a request before it responds. */
+export function operatorsRequests(): readonly ApiRequest[] {
+  return readFileSync(LOG, 'utf8')
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => JSON.parse(line) as Entry)
+    .filter(({ stage, user }) => stage === 'ResponseComplete' && user.username === OPERATOR_USER)
+    .map(({ verb, objectRef, responseStatus }) => ({
+      verb,
+      resource: objectRef?.resource ?? '',
+      namespace: objectRef?.namespace ?? '',
+      name: objectRef?.name ?? '',
+      status: responseStatus?.code ?? 0,
+    }));
 }

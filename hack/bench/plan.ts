@@ -2,18 +2,17 @@ import { plan } from '../../operator/plan/plan.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import type { TargetPod, Situation } from '../../operator/plan/situation.ts';
 import { aFleet, aPolicy, apply, askedPods, type Fleet, join, refuse } from '../../test/fleet/index.ts';
-import { median, p99 } from './median.ts';
-import type { Findings } from './table.ts';
+import { type Findings, median, p99 } from './findings.ts';
 
 const PODS = 10_000;
 const ROUNDS = 60;
-/** A moment that takes long is measured less often. */
+/** A slow moment gets fewer rounds, because its measurement stops after this time. */
 const TIMEOUT_MS = 6_000;
 const PROMISED_MS = 50;
 
 type Moment = { readonly name: string; readonly situation: Situation };
 
-/** How long one reconcile decides over 10,000 pods, at each moment of a rollout: nothing is read or written. */
+/** Measures `plan` for 10,000 pods, at each moment of a rollout. */
 export function planBench(): Findings {
   const rows = moments().map(({ name, situation }) => {
     const times = timesOf(situation);
@@ -21,14 +20,14 @@ export function planBench(): Findings {
     const wall = times.map((it) => it.wallMs);
     return [name, times.length, ...[median(cpu), p99(cpu), median(wall), p99(wall)].map((ms) => ms.toFixed(1))];
   });
-  const says = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms: the thread's CPU time, and by the clock. Promised: ${PROMISED_MS} ms.`;
+  const description = `\`plan()\` over ${PODS} pods in waves 1, 50%, 100%, in ms: the thread's CPU time, and by the clock. Promised: ${PROMISED_MS} ms.`;
   const columns = ['moment', 'rounds', 'median CPU', 'p99 CPU', 'median clock', 'p99 clock'];
-  return { tables: [{ title: 'Planning', says, columns, rows }], broken: [] };
+  return { tables: [{ title: 'Planning', description, columns, rows }], broken: [] };
 }
 
 type Took = { readonly cpuMs: number; readonly wallMs: number };
 
-/** A machine that does other things as well spoils the clock, and not the CPU time. */
+/** Measures both wall time and CPU time. Other load on the machine distorts only the wall time. */
 function timesOf(situation: Situation): readonly Took[] {
   for (let i = 0; i < 5; i++) plan(situation);
   const times: Took[] = [];
@@ -81,11 +80,11 @@ function moments(): readonly Moment[] {
   answerAll(tight, apply);
   baked(tight);
   tight.reconcile();
-  found.push({ name: 'wave 2: 2,500 asked, no room for more', situation: tight.situation() });
+  found.push({ name: 'wave 2: 2,500 asked, at maxUnavailable', situation: tight.situation() });
   return found;
 }
 
-/** Its pods run r1, which is stable. Names and uids are as long as real ones. */
+/** The pods run r1, which is stable. Names and uids are as long as real ones. */
 function createFleet(maxUnavailable: '25%' | '100%'): Fleet {
   const fleet = aFleet(0, aPolicy({ maxUnavailable }));
   fleet.reconcile();
@@ -103,7 +102,7 @@ function answerAll(fleet: Fleet, answer: (fleet: Fleet, pod: TargetPod) => void)
   for (const pod of askedPods(fleet)) answer(fleet, pod);
 }
 
-/** The open wave's bake is over, and the next one open, with nobody asked yet. */
+/** Advances the clock until the next wave opens. No pod of that wave has an assignment yet. */
 function baked(fleet: Fleet): void {
   const wave = fleet.progress?.wave ?? 0;
   for (let tries = 0; fleet.progress?.wave === wave; tries++) {

@@ -4,17 +4,16 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bundle } from '../images/bundle.ts';
-import { SIDECAR_ENV, SIDECAR_FLAGS } from '../images/sidecar-process.ts';
+import { SIDECAR_ENV, SIDECAR_FLAGS } from '../images/node-flags.ts';
 import { type Handle, PING_MS } from '../../lib/protocol/protocol.ts';
 import { anAssignment, type Bytes } from '../../sidecar/testing/operator-double.ts';
 import { aPod, type Pod } from '../../sidecar/testing/pod.ts';
-import { median } from './median.ts';
-import { connectionsOf, privateMb, threadsCpuMs } from './process.ts';
-import type { Findings } from './table.ts';
+import { type Findings, median } from './findings.ts';
+import { connectionsOf, privateMb, threadsCpuMs } from './measure.ts';
 
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const RELOADS = 1_000;
-/** The first ones fill caches that stay. */
+/** The first reloads fill caches, so the growth of memory is measured after this number. */
 const SETTLED = 200;
 const EVERY = 100;
 const IDLE_MS = 60_000;
@@ -22,7 +21,7 @@ const SETTLE_MS = 10_000;
 const FOLDER = 'dist/bench';
 const REPORTING_APP = resolve(import.meta.dirname, '../../sidecar/testing/reporting-app.ts');
 
-/** One sidecar beside a real app: what it costs at rest, and what is left of each reload. */
+/** Measures one sidecar beside a real app: its cost at rest, and the memory that each reload leaks. */
 export async function podBench(): Promise<Findings> {
   mkdirSync(FOLDER, { recursive: true });
   const program = join(FOLDER, 'sidecar.cjs');
@@ -39,8 +38,8 @@ export async function podBench(): Promise<Findings> {
     ['CPU of a reload, ms', '', middle(({ reloadCpuMs }) => reloadCpuMs).toFixed(1)],
     ['connections at rest', '1', String(Math.max(...rounds.map(({ connections }) => connections)))],
   ];
-  const says = `The sidecar as a process of its own, as its image starts it, beside a real app that is told by HTTP and answers with what it runs: ${RELOADS.toLocaleString('en')} reloads of 1 KiB, one after the other. Private memory is what nobody else has a share of: node's own program is one for all pods of a node. Medians of ${ROUNDS}.`;
-  return { tables: [{ title: 'Sidecar', says, columns: ['', 'promised', 'measured'], rows }], broken: [] };
+  const description = `The sidecar as a process of its own, as its image starts it, beside a real app that is told by HTTP and answers with what it runs: ${RELOADS.toLocaleString('en')} reloads of 1 KiB, one after the other. Private memory is what nobody else has a share of: node's own program is one for all pods of a node. Medians of ${ROUNDS}.`;
+  return { tables: [{ title: 'Sidecar', description, columns: ['', 'promised', 'measured'], rows }], broken: [] };
 }
 
 type Sample = { readonly reloads: number; readonly mb: number };
@@ -54,7 +53,7 @@ type Round = {
 
 async function oneRound(program: string): Promise<Round> {
   const pod = await aPod(['configmaps/web'], [...SIDECAR_FLAGS, program]);
-  // As the operator does it: who hears none dials again.
+  // Ping like the operator does. A sidecar reconnects if it gets no ping.
   const pings = setInterval(() => pod.operator.streams().forEach((stream) => stream.ping()), PING_MS);
   try {
     const sidecar = await pod.start(SIDECAR_ENV);
@@ -71,7 +70,7 @@ async function oneRound(program: string): Promise<Round> {
         if (n % EVERY === 0) samples.push({ reloads: n, mb: privateMb(pid) });
       }
       const reloadCpuMs = (threadsCpuMs(pid) - before) / RELOADS;
-      // What a reload took is given back when it is quiet.
+      // The sidecar frees memory after a quiet period.
       await sleep(SETTLE_MS);
       const idleFrom = threadsCpuMs(pid);
       await sleep(IDLE_MS);
@@ -86,7 +85,7 @@ async function oneRound(program: string): Promise<Round> {
   }
 }
 
-/** Throws where it is not applied. */
+/** Throws if the sidecar refuses the revision. */
 async function reload({ operator }: Pod, n: number, app: Handle | number): Promise<void> {
   const bytes: Bytes = { 'configmaps/web': { 'app.conf': `version: ${n}\n`.padEnd(1024, 'key: value\n') } };
   const handle = typeof app === 'number' ? handleOf(app) : app;
@@ -108,7 +107,7 @@ async function startApp(root: string): Promise<{ readonly handle: Handle; readon
   return { handle: handleOf(Number(port.toString())), end: () => child.kill('SIGKILL') };
 }
 
-/** By least squares, of the samples that come after the first ones. */
+/** Returns the growth of memory for each reload, by least squares. Samples before SETTLED are ignored. */
 function slopeKb(samples: readonly Sample[]): number {
   const late = samples.filter(({ reloads }) => reloads >= SETTLED);
   const mean = (of: (sample: Sample) => number) => late.reduce((sum, sample) => sum + of(sample), 0) / late.length;

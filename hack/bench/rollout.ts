@@ -2,10 +2,9 @@ import { createCluster } from '../../test/support/cluster.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator } from '../../test/support/operator.ts';
 import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
-import { operatorsRequests } from './audit.ts';
-import { median } from './median.ts';
-import type { Findings } from './table.ts';
-import { waitUntil } from './wait-until.ts';
+import { operatorsRequests } from './operator.ts';
+import { type Findings, median } from './findings.ts';
+import { waitUntil } from './measure.ts';
 
 const PODS = Number(process.env.PODS ?? 20);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
@@ -16,7 +15,7 @@ const HANDLES = {
 
 type Rollout = { readonly handle: string; readonly seconds: number; readonly requests: number };
 
-/** The same edit to the same pods on a real node, in one wave: told to reload, and made anew. */
+/** Compares a hot reload with a restart: the same edit, the same number of pods, one wave, on a real node. */
 export async function rolloutBench(): Promise<Findings> {
   const cluster = await createCluster();
   const fleets: [handle: string, fleet: StartingFleet][] = [];
@@ -54,7 +53,7 @@ async function rollOut(fleet: StartingFleet, version: string): Promise<Omit<Roll
   return { seconds, requests: requests(fleet.namespace) - before };
 }
 
-/** What a Deployment does by itself, with the same strategy. */
+/** The baseline: `kubectl rollout restart`, with the same strategy. */
 async function restartByHand({ namespace, whole }: StartingFleet): Promise<Omit<Rollout, 'handle'>> {
   const before = requests(namespace);
   const start = performance.now();
@@ -78,7 +77,7 @@ function findings(rollouts: readonly Rollout[]): Findings {
     tables: [
       {
         title: `A rollout to ${PODS} pods in one wave`,
-        says: `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded. Requests are the operator's own to the API server for that namespace, by the server's log, without its watches.`,
+        description: `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded. Requests are the operator's own to the API server for that namespace, by the server's log, without its watches.`,
         columns: ['handle', 'median s', 'longest s', 'requests'],
         rows,
       },

@@ -1,28 +1,28 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import type { Count, Told } from './link-sidecars.ts';
-import type { Dial } from './sidecar.ts';
-import { waitUntil } from './wait-until.ts';
+import type { Count, CrowdCommand } from './link-sidecars.ts';
+import type { Dial } from './fake-sidecar.ts';
+import { waitUntil } from './measure.ts';
 
-/** Sidecars by the thousand, in processes of their own, so that what they cost is not the operator's. */
+/** Thousands of fake sidecars. They run in child processes, so that their cost is not counted for the operator. */
 export type Crowd = {
-  /** Dials for each, and waits until all are connected. */
+  /** Starts a sidecar for each dial, and waits until all are connected. */
   readonly connect: (dials: readonly Dial[]) => Promise<void>;
   readonly count: () => Promise<Count>;
-  /** Counts from nothing, but for who is connected. */
-  readonly beginAnew: () => void;
+  /** Resets all counts except `connected`. */
+  readonly resetCounts: () => void;
   readonly close: () => void;
 };
 
-/** node's own memory is some 60 KB a session, and no process may have more than 20,000 files. */
+/** A session takes about 60 KB in Node, and a process may have at most 20,000 open files. */
 const SESSIONS_A_PROCESS = 2_500;
-/** In each process, so that the operator's entrance turns nobody away. */
+/** Each process pauses between dials, to stay below the operator's rate limit. */
 const BETWEEN_DIALS_MS = 20;
 
 export function createCrowd(): Crowd {
   const processes: ChildProcess[] = [];
   let dialled = 0;
-  const tell = (child: ChildProcess, told: Told) => void child.send(told);
+  const send = (child: ChildProcess, command: CrowdCommand) => void child.send(command);
   const count = async () => sum(await Promise.all(processes.map(countOf)));
 
   return {
@@ -30,14 +30,14 @@ export function createCrowd(): Crowd {
       for (let from = 0; from < dials.length; from += SESSIONS_A_PROCESS) {
         const child = fork(`${import.meta.dirname}/link-sidecars.ts`);
         processes.push(child);
-        tell(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_A_PROCESS), betweenMs: BETWEEN_DIALS_MS });
+        send(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_A_PROCESS), betweenMs: BETWEEN_DIALS_MS });
       }
       dialled += dials.length;
       await waitUntil(`${dialled} sidecars are connected`, async () => (await count()).connected === dialled);
     },
     count,
-    beginAnew: () => {
-      for (const child of processes) tell(child, { kind: 'begin anew' });
+    resetCounts: () => {
+      for (const child of processes) send(child, { kind: 'begin anew' });
     },
     close: () => {
       for (const child of processes) child.disconnect();
@@ -46,7 +46,7 @@ export function createCrowd(): Crowd {
 }
 
 async function countOf(child: ChildProcess): Promise<Count> {
-  child.send({ kind: 'count' } satisfies Told);
+  child.send({ kind: 'count' } satisfies CrowdCommand);
   const [count] = (await once(child, 'message')) as [Count];
   return count;
 }

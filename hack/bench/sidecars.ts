@@ -1,9 +1,9 @@
-/** A process that is many sidecars: it dials as whom its parent tells it, until that lets go of it. */
+/** The child process of writes.ts. It runs a fake sidecar for each dial that its parent sends, until the parent disconnects. */
 
 import type { Session } from '../../sidecar/link/operator-stream.ts';
-import { type Dial, madeUpSidecar } from './sidecar.ts';
+import { type Dial, startFakeSidecar } from './fake-sidecar.ts';
 
-/** So slow that the operator's entrance turns nobody away. */
+/** The pause keeps the dials below the operator's rate limit. */
 const BETWEEN_DIALS_MS = 10;
 
 const sessions: Session[] = [];
@@ -17,7 +17,7 @@ process.on('disconnect', () => {
 
 async function dialAll(dials: readonly Dial[]): Promise<void> {
   for (const dial of dials) {
-    sessions.push(madeUpSidecar(dial));
+    sessions.push(startFakeSidecar(dial));
     await new Promise((resolve) => setTimeout(resolve, BETWEEN_DIALS_MS));
   }
 }

@@ -1,15 +1,66 @@
-/** What a program did and when, by its own clock, as OpenTelemetry has it. Times are since 1970, and exact to a quarter of a microsecond. */
+/** Collects the API server's own traces, which show how long it waited for our webhook. */
+
+import { rmSync } from 'node:fs';
+import { createServer, type ServerHttp2Stream } from 'node:http2';
+import { connectAs, type Kube } from '../../lib/kube/client.ts';
+import { findCredentials } from '../../lib/kube/credentials.ts';
+
+/** A W3C `traceparent` header with the sampled flag. All requests share one trace, so spans are matched by their times. */
+const TRACEPARENT = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-01`;
+
+/** Returns a client whose requests the API server traces. The API server does that only for admins. */
+export async function connectTraced(): Promise<Kube> {
+  const credentials = await findCredentials(undefined, process.env);
+  const read = async () => {
+    const credential = await credentials.read();
+    return { ...credential, headers: { ...credential.headers, traceparent: TRACEPARENT } };
+  };
+  return connectAs({ ...credentials, read }, { version: 'bench' });
+}
+
+export type Collector = {
+  readonly spans: readonly Span[];
+  readonly close: () => void;
+};
+
+/** The bytes before each gRPC message: a compression flag and the length. */
+const PREFIX = 5;
+
+/** Receives OTLP over gRPC at `unix://SOCKET`, and keeps the spans that `isWanted` accepts. */
+export async function collectSpans(socket: string, isWanted: (span: Span) => boolean): Promise<Collector> {
+  const spans: Span[] = [];
+  const server = createServer();
+  server.on('stream', (stream) => {
+    void messageOf(stream).then((message) => {
+      spans.push(...spansIn(message).filter(isWanted));
+      stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
+      stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+      stream.end(Buffer.alloc(PREFIX)); // An empty response accepts all spans.
+    });
+  });
+  rmSync(socket, { force: true }); // A killed run leaves its socket behind.
+  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(socket, resolve));
+  return { spans, close: () => void server.close() };
+}
+
+async function messageOf(stream: ServerHttp2Stream): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of stream as AsyncIterable<Buffer>) chunks.push(chunk);
+  return Buffer.concat(chunks).subarray(PREFIX);
+}
+
+/** An OpenTelemetry span. Times are in ms since 1970, with a precision of 0.25 µs. */
 export type Span = {
   readonly name: string;
   readonly startMs: number;
   readonly endMs: number;
-  /** Those that are texts. */
+  /** Only attributes with string values are read. */
   readonly attributes: Readonly<Record<string, string>>;
-  /** What was reached on the way, and when. */
+  /** The time of each event, by its name. */
   readonly events: Readonly<Record<string, number>>;
 };
 
-/** Of an ExportTraceServiceRequest. We know the numbers of the few fields that we read, and step over all others: no schema is needed for that. */
+/** Decodes an ExportTraceServiceRequest. It reads a few fields by their protobuf numbers and skips the rest, so it needs no schema. */
 export function spansIn(request: Buffer): readonly Span[] {
   const resourceSpans = all(request, 1);
   const scopeSpans = resourceSpans.flatMap((each) => all(each, 2));
@@ -34,7 +85,7 @@ function timeOf(message: Buffer, field: number): number {
   return Number(last(message, field).readBigUInt64LE()) / 1e6;
 }
 
-/** What is written twice counts as it was written last, and what is empty may be left out. */
+/** In protobuf, the last value of a field wins, and an empty field may be left out. */
 function last(message: Buffer, field: number): Buffer {
   return all(message, field).at(-1) ?? Buffer.alloc(0);
 }
@@ -51,7 +102,7 @@ function all(message: Buffer, field: number): readonly Buffer[] {
   return values;
 }
 
-/** Where a value begins and ends, by how it is written. */
+/** Returns the offsets of a value, which depend on its wire type. */
 function extent(message: Buffer, at: number, wireType: number): [from: number, to: number] {
   switch (wireType) {
     case 0:
@@ -69,7 +120,7 @@ function extent(message: Buffer, at: number, wireType: number): [from: number, t
   }
 }
 
-/** Seven bits a byte, the lowest first. Exact up to 2^53: tags and lengths are smaller. */
+/** Reads a varint: seven bits in each byte, lowest first. The result is exact up to 2^53, which is enough for tags and lengths. */
 function varint(message: Buffer, at: number): [value: number, after: number] {
   let value = 0;
   for (let scale = 1; ; scale *= 128) {

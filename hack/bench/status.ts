@@ -6,17 +6,17 @@ import { plan } from '../../operator/plan/plan.ts';
 import type { Acknowledged, Plan, Progress, WaveRecord } from '../../operator/plan/situation.ts';
 import { statusOf } from '../../lib/policy/status.ts';
 import { aFleet, aPolicy, askedPods, type Fleet, join, refuse } from '../../test/fleet/index.ts';
-import type { Findings } from './table.ts';
+import type { Findings } from './findings.ts';
 
 const PODS = 10_000;
 const PROMISED_BYTES = 16 * 1024;
 const STABLE = '000000000000000a';
 const CANDIDATE = '000000000000000b';
 
-/** `full`: 16 waves, 16 gates, every action said and refused, and as many revisions in quarantine as are kept, each with such a reason. */
+/** `pod` and `source` are lengths of names. `full` adds 16 waves, 16 gates, four refused actions and a full quarantine. */
 type Case = { readonly name: string; readonly pod: number; readonly source: number; readonly reason: string; readonly full: boolean };
 
-/** All 10,000 pods refuse: what of it is written to the policy's status. */
+/** Measures the size of a policy's status after all 10,000 pods have refused an edit. */
 export function statusBench(): Findings {
   const usual = { pod: 40, source: 20, reason: 'unknown key "timeot" in line 12', full: false };
   const long = { ...usual, pod: 253, reason: 'x'.repeat(500) };
@@ -26,18 +26,18 @@ export function statusBench(): Findings {
     { name: 'names and reasons as usual', ...usual },
     { name: 'pod names of 253, reasons of 500', ...long },
     { name: '… in three-byte characters', ...long, reason: '語'.repeat(500) },
-    { name: '… with 16 waves, gates, verbs, quarantine', ...full },
+    { name: '… with 16 waves, gates, actions, quarantine', ...full },
     { name: '… with source names of 253', ...longest },
     { name: '… in three-byte characters', ...longest, reason: '語'.repeat(500) },
     { name: '… in characters that JSON escapes', ...longest, reason: '\u0001'.repeat(500) },
   ];
   const measured = cases.map((given) => ({ given, ...sizesOf(given) }));
-  const says = `${PODS} pods that all refused, 16 sources; the rows with … add to the row above. Promised: under ${PROMISED_BYTES} bytes.`;
+  const description = `${PODS} pods that all refused, 16 sources; the rows with … add to the row above. Promised: under ${PROMISED_BYTES} bytes.`;
   return {
     tables: [
       {
         title: 'Status',
-        says,
+        description,
         columns: ['case', 'status bytes', 'offenders listed', 'their bytes', 'quarantined', 'revisions, sources', 'policy bytes'],
         rows: measured.map(({ given, status, listed, offenders, quarantined, sources, policy }) => [
           given.name,
@@ -74,7 +74,7 @@ function sizesOf({ pod, source, reason, full }: Case) {
   };
 }
 
-/** They may all fail, and do: the rollout is not rolled back, so that they are all counted. */
+/** `maxFailures` is 100%, so the rollout is not rolled back and the status counts every refusal. */
 function refusedBy(nameOf: (index: number) => string, reason: string): Fleet {
   const fleet = aFleet(0, aPolicy({ maxFailures: '100%', waves: [{ upTo: '100%', bakeMs: 30_000, approval: false, spread: null }] }));
   fleet.source = { kind: 'present', revision: STABLE };
@@ -107,7 +107,7 @@ function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
   };
 }
 
-/** All that people may say and gates may answer, at its longest. */
+/** Fills every list and message to its maximum length. */
 function fullOf(progress: Progress, reason: string): Pick<Facts, 'progress' | 'gates'> {
   const waves = Array.from({ length: 16 }, (_, i): WaveRecord => {
     return { upTo: `${i + 10}%`, openedAt: AT, passedAt: AT, pods: PODS, approvedBy: 'u'.repeat(BY_MAX) };

@@ -3,33 +3,31 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Session } from '../../sidecar/link/operator-stream.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
-import { each, makeNamespace, makePod, tokenOf, unlessThere } from './made-up-pods.ts';
-import { median } from './median.ts';
+import { mapConcurrently, makeNamespace, makePod, tokenOf, ignoreAlreadyExists } from './fake-pods.ts';
+import { type Findings, median } from './findings.ts';
 import { startOperator } from './operator.ts';
-import { memoryOf } from './process.ts';
-import { madeUpSidecar } from './sidecar.ts';
-import type { Findings } from './table.ts';
-import { waitUntil } from './wait-until.ts';
+import { memoryOf, waitUntil } from './measure.ts';
+import { startFakeSidecar } from './fake-sidecar.ts';
 
 const QUIET = 'tenants-quiet';
 const NOISY = 'tenants-noisy';
 const POLICIES = Number(process.env.POLICIES ?? 1_000);
 const EDITS_A_SECOND = Number(process.env.EDITS ?? 100);
-/** Of a busy API server. */
-const PATIENT = { timeoutMs: 120_000 };
-/** Every so many sources are as large as an object may be. */
+/** Request options for a busy API server. */
+const LONG_TIMEOUT = { timeoutMs: 120_000 };
+/** Every 50th source has the maximum size of an object. */
 const LARGE_EVERY = 50;
 const LARGE_BYTES = 1024 * 1024;
 const ROLLOUTS = Number(process.env.ROUNDS ?? 20);
 const PROMISED = 1.5;
 
-/** How long a rollout takes to reach its first pod, while another namespace does all it can. */
+/** Measures the time until a rollout reaches its first pod, while another namespace causes heavy load. */
 export async function tenantsBench(): Promise<Findings> {
   const cluster = await createCluster();
   const operator = await startOperator(cluster.kube);
   const { kube } = cluster;
   try {
-    const quiet = await openQuiet(cluster, operator.link);
+    const quiet = await createQuietTenant(cluster, operator.link);
     const phases: Phase[] = [];
     const measure = async (beside: string, editsASecond = 0) => {
       const times: number[] = [];
@@ -39,10 +37,10 @@ export async function tenantsBench(): Promise<Findings> {
     await measure('nothing');
     await makeNamespace(kube, NOISY);
     const names = Array.from({ length: POLICIES }, (_, i) => `app-${i}`);
-    await each(names, (name, i) => unlessThere(kube.create(SOURCES, sourceOf(name, i % LARGE_EVERY === 0))));
-    // The API server, etcd and this bench have the same cores: what they cost is no fault of the operator.
+    await mapConcurrently(names, (name, i) => ignoreAlreadyExists(kube.create(SOURCES, sourceOf(name, i % LARGE_EVERY === 0))));
+    // The API server, etcd and this benchmark share the cores. This phase measures their load without the operator's work.
     await beside(kube, names, (rate) => measure('edits that no policy sees', rate));
-    await each(names, (name) => unlessThere(kube.create(POLICIES_THERE, policyOf(name))));
+    await mapConcurrently(names, (name) => ignoreAlreadyExists(kube.create(POLICIES_THERE, policyOf(name))));
     await waitUntil('the policies have been looked at', async () => (await unseen(kube)) === 0);
     await beside(kube, names, (rate) => measure(`the same edits, and ${POLICIES.toLocaleString('en')} policies`, rate));
     quiet.close();
@@ -59,13 +57,13 @@ type Phase = { readonly beside: string; readonly times: readonly number[]; reado
 function findings(phases: readonly Phase[]): Findings {
   const [alone, edited] = phases.map(({ times }) => median(times));
   const times = (ms: number, of = Number.NaN) => `${(ms / of).toFixed(2)} ×`;
-  const rows = phases.map(({ beside: what, times: its, editsASecond, rssMb }) => {
-    const ms = median(its);
+  const rows = phases.map(({ beside: what, times: samples, editsASecond, rssMb }) => {
+    const ms = median(samples);
     return [
       what,
       editsASecond.toFixed(0),
       ms.toFixed(0),
-      Math.max(...its).toFixed(0),
+      Math.max(...samples).toFixed(0),
       times(ms, alone),
       times(ms, edited),
       rssMb.toFixed(0),
@@ -75,7 +73,7 @@ function findings(phases: readonly Phase[]): Findings {
     tables: [
       {
         title: 'A quiet tenant beside a noisy one',
-        says: `From the edit of a source until the first of three pods is told, median of ${ROLLOUTS} rollouts. In another namespace ${EDITS_A_SECOND} edits a second are tried, every ${LARGE_EVERY}th of a source of 1 MiB. Promised: ${PROMISED} × at most.`,
+        description: `From the edit of a source until the first of three pods is told, median of ${ROLLOUTS} rollouts. In another namespace ${EDITS_A_SECOND} edits a second are tried, every ${LARGE_EVERY}th of a source of 1 MiB. Promised: ${PROMISED} × at most.`,
         columns: ['beside', 'edits a second', 'median ms', 'most ms', 'of nothing', 'of edits alone', 'RSS, MB'],
         rows,
       },
@@ -87,7 +85,7 @@ function findings(phases: readonly Phase[]): Findings {
 const SOURCES = `/api/v1/namespaces/${NOISY}/configmaps`;
 const POLICIES_THERE = `/apis/fleetreload.dev/v1alpha1/namespaces/${NOISY}/reloadpolicies`;
 
-/** Edits one source after another for as long as `work` takes; it is told how many were edited a second, in the first seconds. */
+/** Keeps editing the sources while `work` runs. `work` gets the rate of edits that was reached during the warm-up. */
 async function beside(kube: Kube, names: readonly string[], work: (editsASecond: number) => Promise<void>): Promise<void> {
   let isOver = false;
   let [next, edits] = [0, 0];
@@ -95,7 +93,7 @@ async function beside(kube: Kube, names: readonly string[], work: (editsASecond:
     while (!isOver) {
       const startedAt = performance.now();
       const name = names[next++ % names.length] ?? '';
-      // An API server that is late is part of the noise.
+      // A failed edit is ignored, because a slow API server is part of the load.
       const isEdited = await kube.patch(`${SOURCES}/${name}`, { data: { app: `edit ${next}` } }, 'merge').then(
         () => true,
         () => false,
@@ -119,7 +117,7 @@ async function unseen(kube: Kube): Promise<number> {
   return items.filter(({ status }) => status?.phase === undefined).length;
 }
 
-async function openQuiet({ kube, follow }: Cluster, link: string) {
+async function createQuietTenant({ kube, follow }: Cluster, link: string) {
   await makeNamespace(kube, QUIET);
   const sources = `/api/v1/namespaces/${QUIET}/configmaps`;
   const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${QUIET}/reloadpolicies`;
@@ -128,7 +126,7 @@ async function openQuiet({ kube, follow }: Cluster, link: string) {
   const store = await follow<ReloadPolicy>(policies);
   const status = () => store.get(`${QUIET}/web`)?.status ?? {};
   await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
-  const pods = await each(['web-0', 'web-1', 'web-2'], (name) => makePod(kube, QUIET, name, { app: 'web' }));
+  const pods = await mapConcurrently(['web-0', 'web-1', 'web-2'], (name) => makePod(kube, QUIET, name, { app: 'web' }));
   let ca = '';
   await waitUntil('the CA is there', async () => {
     ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${sources}/fleetreload-ca`))?.data['ca.crt'] ?? '';
@@ -138,16 +136,16 @@ async function openQuiet({ kube, follow }: Cluster, link: string) {
   const watch = { connected() {}, lost() {}, acked() {}, assigned: () => reached.resolve() };
   const sessions: Session[] = [];
   for (const pod of pods)
-    sessions.push(madeUpSidecar({ operator: link, token: await tokenOf(kube, pod), ca }, watch, { least: 5, most: 20 }));
+    sessions.push(startFakeSidecar({ operator: link, token: await tokenOf(kube, pod), ca }, watch, { least: 5, most: 20 }));
   await waitUntil('its sidecars are connected, and counted', () => status().pods?.applied === pods.length);
   let edits = 0;
   return {
-    /** In ms. */
+    /** Edits the source, and returns the ms until the first pod has its assignment. */
     reach: async (): Promise<number> => {
       const rollout = (status().rollout ?? 0) + 1;
       reached = Promise.withResolvers();
       const startedAt = performance.now();
-      await kube.patch(`${sources}/web`, { data: { app: `quiet ${++edits}` } }, 'merge', PATIENT);
+      await kube.patch(`${sources}/web`, { data: { app: `quiet ${++edits}` } }, 'merge', LONG_TIMEOUT);
       await reached.promise;
       const ms = performance.now() - startedAt;
       await waitUntil(`rollout ${rollout} ends`, () => status().rollout === rollout && status().outcome !== undefined);

@@ -5,14 +5,11 @@ import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator, type Operator } from '../../test/support/operator.ts';
-import { collectSpans } from './collector.ts';
-import { added, boundMs, type Histogram, histogramIn, meanMs, since } from './histogram.ts';
-import { largePod } from './large-pod.ts';
-import { median, p99 } from './median.ts';
-import type { Span } from './spans.ts';
-import type { Findings } from './table.ts';
-import { connectTraced } from './traced.ts';
-import { waitUntil } from './wait-until.ts';
+import { sumHistograms, boundMs, type Histogram, parseHistogram, meanMs, since } from './histogram.ts';
+import { largePod } from './inject.ts';
+import { type Findings, median, p99 } from './findings.ts';
+import { collectSpans, connectTraced, type Span } from './spans.ts';
+import { waitUntil } from './measure.ts';
 
 const NAMESPACE = 'webhook';
 const CREATES = Number(process.env.CREATES ?? 1000);
@@ -20,7 +17,7 @@ const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const WARM_UP = 300;
 const PROMISED_MS = 10;
 const INJECT = { 'fleetreload.dev/inject': 'true' };
-/** Where hack/make/bench.sh lets the API server send its spans. It does so every 5 s. */
+/** hack/make/bench.sh makes the API server send its spans to this socket, every 5 s. */
 const SPANS = 'dist/bench/spans.sock';
 const SENT_MS = 6_000;
 
@@ -39,10 +36,10 @@ const SMALL: Sized = {
     },
   },
 };
-/** Of some 330 kB, which the API server itself takes its time for. */
+/** The pod has about 330 kB, so the API server itself is slow with it. */
 const LARGE: Sized = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod('large') };
 
-/** What the webhook adds to the creation of a pod, by the API server's own measure and by ours, beside the same pods that do not ask for it. */
+/** Measures the time that the webhook adds to the creation of a pod, and compares it with pods that skip the webhook. */
 export async function webhookBench(): Promise<Findings> {
   const cluster = await createCluster();
   const traced = await connectTraced();
@@ -85,7 +82,7 @@ async function measure(kube: Kube, operator: Operator, { name, pod, creates }: S
   return { name, startMs, endMs: Date.now(), asking, others, byWebhook: since(before, await byWebhook(operator)) };
 }
 
-/** One of each in turn, so that both find the machine equally busy. */
+/** Alternates between the two kinds of pods, so that both see the same load on the machine. */
 async function inTurn(kube: Kube, pod: Pod, times: number): Promise<Pick<Round, 'asking' | 'others'>> {
   const asking: Created[] = [];
   const others: Created[] = [];
@@ -96,7 +93,7 @@ async function inTurn(kube: Kube, pod: Pod, times: number): Promise<Pick<Round, 
   return { asking, others };
 }
 
-/** All of it but that it is kept: a dry run goes through admission, and needs no node. */
+/** Creates the pod as a dry run, which goes through admission and needs no node. */
 async function create(kube: Kube, { metadata, spec }: Pod, more: Readonly<Record<string, string>>): Promise<Created> {
   const body = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'tried-', labels: { ...metadata?.labels, ...more } }, spec };
   const start = performance.now();
@@ -105,15 +102,15 @@ async function create(kube: Kube, { metadata, spec }: Pod, more: Readonly<Record
   return { isInjected: made.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER, ms };
 }
 
-/** The API server's own span of a call of our webhook: the review goes out, `Request completed`, `Patch applied`. */
+/** Matches the API server's span for a call of our webhook. The span has the events `Request completed` and `Patch applied`. */
 function isCall({ name, attributes }: Span): boolean {
   return name === 'Call mutating webhook' && attributes['webhook'] === 'inject.fleetreload.dev';
 }
 
-/** Of both replicas: the API server asks any of them. */
+/** Adds up the histograms of both replicas, because the API server may call either one. */
 async function byWebhook({ webhooks }: Operator): Promise<Histogram> {
   const pages = webhooks().map(async ({ status }) => await (await fetch(`http://${status?.podIP}:9090/metrics`)).text());
-  return added((await Promise.all(pages)).map((page) => histogramIn(page, 'injection_duration_seconds')));
+  return sumHistograms((await Promise.all(pages)).map((page) => parseHistogram(page, 'injection_duration_seconds')));
 }
 
 function findings(all: readonly Round[], spans: readonly Span[]): Findings {
@@ -124,7 +121,7 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
     tables: [
       {
         title: 'Injection by the webhook',
-        says: `Dry-run creates, one after another, in turn with as many of the same pod that does not ask for the sidecar; a row a round, times in ms. A small pod has one volume, a large one 30 containers, 40 volumes and 3,000 variables (330 kB). Answered: by the API server's own spans, from the review that it sends to the answer that it has read; then it applies the patch. By the webhook: its own histogram, of both replicas. Promised: an answer within ${PROMISED_MS} ms (p99).`,
+        description: `Dry-run creates, one after another, in turn with as many of the same pod that does not ask for the sidecar; a row a round, times in ms. A small pod has one volume, a large one 30 containers, 40 volumes and 3,000 variables (330 kB). Answered: by the API server's own spans, from the review that it sends to the answer that it has read; then it applies the patch. By the webhook: its own histogram, of both replicas. Promised: an answer within ${PROMISED_MS} ms (p99).`,
         columns: [
           'pod',
           'calls',
@@ -169,7 +166,7 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
   };
 }
 
-/** They come seconds later, but say when they were. */
+/** Spans arrive seconds late, so they are matched to a round by their start times. */
 function callsOf(round: Round, spans: readonly Span[]): readonly Span[] {
   return spans.filter(({ startMs }) => startMs >= round.startMs && startMs < round.endMs);
 }

@@ -2,22 +2,20 @@ import { type ChildProcess, fork } from 'node:child_process';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
-import { operatorsWrites, type ApiRequest } from './audit.ts';
-import { each, makeNamespace, makePod, tokenOf } from './made-up-pods.ts';
-import { median } from './median.ts';
-import { startOperator } from './operator.ts';
-import { type Dial, REFUSED_KEY } from './sidecar.ts';
-import type { Findings } from './table.ts';
-import { waitUntil } from './wait-until.ts';
+import { mapConcurrently, makeNamespace, makePod, tokenOf } from './fake-pods.ts';
+import { type Findings, median } from './findings.ts';
+import { type ApiRequest, operatorsWrites, startOperator } from './operator.ts';
+import { type Dial, REFUSED_KEY } from './fake-sidecar.ts';
+import { waitUntil } from './measure.ts';
 
 const SIZES = (process.env.SIZES ?? '10 100 1000').split(' ').map(Number);
 const WAVES = ['1', '50%', '100%'];
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const SESSIONS_A_PROCESS = 400;
-/** Counts of pods are refreshed 10 s after a rollout's last write at the earliest: they are written because of it, and so they count. */
+/** The operator refreshes pod counts at least 10 s after a rollout's last write. That write counts as part of the rollout. */
 const QUIET_MS = 13_000;
 
-/** What the operator writes to the API server in a rollout, by the server's own log, with pods that speak the real protocol. */
+/** Counts the operator's writes in a rollout, from the API server's audit log. The pods have fake sidecars. */
 export async function writesBench(): Promise<Findings> {
   const cluster = await createCluster();
   const operator = await startOperator(cluster.kube);
@@ -47,7 +45,7 @@ type Fleet = {
   readonly close: () => Promise<void>;
 };
 
-/** Of one rollout. */
+/** The measurements of one rollout. */
 type Counted = {
   readonly size: number;
   readonly kind: Kind;
@@ -56,7 +54,7 @@ type Counted = {
   readonly writes: readonly ApiRequest[];
 };
 
-/** All fleets at the same time; what the log says of each is told apart by its namespace. */
+/** Rolls out to all fleets at the same time. Each fleet has its own namespace, which identifies its writes in the log. */
 async function rollOut(fleets: readonly Fleet[], kind: Kind, round: number): Promise<readonly Counted[]> {
   const before = operatorsWrites().length;
   const rollouts = await Promise.all(
@@ -105,7 +103,7 @@ function findings(counted: readonly Counted[]): Findings {
       waves: Math.min(...rounds.map(({ waves }) => waves)),
       policy: max(isPolicy),
       reload: max(isReload),
-      // Collection is not counted.
+      // Deletes come from garbage collection, and are not counted.
       both: max((write) => (isPolicy(write) || isReload(write)) && write.verb !== 'delete'),
       events: max(isEvent),
       contents: max(isContent),
@@ -123,7 +121,7 @@ function findings(counted: readonly Counted[]): Findings {
     tables: [
       {
         title: 'Writes to the API server',
-        says: `The most of ${ROUNDS} rollouts each, by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size.`,
+        description: `The most of ${ROUNDS} rollouts each, by the API server's audit log, up to ${QUIET_MS / 1000} s of silence. Waves are those that opened. Promised: at most 2 per wave + 4 to policies and Reloads, Events at most 1 per wave + 2, at any size.`,
         columns: [
           'pods',
           'rollout',
@@ -171,9 +169,9 @@ async function createFleet(size: number, link: string, { kube, follow }: Cluster
   await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
 
   const names = Array.from({ length: size }, (_, i) => `web-${i}`);
-  const pods = await each(names, (name) => makePod(kube, namespace, name, { app: 'web' }));
+  const pods = await mapConcurrently(names, (name) => makePod(kube, namespace, name, { app: 'web' }));
   const ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${source}/fleetreload-ca`))?.data['ca.crt'] ?? '';
-  const dials = await each(pods, async (pod) => ({ operator: link, token: await tokenOf(kube, pod), ca }));
+  const dials = await mapConcurrently(pods, async (pod) => ({ operator: link, token: await tokenOf(kube, pod), ca }));
   const processes = sidecarsOf(dials);
   await waitUntil(`${size} sidecars are connected, and counted`, () => status().pods?.applied === size);
   return {

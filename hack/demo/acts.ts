@@ -1,9 +1,108 @@
-/** The story: six edits of one ConfigMap, and what is promised of each. */
+/** The demo's six acts. Each act edits one ConfigMap, collects facts about the rollout, and checks promises against them. */
 
-import type { Act, Facts, Promised } from './act.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { Reload } from '../../crds/reload.ts';
+import type { LoggedAck, Observer } from './observer.ts';
+import { type Applied, apply, kubectl } from './kubectl.ts';
+import type { Load } from './load.ts';
+import { until } from './until.ts';
+
+export type Act = {
+  readonly title: string;
+  /** `edit` is a ConfigMap in hack/demo/edits. `version` is the text that nginx serves with it. */
+  readonly edit: string;
+  readonly version: string;
+  /** A command that the policy's preflight runs, from this act on. */
+  readonly checker?: readonly string[];
+  readonly promises: (facts: Facts) => readonly Promised[];
+};
+
+/** One promise of the demo, and whether it was kept. */
+export type Promised = { readonly says: string; readonly kept: boolean };
+
+type Quarantined = NonNullable<ReloadPolicyStatus['quarantined']>[number];
+
+export type Facts = {
+  readonly applied: Applied;
+  /** The rollout that the edit started, or null. */
+  readonly reload: Reload | null;
+  /** The operator has read this edit. */
+  readonly seen: boolean;
+  readonly quarantined: readonly Quarantined[];
+  readonly message: string;
+  /** The acks of the pods that reloaded with this edit, in the order of their reloads. */
+  readonly answers: readonly LoggedAck[];
+  /** The number of reloads in all pods after the edit, for any revision. */
+  readonly fired: number;
+  /** The number of pods that got the edit's files, or ever served its version. */
+  readonly reached: number;
+  readonly servedBy: number;
+  readonly serving: ReadonlyMap<string, number>;
+  readonly requests: number;
+  readonly failed: number;
+};
+
+const LONGEST_S = 90;
+
+export async function perform(act: Act, observer: Observer, load: Load, live: (text: string) => void): Promise<Facts> {
+  const before = {
+    rollout: observer.status().rollout ?? 0,
+    requests: load.requests(),
+    failed: load.failed(),
+  };
+  if (act.checker) await check(act.checker);
+  const applied = await apply(act.edit);
+  const hasSeen = () => (observer.status().observedSources ?? []).some(({ resourceVersion }) => resourceVersion === applied.resourceVersion);
+  await until(() => {
+    const { rollout = 0, outcome, phase, message = '', reasons = [] } = observer.status();
+    const isChecked = reasons.every(({ reason }) => reason !== 'PreflightRunning');
+    live(rollout > before.rollout ? message : 'the edit is in the cluster');
+    // The act is over when its rollout has ended, or when the operator has seen the edit and started no rollout.
+    return (rollout > before.rollout ? outcome !== undefined : hasSeen() && isChecked && phase !== 'Progressing') || null;
+  }, LONGEST_S);
+  const rollout = observer.status().rollout ?? 0;
+  const reload = rollout > before.rollout ? await ended(rollout, observer) : null;
+  const answers = reload ? answersTo(reload.spec.revision, observer) : [];
+  const servedBy = load.servedBy(act.version).size;
+  return {
+    applied,
+    reload,
+    seen: hasSeen(),
+    quarantined: observer.status().quarantined ?? [],
+    message: reload?.status?.message ?? observer.status().message ?? '',
+    answers,
+    fired: observer.answers().filter(({ firedAt }) => firedAt !== null && firedAt >= applied.answeredAt).length,
+    reached: Math.max(servedBy, reload?.status?.podCounts?.asked ?? 0, new Set(answers.map(({ pod }) => pod)).size),
+    servedBy,
+    serving: await observer.serving(),
+    requests: load.requests() - before.requests,
+    failed: load.failed() - before.failed,
+  };
+}
+
+async function check(command: readonly string[]): Promise<void> {
+  const spec = { preflight: { command: { command } } };
+  await kubectl('patch', 'reloadpolicy', 'web', '-n', 'shop', '--type=merge', '-p', JSON.stringify({ spec }));
+}
+
+/** Waits for the Reload to finish. The operator writes it after the policy's status. */
+async function ended(rollout: number, observer: Observer): Promise<Reload> {
+  const done = await until(async () => {
+    const reload = await observer.reload(rollout);
+    return reload.status?.finishedAt ? reload : null;
+  }, 10);
+  return done ?? (await observer.reload(rollout));
+}
+
+function answersTo(revision: string, observer: Observer): readonly LoggedAck[] {
+  return observer
+    .answers()
+    .filter((answer) => answer.revision === revision && answer.firedAt !== null)
+    .toSorted((a, b) => (a.firedAt ?? 0) - (b.firedAt ?? 0));
+}
 
 const PODS = 10;
-/** Of the first wave in examples/nginx/3-policy.yaml: so long the canary runs an edit alone. */
+/** The bake of the first wave in examples/nginx/3-policy.yaml. */
 const FIRST_BAKE_MS = 8000;
 
 export const ACTS: readonly Act[] = [
@@ -61,7 +160,7 @@ function isRefusedByQuarantine(facts: Facts): readonly Promised[] {
     kept('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
     kept(
       'the status says why',
-      // Of a long reason, quarantine keeps the beginning.
+      // The quarantine keeps only the beginning of a long message.
       facts.quarantined.some(({ message }) => facts.message.includes(message.replace(/…$/, ''))),
     ),
     ...always(facts, 'v2'),

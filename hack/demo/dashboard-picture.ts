@@ -1,4 +1,4 @@
-/** The screenshots of `kubectl reload dashboard` in docs/pictures, as Chromium shows it. The shops are made up, and the page is the real one. */
+/** Takes the screenshots of `kubectl reload dashboard` in docs/pictures with Chromium. The page is real, and its data is fake. */
 
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { createDashboard } from '../../cli/dashboard/dashboard.ts';
 import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
 import { openBrowser, openTab } from '../../test/support/browser.ts';
 
-/** `last`: the part of the page that is there last. */
+/** `last` selects the element that the page renders last. */
 const PICTURES = [
   { path: 'docs/pictures/dashboard.png', shop: () => aBakingShop(14), colorScheme: 'light', last: '.chart' },
   { path: 'docs/pictures/dashboard-failed.png', shop: () => aFailedShop(3000), colorScheme: 'dark', last: '.legend .failed' },
@@ -18,7 +18,7 @@ try {
   for (const { path, shop, colorScheme, last } of PICTURES) {
     const { url } = await createDashboard(shop(), 'shop', { port: 0, canAct: true, signal: ended.signal });
     const { page } = await openTab(browser, url, { colorScheme, reducedMotion: 'reduce' });
-    // The colours of 3,000 pods take a minute: their logs are read in turns.
+    // The states of 3,000 pods take a minute to load, because the dashboard reads only a few logs at a time.
     page.setDefaultTimeout(300_000);
     for (const part of ['.deeds', '.diff', last]) await page.locator(part).waitFor();
     await page.locator('.legend .unknown').waitFor({ state: 'detached' });

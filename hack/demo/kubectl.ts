@@ -1,4 +1,4 @@
-/** What a user has: kubectl and Helm. Their paths come from KUBECTL and HELM, their cluster from KUBECONFIG. */
+/** Runs kubectl and Helm. The variables KUBECTL and HELM have their paths, and KUBECONFIG selects the cluster. */
 
 import { execFile, spawn } from 'node:child_process';
 import { basename } from 'node:path';
@@ -6,10 +6,10 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
 const KUBECTL = process.env.KUBECTL ?? 'kubectl';
-// Its log's times are local ones without a zone.
+// kubectl logs local times without a time zone.
 const ENV = { ...process.env, TZ: 'UTC' };
 
-/** What it printed. Throws with what it complained of. */
+/** Returns kubectl's stdout. Throws an error with the end of its stderr. */
 export async function kubectl(...args: readonly string[]): Promise<string> {
   return (await run(KUBECTL, args)).stdout;
 }
@@ -18,7 +18,7 @@ export async function helm(...args: readonly string[]): Promise<void> {
   await run(process.env.HELM ?? 'helm', args);
 }
 
-/** When the API server had answered the PATCH of `kubectl apply`, by kubectl's own log (ms since 1970), and what the object's version is then. */
+/** `answeredAt` is when the API server responded to the PATCH, in ms since 1970. It comes from kubectl's log. */
 export type Applied = { readonly answeredAt: number; readonly resourceVersion: string };
 
 /** `kubectl apply -f FILE` of one object. */
@@ -31,7 +31,7 @@ export async function apply(file: string): Promise<Applied> {
   return { answeredAt: Date.parse(`${new Date().getUTCFullYear()}-${month}-${day}T${clock}Z`), resourceVersion: stdout.trim() };
 }
 
-/** Hands on each line of a kubectl that goes on, such as a watch or a log, until `signal`; started again where it ends before. */
+/** Calls `onLine` for each line of a long-running kubectl, such as a watch. Restarts kubectl until `signal` aborts. */
 export function follow(args: readonly string[], onLine: (line: string) => void, signal: AbortSignal): void {
   if (signal.aborted) return;
   const child = spawn(KUBECTL, args, { env: ENV, stdio: ['ignore', 'pipe', 'ignore'], signal });
@@ -46,7 +46,7 @@ async function run(program: string, args: readonly string[]): Promise<{ readonly
   try {
     return await promisify(execFile)(program, args, { env: ENV, maxBuffer: 64 << 20 });
   } catch (cause) {
-    const said = (cause as { stderr?: string }).stderr?.trim().split('\n').slice(-8).join('\n') ?? String(cause);
-    throw new Error(`${basename(program)} ${args.join(' ')}: ${said}`, { cause });
+    const stderr = (cause as { stderr?: string }).stderr?.trim().split('\n').slice(-8).join('\n') ?? String(cause);
+    throw new Error(`${basename(program)} ${args.join(' ')}: ${stderr}`, { cause });
   }
 }

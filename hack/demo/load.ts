@@ -1,20 +1,19 @@
-/** A load generator: a connection a request, at a steady rate, so that a reload that drops connections shows as failed requests. */
+/** A load generator with a steady rate. Each request opens a connection, so a reload that drops connections causes failures. */
 
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 export type Load = {
   readonly requests: () => number;
-  /** An answer other than 200, none within 2 s, or a broken connection. */
+  /** Counts responses other than 200, timeouts after 2 s, and broken connections. */
   readonly failed: () => number;
-  /** The last failure in words. */
   readonly lastFailure: () => string | null;
   /** Which pods have answered with that version, such as `v3`. */
   readonly servedBy: (version: string) => ReadonlySet<string>;
 };
 
 const TIMEOUT_MS = 2000;
-/** It stops by itself, whatever becomes of the story. */
+/** The load stops after this time, even if the demo hangs. */
 const LONGEST_MS = 15 * 60_000;
 
 /** Pods answer `VERSION POD`. */
@@ -43,7 +42,7 @@ export function load(url: string, perSecond: number, signal: AbortSignal): Load 
   };
 }
 
-/** The body of an answer 200, over a connection of its own. */
+/** Sends a GET on a new connection, and returns the body. Rejects unless the status is 200. */
 export function fetchOnce(url: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = get(url, { agent: false, timeout: TIMEOUT_MS }, (response) => {
@@ -57,7 +56,7 @@ export function fetchOnce(url: string): Promise<string> {
   });
 }
 
-/** Calls `once` so many times a second; what a busy moment held up is not made up for in a burst. */
+/** Calls `once` at a fixed rate. Calls that a busy machine delayed are dropped, so there is no burst. */
 async function steadily(perSecond: number, signal: AbortSignal, once: () => void): Promise<void> {
   const stepMs = 1000 / perSecond;
   for (let next = Date.now(); !signal.aborted; next = Math.max(next + stepMs, Date.now() - 50)) {

@@ -1,24 +1,21 @@
 /**
- * The story of the README, told on a real cluster and checked as it goes: exits 1 where a promise of it is broken.
- * Times are printed and decide nothing. Needs KUBECONFIG, KUBECTL, HELM, and a cluster with our images: `make demo` brings them.
+ * Runs the README's demo on a real cluster, and exits with 1 if a promise is broken. Times are only printed.
+ * It needs KUBECONFIG, KUBECTL, HELM and a cluster with our images. `make demo` provides them.
  */
 
-import { type Promised, perform } from './act.ts';
-import { ACTS } from './acts.ts';
-import { contrast } from './contrast.ts';
-import { watchFleet } from './fleet.ts';
-import { install } from './install.ts';
+import { ACTS, perform, type Promised } from './acts.ts';
+import { createObserver } from './observer.ts';
+import { install, REQUESTS_A_SECOND, serviceUrl } from './cluster.ts';
 import { load } from './load.ts';
-import { compare, firstMs, report, seconds, sentences } from './report.ts';
+import { compare, contrast, firstMs, report, seconds, sentences } from './report.ts';
 import { screen } from './screen.ts';
-import { REQUESTS_A_SECOND, serviceUrl } from './there.ts';
 import { until } from './until.ts';
 
 process.chdir(`${import.meta.dirname}/../..`);
 const end = new AbortController();
 const view = screen(process.stdout);
 try {
-  process.exitCode = (await tell(end.signal)) ? 0 : 1;
+  process.exitCode = (await runDemo(end.signal)) ? 0 : 1;
 } catch (error) {
   view.say(view.paint('red', `The demo could not go on: ${(error as Error).message}`));
   process.exitCode = 1;
@@ -26,14 +23,14 @@ try {
   end.abort();
 }
 
-/** Whether every promise was kept. */
-async function tell(signal: AbortSignal): Promise<boolean> {
+/** Returns true if every promise was kept. */
+async function runDemo(signal: AbortSignal): Promise<boolean> {
   const { say, line, live, paint } = view;
   const began = Date.now();
   await install(live);
   const requests = load(await serviceUrl(), REQUESTS_A_SECOND, signal);
-  const fleet = watchFleet(signal);
-  if (!(await until(() => fleet.status().phase, 20))) throw new Error("the policy's status cannot be watched");
+  const observer = createObserver(signal);
+  if (!(await until(() => observer.status().phase, 20))) throw new Error("the policy's status cannot be watched");
   say(paint('bold', 'Fleet Reload: ten nginx pods, six edits of the ConfigMap that they read'));
   say(`   Ready after ${seconds(Date.now() - began)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`);
   const plain = await contrast('hack/demo/plain-edit.yaml', signal);
@@ -43,7 +40,7 @@ async function tell(signal: AbortSignal): Promise<boolean> {
   for (const [index, act] of ACTS.entries()) {
     say();
     say(paint('bold', `${index + 1}  ${act.title}`) + paint('grey', `   kubectl apply -f ${act.edit}`));
-    const facts = await perform(act, fleet, requests, live);
+    const facts = await perform(act, observer, requests, live);
     const promises = act.promises(facts);
     report(act, facts, promises, view);
     broken.push(...promises.filter(({ kept }) => !kept));

@@ -1,6 +1,4 @@
-/**
- * The terminal in README.md: the bad edit of docs/quickstart.md, with what a test on a real cluster saw (test/disruptive/docs.test.ts). `make generate` draws it.
- */
+/** Draws the terminal picture in README.md from the bad edit in docs/quickstart.md. A cluster test checks the output on that page. */
 
 import { writeFileSync } from 'node:fs';
 import { blocksOf } from '../../test/support/pages.ts';
@@ -20,33 +18,33 @@ export function picture(): string {
   const printed = (blocks[at + 1]?.text ?? '').trimEnd().split('\n');
   if (typed.length !== printed.length) throw new Error(`${PAGE}: each command of the bad edit has to print one line`);
   const lines = typed.flatMap((command, i) => {
-    // It prints nothing that a reader needs.
+    // Readers do not need the output of `kubectl wait`.
     if (command.startsWith('kubectl wait')) return [];
-    const rows = `$ ${command}`.split('\n').flatMap(wrapped);
+    const rows = `$ ${command}`.split('\n').flatMap(wrapLine);
     return [
       ...rows.map((text): Line => ({ kind: text.includes(MISTAKE) ? 'mistake' : 'typed', text })),
-      ...wrapped(printed[i] ?? '').map((text): Line => ({ kind: 'printed', text })),
+      ...wrapLine(printed[i] ?? '').map((text): Line => ({ kind: 'printed', text })),
     ];
   });
-  return drawn(lines);
+  return drawSvg(lines);
 }
 
-/** A command goes on to the end of its heredoc. */
+/** Splits a shell block into commands. A heredoc belongs to its command. */
 function commandsIn(text: string): readonly string[] {
   return text.match(/^.*<<'YAML'\n[\s\S]*?^YAML$|^.+$/gm) ?? [];
 }
 
-/** At blanks. */
-function wrapped(text: string): readonly string[] {
+/** Wraps a line at spaces. */
+function wrapLine(text: string): readonly string[] {
   if (text.length <= COLUMNS) return [text];
   const at = text.lastIndexOf(' ', COLUMNS);
-  return [text.slice(0, at), ...wrapped(`  ${text.slice(at + 1)}`)];
+  return [text.slice(0, at), ...wrapLine(`  ${text.slice(at + 1)}`)];
 }
 
-function drawn(lines: readonly Line[]): string {
+function drawSvg(lines: readonly Line[]): string {
   const [width, height] = [Math.ceil(COLUMNS * CHARACTER + 2 * MARGIN), lines.length * LINE + 2 * MARGIN];
   const rows = lines.map(
-    ({ kind, text }, i) => `  <text class="${kind}" x="${MARGIN}" y="${MARGIN + 14 + i * LINE}">${escaped(text)}</text>\n`,
+    ({ kind, text }, i) => `  <text class="${kind}" x="${MARGIN}" y="${MARGIN + 14 + i * LINE}">${escapeXml(text)}</text>\n`,
   );
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="ui-monospace, Menlo, Consolas, 'DejaVu Sans Mono', monospace" font-size="13" xml:space="preserve">
   <style>text { white-space: pre } .typed { fill: #f0f6fc } .printed { fill: #7ee787 } .mistake { fill: #ff7b72 }</style>
@@ -55,7 +53,7 @@ ${rows.join('')}</svg>
 `;
 }
 
-function escaped(text: string): string {
+function escapeXml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 }
 

@@ -1,8 +1,11 @@
-/** How an act is told: who runs what, why, how far it went, how long it took. */
+/** Prints the result of each act, and compares it with pods that mount a ConfigMap without Fleet Reload. */
 
-import type { Act, Facts, Promised } from './act.ts';
-import type { Contrast } from './contrast.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Act, Facts, Promised } from './acts.ts';
+import { apply } from './kubectl.ts';
+import { fetchOnce } from './load.ts';
 import type { Screen } from './screen.ts';
+import { podUrls } from './cluster.ts';
 import { until } from './until.ts';
 
 export function report(act: Act, facts: Facts, promises: readonly Promised[], { line, paint }: Screen): void {
@@ -27,13 +30,13 @@ export function sentences(promises: readonly Promised[]): string {
   return promises.map(({ says }) => says).join('; ');
 }
 
-/** From the PATCH's answer to the first handle fired; null where none was. */
+/** Returns the time from the response to the PATCH until the first reload, or null if no pod reloaded. */
 export function firstMs({ answers, applied }: Facts): number | null {
   const firedAt = answers[0]?.firedAt;
   return firedAt ? Math.round(firedAt - applied.answeredAt) : null;
 }
 
-/** To the last pod's proof. */
+/** Formats the number of pods, and the time until the last pod confirmed its reload. */
 function allConfirmed({ answers, applied }: Facts): string {
   const last = Math.max(...answers.map(({ firedAt, tookMs }) => (firedAt ?? 0) + (tookMs ?? 0)));
   return `${answers.length} +${seconds(last - applied.answeredAt)}`;
@@ -44,7 +47,7 @@ function wavesOf({ reload }: Facts): string {
   return pods.length === 1 ? `a wave of ${pods[0]}` : `waves of ${pods.join(', ')}`;
 }
 
-/** The kubelet may take another minute; the story is over before. */
+/** Waits for the plain pods. The kubelet may need a minute more than the acts. */
 export async function compare(plain: Contrast, { line, live }: Screen): Promise<void> {
   const times = await until(() => {
     live(`waiting for the kubelet: ${plain.rewritten()} of ${plain.pods} plainly mounted ConfigMaps are rewritten`);
@@ -60,4 +63,31 @@ export async function compare(plain: Contrast, { line, live }: Screen): Promise<
 
 export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
+}
+
+export type Contrast = {
+  readonly pods: number;
+  readonly rewritten: () => number;
+  /** Seconds from the edit to the first and the last pod; null until all are rewritten. */
+  readonly seconds: () => { readonly first: number; readonly last: number } | null;
+};
+
+/** Edits the plain pods' ConfigMap, and polls each pod twice a second in the background. */
+export async function contrast(editFile: string, signal: AbortSignal): Promise<Contrast> {
+  const urls = await podUrls('plain');
+  const { answeredAt } = await apply(editFile);
+  const after: number[] = [];
+  const waitFor = async (url: string) => {
+    while (!signal.aborted) {
+      const version = await fetchOnce(`${url}version`).catch(() => '');
+      if (version === 'v2') return void after.push((Date.now() - answeredAt) / 1000);
+      await sleep(500, undefined, { signal }).catch(() => {});
+    }
+  };
+  for (const url of urls) void waitFor(url);
+  return {
+    pods: urls.length,
+    rewritten: () => after.length,
+    seconds: () => (after.length === urls.length ? { first: Math.min(...after), last: Math.max(...after) } : null),
+  };
 }

@@ -1,4 +1,4 @@
-/** Lines of at most 80 columns; on a terminal also colours, and one line that changes while something is under way. */
+/** Prints lines of at most 80 columns. On a terminal it also prints colours and a progress line. */
 
 const WIDTH = 80;
 const COLOURS = { bold: 1, red: 31, green: 32, yellow: 33, grey: 90 };
@@ -7,7 +7,7 @@ export type Screen = {
   readonly say: (text?: string) => void;
   /** A label of ten columns and a text that is wrapped beside it. */
   readonly line: (label: string, text: string) => void;
-  /** What is under way; gone with the next line. Off a terminal it says nothing. */
+  /** Shows a progress line, which the next line replaces. Prints nothing if the output is not a terminal. */
   readonly live: (text: string) => void;
   readonly paint: (colour: keyof typeof COLOURS, text: string) => string;
 };
@@ -36,7 +36,7 @@ export function screen(out: NodeJS.WriteStream): Screen {
   };
 }
 
-/** At blanks, to at most three lines. */
+/** Wraps text at spaces, and cuts it after three lines. */
 export function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = [''];
   for (const word of text.split(/\s+/)) {

@@ -1,4 +1,4 @@
-/** `docs/pictures/trace.svg`: the trace of a rollout, as stores of traces show it. The fleet is made up; the rollout and its spans are the operator's own. `make generate` draws it. */
+/** Draws docs/pictures/trace.svg, the trace of a rollout. The pods are fake, and the spans come from the operator's real code. */
 
 import { writeFileSync } from 'node:fs';
 import type { Span } from '../../operator/report/traces/traces.ts';
@@ -6,13 +6,13 @@ import { aFleet, aPolicy, change } from '../../test/fleet/index.ts';
 import { trace } from '../../test/fleet/trace.ts';
 
 const PICTURE = 'docs/pictures/trace.svg';
-/** In seconds. */
+/** The second at which wave 2 is approved. */
 const APPROVED = 15;
 const REFUSAL = 'unknown key "timeot"';
 const [WIDTH, NAMES, ROW, MARGIN] = [820, 250, 24, 16];
 
 export function tracePicture(): string {
-  return drawn(rowsOf(spansOfRollout(), null, 0));
+  return drawSvg(rowsOf(spansOfRollout(), null, 0));
 }
 
 /** Wave 2 needs an approval. Then a pod refuses the edit. */
@@ -42,7 +42,7 @@ function spansOfRollout(): readonly Span[] {
 
 type Row = { readonly span: Span; readonly depth: number };
 
-/** As in a store of traces, not all rows are unfolded: the steps show for the canary, and for the pod that refused. */
+/** Only two reloads show their steps: the canary's, and the one that was refused. */
 function rowsOf(spans: readonly Span[], above: string | null, depth: number): readonly Row[] {
   return spans
     .filter(({ parentId }) => parentId === above)
@@ -53,7 +53,7 @@ function rowsOf(spans: readonly Span[], above: string | null, depth: number): re
     });
 }
 
-function drawn(rows: readonly Row[]): string {
+function drawSvg(rows: readonly Row[]): string {
   const [root] = rows;
   if (root === undefined) throw new Error('there is no trace');
   const { start, end } = root.span;
@@ -63,14 +63,14 @@ function drawn(rows: readonly Row[]): string {
     const [x, y, width] = [NAMES + MARGIN + (span.start - start) * scale, MARGIN + i * ROW, Math.max(2, (span.end - span.start) * scale)];
     const kind = span.error === null ? 'good' : 'bad';
     const pod = span.fields['k8s.pod.name'];
-    const says = [lasted(span.end - span.start), ...(pod === undefined ? [] : [pod, ...(span.error === null ? [] : [span.error])])].join(
+    const says = [formatDuration(span.end - span.start), ...(pod === undefined ? [] : [pod, ...(span.error === null ? [] : [span.error])])].join(
       ', ',
     );
-    // Where there is no room behind a bar, its words stand before it.
+    // If the label does not fit after the bar, it goes before the bar.
     const [at, anchor] = x + width > WIDTH - 200 && x > NAMES + 200 ? [x - 6, 'end'] : [x + width + 6, 'start'];
     return `  <text class="text" x="${MARGIN + depth * 16}" y="${y + 16}">${span.name}</text>
   <rect class="${kind}" x="${round(x)}" y="${y + 5}" width="${round(width)}" height="14" rx="2"/>
-  <text class="soft" x="${round(at)}" y="${y + 16}" text-anchor="${anchor}" font-size="12">${escaped(says)}</text>
+  <text class="soft" x="${round(at)}" y="${y + 16}" text-anchor="${anchor}" font-size="12">${escapeXml(says)}</text>
 `;
   });
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" role="img" aria-labelledby="title" font-family="system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif" font-size="13">
@@ -84,7 +84,7 @@ ${lines.join('')}</svg>
 `;
 }
 
-function escaped(text: string): string {
+function escapeXml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 }
 
@@ -92,7 +92,7 @@ function round(value: number): number {
   return Math.round(value * 10) / 10;
 }
 
-function lasted(ms: number): string {
+function formatDuration(ms: number): string {
   return ms < 1000 ? `${ms} ms` : `${round(ms / 1000)} s`;
 }
 

@@ -49,7 +49,7 @@ function table(rows: readonly Field[]): string {
   return ['| field | type | default | what it is |', '|---|---|---|---|', ...lines].join('\n');
 }
 
-/** What a link to the field ends in: `#spec.waves.upTo`. */
+/** Returns the field's anchor, as in `#spec.waves.upTo`. */
 function anchorOf(path: string): string {
   return path.replaceAll('[]', '');
 }
@@ -74,18 +74,18 @@ function defaultOf(schema: Structural, required: boolean): string {
 }
 
 function rules(schema: Structural, path: string): string {
-  const said = [{ path, schema }, ...fields(schema, path)].flatMap((field) => [
+  const lines = [{ path, schema }, ...fields(schema, path)].flatMap((field) => [
     ...messages(field.path, field.schema),
     ...(field.schema.items ? messages(`${field.path}[]`, field.schema.items) : []),
   ]);
-  return said.join('\n');
+  return lines.join('\n');
 }
 
 function messages(path: string, schema: Structural): readonly string[] {
   return (schema['x-kubernetes-validations'] ?? []).map(({ message }) => `- \`${path}\`: ${cell(message)}`);
 }
 
-/** `<policy>` is no HTML, and `|` does not end a cell. */
+/** Escapes `<` and `|`, which Markdown would read as HTML and as the end of a cell. */
 function cell(text: string): string {
   return text.replaceAll('|', '\\|').replaceAll('<', '\\<');
 }

@@ -1,6 +1,4 @@
-/**
- * The scripts in charts/argo-cd as Argo CD reads them of its ConfigMap `argocd-cm`. `node hack/generate/argo-cd.ts` writes `argocd-cm.yaml`.
- */
+/** Puts the Lua scripts of charts/argo-cd into `argocd-cm.yaml`, in the format of Argo CD's ConfigMap `argocd-cm`. */
 
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -10,7 +8,7 @@ const GROUP = 'fleetreload.dev';
 const FOLDER = `${import.meta.dirname}/../../charts/argo-cd`;
 export const FILE = `${FOLDER}/argocd-cm.yaml`;
 
-/** What is to be merged into the ConfigMap. */
+/** Returns the YAML that users merge into that ConfigMap. */
 export function configMap(): string {
   const data = Object.fromEntries(
     ['Reload', 'ReloadPolicy'].flatMap((kind) => [

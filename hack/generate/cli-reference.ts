@@ -1,7 +1,7 @@
 import type { Help } from '../../cli/commands/command.ts';
 import { commands } from '../../cli/program.ts';
 
-/** What docs/kubectl-reload.md says of each command, made of its help. */
+/** Returns the section of docs/kubectl-reload.md for each command, generated from the command's help. */
 export function reference(): string {
   return commands.map(({ help }) => section(help)).join('\n');
 }

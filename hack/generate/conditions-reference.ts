@@ -1,4 +1,4 @@
-/** docs/reference/conditions.md, made of what the operator writes. `node hack/generate/conditions-reference.ts` writes it; twice gives the same bytes. */
+/** Generates docs/reference/conditions.md from the operator's conditions and its table of reasons. */
 
 import { writeFileSync } from 'node:fs';
 import { Conditions } from '../../crds/condition.ts';
@@ -23,11 +23,11 @@ A ReloadPolicy has three conditions, after kstatus, so that \`kubectl wait\`, Ar
 
 | condition | tells |
 |---|---|
-${type.options.map((it) => row([`\`${it}\``, saidOf(type.description, it)])).join('')}
+${type.options.map((it) => row([`\`${it}\``, extractMeaning(type.description, it)])).join('')}
 | phase | ${type.options.map((it) => `\`${it}\``).join(' | ')} | means |
 |---|${type.options.map(() => '---|').join('')}---|
-${phases.map((it) => row([`\`${it}\``, ...statusesIn(it), saidOf(phase.description, it)])).join('')}
-\`kubectl wait rp/web --for=condition=Ready\` waits for the fleet. A rollout's end is \`status.outcome\`, of the policy and of its Reload:
+${phases.map((it) => row([`\`${it}\``, ...statusesIn(it), extractMeaning(phase.description, it)])).join('')}
+\`kubectl wait rp/web --for=condition=Ready\` waits for all pods. A rollout's end is \`status.outcome\`, of the policy and of its Reload:
 ${outcome
   .unwrap()
   .options.map((it) => `\`${it}\``)
@@ -52,11 +52,11 @@ function statusesIn(of: Phase): readonly string[] {
   return buildConditions(facts, []).map(({ status }) => status);
 }
 
-/** Of `Ready: … Stalled: …`, what is said of one. */
-function saidOf(description: string | undefined, word: string): string {
-  const said = new RegExp(`\\b${word}: (.*?\\.)(?= [A-Z]\\w+: |$)`).exec(description ?? '')?.[1];
-  if (said === undefined) throw new Error(`nothing is said of ${word}`);
-  return said;
+/** Returns the sentences about `word` from a description such as `Ready: … Stalled: …`. Throws if there are none. */
+function extractMeaning(description: string | undefined, word: string): string {
+  const meaning = new RegExp(`\\b${word}: (.*?\\.)(?= [A-Z]\\w+: |$)`).exec(description ?? '')?.[1];
+  if (meaning === undefined) throw new Error(`nothing is said of ${word}`);
+  return meaning;
 }
 
 function row(cells: readonly string[]): string {

@@ -1,10 +1,10 @@
-/** The CustomResourceDefinitions and their reference pages. `node hack/generate/crds.ts` writes them; twice gives the same bytes. */
+/** Generates the CustomResourceDefinitions and their reference pages from the zod types in crds/. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { GATES } from '../../crds/gates/gates.ts';
 import { HANDLES } from '../../crds/handles/handle.ts';
-import { definition } from '../../crds/definition.ts';
+import { definition } from '../../crds/structural.ts';
 import { externalConfigKind } from '../../crds/external-config.ts';
 import { GROUP, type Kind } from '../../crds/kind.ts';
 import { reference } from './api-reference.ts';
@@ -29,7 +29,7 @@ function filesOf(kind: Kind): readonly Generated[] {
   ];
 }
 
-/** The page on when to use which field is written by hand, but for what the kinds say of themselves. */
+/** docs/reloadpolicy.md is written by hand. Only its lists of handles and gates are generated. */
 function guide(): Generated {
   const path = fromRoot('docs/reloadpolicy.md');
   const rows = Object.entries(HANDLES).map(
@@ -42,7 +42,7 @@ function guide(): Generated {
   return { path, text: within(within(readFileSync(path, 'utf8'), 'handles', handles), 'gates', gates) };
 }
 
-/** The page with these lines between its comments `<!-- what: … -->` and `<!-- end -->`. */
+/** Replaces the text between the comments `<!-- what: … -->` and `<!-- end -->` with `lines`. */
 function within(page: string, what: string, lines: readonly string[]): string {
   const [start = '', ...rest] = page.split(new RegExp(`(<!-- ${what}: .* -->\\n)`));
   const [comment = '', after = ''] = rest;

@@ -1,4 +1,4 @@
-/** docs/reference/metrics.md, made of the registry. `node hack/generate/metrics-reference.ts` writes it; twice gives the same bytes. */
+/** Generates docs/reference/metrics.md from the metrics registries. */
 
 import { writeFileSync } from 'node:fs';
 import { createMetrics, createWebhookMetrics } from '../../operator/report/metrics/registry.ts';
@@ -7,9 +7,9 @@ type Described = { readonly name: string; readonly type: string; readonly labelN
 
 export const PAGE = new URL('../../docs/reference/metrics.md', import.meta.url);
 
-/** All that operator and webhook register, in that order; node's own last. */
+/** Returns the metrics of the operator, then those of the webhook, then those of Node. */
 export function described(): readonly Described[] {
-  // The labels are there, and only left out of prom-client's types.
+  // The metrics have `labelNames`, but the types of prom-client omit that field.
   const registered = [createMetrics(), createWebhookMetrics()].flatMap(({ registry }) =>
     registry.getMetricsAsArray(),
   ) as unknown as Described[];

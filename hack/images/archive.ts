@@ -1,17 +1,17 @@
 /**
- * Container images without a registry: a layer of a few files on a base that was made before, as an OCI archive.
- * Equal input gives equal bytes, so that what did not change is not imported again.
+ * Writes container images as OCI archives, without a container engine. An image is a prebuilt base plus one layer with our files.
+ * Equal input gives equal bytes, so an unchanged image is not imported again.
  */
 
 import { createHash } from 'node:crypto';
 import { type Entry, tar } from './tar.ts';
 
-/** A base of one layer: as containerd knows it, and what its config says. */
+/** A base image with one layer. */
 export type Base = {
-  /** The layer's bytes, as they travel: a tar, or one that was compressed. */
+  /** The digest of the layer as it is transferred: a tar, with or without gzip. */
   readonly digest: string;
   readonly size: number;
-  /** The digest of the tar, where the bytes are compressed by gzip. */
+  /** The digest of the uncompressed tar. Set only if the layer is compressed. */
   readonly unzipped?: string;
   readonly architecture: string;
   readonly env: readonly string[];
@@ -36,15 +36,15 @@ const MANIFEST = 'application/vnd.oci.image.manifest.v1+json';
 const INDEX = 'application/vnd.oci.image.index.v1+json';
 
 /**
- * The archive names the base's layer and, unless `baseLayer` gives its bytes, leaves it out: a containerd that has the base image needs it not,
- * and imports 50 KB in place of 115 MB.
+ * Returns the OCI archive of one image. Without `baseLayer`, the archive only refers to the base.
+ * A containerd that already has the base then imports 50 KB instead of 115 MB.
  */
 export function archive(image: Image, baseLayer?: Buffer): Buffer {
   const [manifest, ...parts] = blobsOf(image, baseLayer);
   return layout(image.ref, manifest, parts);
 }
 
-/** One image for several platforms, and the digest by which a registry will know it. */
+/** Returns the OCI archive of a multi-platform image, and the digest that the image will have in a registry. */
 export function archiveOfAll(images: readonly (readonly [Image, Buffer])[]): { readonly bytes: Buffer; readonly digest: string } {
   const all = images.map(([image, baseLayer]) => ({ architecture: image.base.architecture, blobs: blobsOf(image, baseLayer) }));
   const manifests = all.map(({ architecture, blobs: [{ descriptor }] }) => ({ ...descriptor, platform: { architecture, os: 'linux' } }));
@@ -53,7 +53,7 @@ export function archiveOfAll(images: readonly (readonly [Image, Buffer])[]): { r
   return { bytes: layout(images[0]?.[0].ref ?? '', index, [...parts.values()]), digest: index.descriptor.digest };
 }
 
-/** The manifest, and what it names. */
+/** Returns the manifest first, then the blobs that it refers to. */
 function blobsOf(image: Image, baseLayer?: Buffer): readonly [Blob, ...Blob[]] {
   const { base } = image;
   const layer = blob(LAYER, tar(image.files));

@@ -1,6 +1,6 @@
 /**
- * Makes the operator's and the sidecar's images: dist/images/*.tar for the local cluster, which has their base already.
- * `--whole` writes archives with the base in dist/images/whole, for any other place. A file is written only where its bytes change.
+ * Builds the images of the operator and the sidecar into dist/images/*.tar. The local cluster already has their base, so it is left out.
+ * `--whole` writes archives with the base in dist/images/whole, for any other cluster. A file is written only if its bytes change.
  *
  *     test/cluster/images.sh --make node && node hack/images/build.ts [--whole]
  */
@@ -23,7 +23,7 @@ const refs = chartRefs();
 for (const name of ['operator', 'sidecar'] as const)
   await make(name, imageOf(PROGRAMS[name], await bundledFiles(PROGRAMS[name]), refs[name], base));
 
-/** What the chart installs by default: its values are where our images get their names. */
+/** Returns the image names from the chart's default values. */
 function chartRefs(): Readonly<Record<Name, string>> {
   type Named = { readonly repository: string; readonly tag: string };
   const { image, sidecar } = parse(readFileSync(join(ROOT, 'charts/fleet-reload/values.yaml'), 'utf8')) as {

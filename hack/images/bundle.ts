@@ -1,4 +1,4 @@
-/** The programs in one file each, so that an image needs no node_modules and a process loads only what it uses. */
+/** Bundles a program into one file, so that an image needs no node_modules and a process loads only the code that it uses. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,19 +8,19 @@ const ROOT = join(import.meta.dirname, '../..');
 
 export type Bundle = {
   readonly bytes: Buffer;
-  /** The npm packages that are in it, such as `ws@8.23.0`. */
+  /** The npm packages in the bundle, such as `ws@8.23.0`. */
   readonly packages: readonly string[];
 };
 
-export async function bundle(...given: Parameters<typeof bundled>): Promise<Buffer> {
-  return (await bundled(...given)).bytes;
+export async function bundle(...given: Parameters<typeof buildBundle>): Promise<Buffer> {
+  return (await buildBundle(...given)).bytes;
 }
 
-/** Throws esbuild's own message, with file and line, where the code does not build. `variables`: of the environment, with their values from now on. */
-export async function bundled(entry: string, format: 'cjs' | 'esm', variables: Readonly<Record<string, string>> = {}): Promise<Bundle> {
+/** `variables` replace `process.env.NAME` in the code. Throws esbuild's error, with file and line, if the build fails. */
+export async function buildBundle(entry: string, format: 'cjs' | 'esm', variables: Readonly<Record<string, string>> = {}): Promise<Bundle> {
   const { outputFiles, metafile } = await build({
     entryPoints: [entry],
-    // Modules are named by their paths from here: the same bytes, wherever it is run.
+    // The bundle names modules by their paths from ROOT, so its bytes do not depend on the current directory.
     absWorkingDir: ROOT,
     bundle: true,
     write: false,
@@ -29,19 +29,20 @@ export async function bundled(entry: string, format: 'cjs' | 'esm', variables: R
     target: 'node24',
     format,
     legalComments: 'none',
-    // A process keeps the text of its program, and in two bytes a character where one comment has an ellipsis. Names stay: stack traces tell them.
+    // Node keeps the source text in memory, with two bytes for each character if any character is not Latin-1.
+    // So comments and spaces are removed. Names stay, because stack traces show them.
     minifyWhitespace: true,
     minifySyntax: true,
     logLevel: 'silent',
     // The main file of this package reads its WebAssembly from a file beside it.
     alias: { '@platformatic/wasm-utils': '@platformatic/wasm-utils/bundled' },
-    // client-node's files ask for `require` and `import.meta.url` by turns: each format lacks one of them.
+    // Some files of client-node use `require`, and others use `import.meta.url`. Each format lacks one of the two.
     ...(format === 'esm'
       ? { banner: { js: "import { createRequire as $require } from 'node:module'; const require = $require(import.meta.url);" } }
       : { banner: { js: "const $url = require('node:url').pathToFileURL(__filename).href;" } }),
     define: {
       ...(format === 'cjs' && { 'import.meta.url': '$url' }),
-      // No release dies at a failpoint: the code is left out.
+      // Failpoints are only for tests. With this constant, esbuild removes their code.
       'process.env.FLEETRELOAD_FAILPOINT': '""',
       ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [`process.env.${name}`, JSON.stringify(value)])),
     },

@@ -2,14 +2,13 @@
 
 import { join } from 'node:path';
 import type { Base, Image } from './archive.ts';
-import { type Bundle, bundled } from './bundle.ts';
-import { OPERATOR_ENV, OPERATOR_FLAGS } from './operator-process.ts';
-import { SIDECAR_ENV, SIDECAR_FLAGS } from './sidecar-process.ts';
+import { type Bundle, buildBundle } from './bundle.ts';
+import { OPERATOR_ENV, OPERATOR_FLAGS, SIDECAR_ENV, SIDECAR_FLAGS } from './node-flags.ts';
 
 export type Program = {
-  /** By their paths in the image. */
+  /** The bundles, by their paths in the image. */
   readonly files: Readonly<Record<string, () => Promise<Bundle>>>;
-  /** The file that is run. */
+  /** The file that the image's entrypoint runs. */
   readonly path: string;
   readonly flags: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -18,28 +17,28 @@ export type Program = {
 const source = (path: string) => join(import.meta.dirname, '../..', path);
 
 export const PROGRAMS = {
-  /** As ESM: 117 MB of RSS beside a cluster of ten pods, 119 MB as CommonJS. */
+  /** ESM needs less memory: 117 MB of RSS in a cluster of ten pods, and 119 MB as CommonJS. */
   operator: {
     files: {
-      'app/operator.mjs': () => bundled(source('operator/main.ts'), 'esm'),
-      'app/schema-program.mjs': () => bundled(source('lib/preflight/schema-program.ts'), 'esm'),
-      'app/webhook.mjs': () => bundled(source('operator/webhook-main.ts'), 'esm'),
-      'app/external.mjs': () => bundled(source('external/main.ts'), 'esm'),
-      'app/broker-thread.mjs': () => bundled(source('external/events/broker-thread.ts'), 'esm'),
+      'app/operator.mjs': () => buildBundle(source('operator/main.ts'), 'esm'),
+      'app/schema-program.mjs': () => buildBundle(source('lib/preflight/schema-program.ts'), 'esm'),
+      'app/webhook.mjs': () => buildBundle(source('operator/webhook-main.ts'), 'esm'),
+      'app/external.mjs': () => buildBundle(source('external/main.ts'), 'esm'),
+      'app/broker-thread.mjs': () => buildBundle(source('external/events/broker-thread.ts'), 'esm'),
     },
     path: 'app/operator.mjs',
     flags: OPERATOR_FLAGS,
     env: OPERATOR_ENV,
   },
   sidecar: {
-    files: { 'app/sidecar.cjs': () => bundled(source('sidecar/program.ts'), 'cjs') },
+    files: { 'app/sidecar.cjs': () => buildBundle(source('sidecar/program.ts'), 'cjs') },
     path: 'app/sidecar.cjs',
     flags: SIDECAR_FLAGS,
     env: SIDECAR_ENV,
   },
 } as const satisfies Readonly<Record<string, Program>>;
 
-/** What the image has beside its base. */
+/** Builds the files that the image adds to its base. */
 export async function bundledFiles({ files }: Program): Promise<readonly (Bundle & { readonly path: string })[]> {
   return await Promise.all(Object.entries(files).map(async ([path, made]) => ({ path, ...(await made()) })));
 }
@@ -49,7 +48,7 @@ export function imageOf({ path, flags, env }: Program, files: Image['files'], re
     ref,
     base,
     files,
-    // SIGUSR1 would open node's inspector, and who reaches that runs what they like.
+    // SIGUSR1 would open Node's inspector, which lets anyone who connects run code.
     entrypoint: ['/usr/bin/node', '--disable-sigusr1', ...flags, `/${path}`],
     env: Object.entries(env).map(([key, value]) => `${key}=${value}`),
     user: '65532',

@@ -1,9 +1,9 @@
-/** One file in a tar: a path of at most 100 bytes, readable by all, owned by root, of no time. */
+/** One file in a tar. The path has at most 100 bytes. The file is owned by root and readable by all. `runs` makes it executable. */
 export type Entry = { readonly path: string; readonly bytes: Buffer; readonly runs?: boolean };
 
 const BLOCK = 512;
 
-/** A ustar archive; equal entries give equal bytes. */
+/** Returns a ustar archive. Equal entries give equal bytes. */
 export function tar(entries: readonly Entry[]): Buffer {
   return Buffer.concat([
     ...entries.flatMap(({ path, bytes, runs }) => [header(path, bytes.length, runs ? 0o755 : 0o644), bytes, padding(bytes.length)]),
@@ -37,7 +37,7 @@ function padding(size: number): Buffer {
   return Buffer.alloc((BLOCK - (size % BLOCK)) % BLOCK);
 }
 
-/** The files of a tar by path, for small ones and for one big layer; links and folders are passed over. */
+/** Returns the regular files of a tar, by path. Links and folders are skipped. */
 export function untar(archive: Buffer): ReadonlyMap<string, Buffer> {
   const files = new Map<string, Buffer>();
   for (let at = 0; at + BLOCK <= archive.length && archive[at] !== 0; ) {

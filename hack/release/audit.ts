@@ -1,5 +1,5 @@
 /**
- * Looks for known faults in what our programs ship with, as npm's registry tells them. Fails only for such a fault: CI does not depend on that server.
+ * Asks npm's registry for known vulnerabilities in the packages that we ship. If the registry does not answer, the check succeeds.
  *
  *     node hack/release/audit.ts
  */
@@ -7,17 +7,17 @@
 import { spawnSync } from 'node:child_process';
 
 type Advisory = { readonly title?: string; readonly url?: string };
-type Answer = {
+type AuditReport = {
   readonly vulnerabilities?: Readonly<
     Record<string, { readonly severity: string; readonly range: string; readonly via: readonly (Advisory | string)[] }>
   >;
 };
 
-/** A line for each package with a fault; null where the registry did not tell. */
+/** Returns a line for each vulnerable package in the output of `npm audit --json`. Null if that output has no report. */
 export function faultsIn(answer: string): readonly string[] | null {
-  let vulnerabilities: Answer['vulnerabilities'];
+  let vulnerabilities: AuditReport['vulnerabilities'];
   try {
-    ({ vulnerabilities } = JSON.parse(answer) as Answer);
+    ({ vulnerabilities } = JSON.parse(answer) as AuditReport);
   } catch {
     return null;
   }

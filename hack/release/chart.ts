@@ -1,4 +1,4 @@
-/** The chart as `helm package` would make it, with the digests of the images that it was released with: who installs it names a registry, and no tag. */
+/** Packages the chart like `helm package`. The values get the digests of the released images, so users set only a registry. */
 
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

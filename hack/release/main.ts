@@ -1,5 +1,5 @@
 /**
- * Writes a release into dist/release: images, chart and plugin, each with what is in it and what it was made of. `make release` runs it.
+ * Writes a release into dist/release: images, chart and plugin, each with its SBOM and provenance. `make release` runs it.
  * Nothing is pushed or signed. docs/publishing.md says how to do that.
  */
 
@@ -9,12 +9,11 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip as gzipWith } from 'node:zlib';
-import { COMPLETE, wholePlugin } from './build-plugin.ts';
+import { COMPLETE, krewManifest, wholePlugin } from './build-plugin.ts';
 import { archiveOfAll, type Base, digestOf } from '../images/archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from '../images/programs.ts';
 import { tar } from '../images/tar.ts';
 import { packagedChart } from './chart.ts';
-import { krewManifest } from './krew.ts';
 import { type Component, fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -49,7 +48,7 @@ try {
   rmSync(work, { recursive: true, force: true });
 }
 
-/** The digests by which a registry will know them. */
+/** Writes both images, and returns the digests that they will have in a registry. */
 async function images(): Promise<{ readonly operator: string; readonly sidecar: string }> {
   const { packages } = JSON.parse(read('package-lock.json')) as { packages: Record<string, { version: string }> };
   const node = packages['node_modules/node']?.version ?? '';
@@ -60,7 +59,7 @@ async function images(): Promise<{ readonly operator: string; readonly sidecar: 
     const layer = readFileSync(join(folder, 'layer.tar'));
     const bytes = await gzip(layer);
     const env = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'NODE_ENV=production'];
-    const fetched = rows(folder).map(([name = '', its = '', sha256 = '']) => fetchedComponent(name, its, sha256, architecture));
+    const fetched = rows(folder).map(([name = '', packageVersion = '', sha256 = '']) => fetchedComponent(name, packageVersion, sha256, architecture));
     bases.push({ bytes, fetched, base: { digest: digestOf(bytes), unzipped: digestOf(layer), size: bytes.length, architecture, env } });
   }
   const fetched = bases.flatMap((base) => base.fetched);
@@ -68,7 +67,7 @@ async function images(): Promise<{ readonly operator: string; readonly sidecar: 
     const files = await bundledFiles(PROGRAMS[name]);
     const ref = `fleet-reload-${name}:${version}`;
     const made = archiveOfAll(bases.map(({ base, bytes }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]));
-    const inside = npm(files.flatMap(({ packages: its }) => its));
+    const inside = npm(files.flatMap((file) => file.packages));
     write(`fleet-reload-${name}-${version}.oci.tar`, made.bytes, [...fetched, ...inside], fetched, made.digest);
     return made.digest;
   };
@@ -82,17 +81,17 @@ async function plugins(): Promise<void> {
   const folder = join(work, 'plugin');
   await step('the plugin', 'hack/release/plugin.sh', file, folder);
   const platforms = [];
-  for (const [platform = '', name = '', its = '', sha256 = ''] of rows(folder)) {
+  for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of rows(folder)) {
     const program = { path: 'kubectl-reload', bytes: readFileSync(join(folder, platform)), runs: true };
     const bytes = await gzip(tar([program, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), runs: true }]));
-    const fetched = [fetchedComponent(name, its, sha256, platform)];
+    const fetched = [fetchedComponent(name, packageVersion, sha256, platform)];
     const archive = `kubectl-reload-${version}-${platform}.tar.gz`;
     platforms.push({ platform, archive, sha256: write(archive, bytes, [...fetched, ...npm(packages)], fetched) });
   }
   writeFileSync(join(OUT, 'reload.yaml'), krewManifest(version, platforms));
 }
 
-/** The file, and its papers beside it. An image's are of the digest that a registry gives it, and not of the archive's. */
+/** Writes a file with its SBOM and provenance, and returns its SHA-256. For an image, both documents name `digest` instead. */
 function write(name: string, bytes: Buffer, inside: readonly Component[], fetched: readonly Component[], digest?: string): string {
   const sha256 = sha256Of(bytes);
   const subject = { name: digest === undefined ? name : name.replace(/-[^-]*$/, ''), sha256: digest?.replace('sha256:', '') ?? sha256 };
@@ -107,7 +106,7 @@ function sha256Of(bytes: Buffer): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-/** What npm says of the packages with these names and versions. */
+/** Returns a function that looks up npm's SBOM entries by `name@version`. */
 async function npmComponents(): Promise<(packages: readonly string[]) => readonly Component[]> {
   const { stdout } = await run('npm', ['sbom', '--omit=dev', '--package-lock-only', '--sbom-format=cyclonedx'], {
     cwd: ROOT,
@@ -119,7 +118,7 @@ async function npmComponents(): Promise<(packages: readonly string[]) => readonl
     packages.map((name) => known.get(name) ?? failed(`${name} is in a bundle, and no dependency of package.json has it`));
 }
 
-/** What it prints is how far we are. */
+/** Prints `what` as progress, then runs the script. */
 async function step(what: string, program: string, ...args: readonly string[]): Promise<void> {
   console.log(what);
   await run(join(ROOT, program), args, { cwd: ROOT });

@@ -1,6 +1,6 @@
-/** What goes with each file of a release: what is in it (CycloneDX), and what it was made of (SLSA provenance). Nothing in them has a time: two builds compare equal. */
+/** The SBOM (CycloneDX) and the provenance (SLSA) of each released file. They have no timestamps, so two builds give equal bytes. */
 
-/** As CycloneDX names it. */
+/** A component in the format of CycloneDX. */
 export type Component = {
   readonly 'bom-ref': string;
   readonly type: string;
@@ -25,7 +25,7 @@ export function sbom({ name, sha256 }: Subject, version: string, components: rea
   };
 }
 
-/** An in-toto statement, not signed: whoever publishes the release signs it. `fetched`: what came from outside; npm's packages are locked in the commit. */
+/** Returns an unsigned in-toto statement. `fetched` has the downloads other than npm packages, which the commit's lock file pins. */
 export function provenance({ name, sha256 }: Subject, version: string, commit: string, fetched: readonly Component[]): object {
   const unique = new Map(fetched.map((component) => [component.purl, component]));
   return {
@@ -56,13 +56,13 @@ export function fetchedComponent(name: string, version: string, sha256: string, 
     name,
     version,
     purl: isNpm ? `pkg:npm/${name.replace('@', '%40')}@${version}` : deb,
-    // By this, scanners know Node itself.
+    // Vulnerability scanners recognise Node by this CPE name.
     ...(name.startsWith('node-') && { cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*` }),
     hashes: [{ alg: 'SHA-256', content: sha256 }],
   };
 }
 
-/** What CHANGELOG.md says of one version. Throws where it says nothing: a release needs notes. */
+/** Returns the section of CHANGELOG.md for one version. Throws if the section is missing, because a release needs notes. */
 export function notesOf(changelog: string, version: string): string {
   const section = changelog.split(/^(?=## )/m).find((part) => part.startsWith(`## ${version}`));
   if (section === undefined) throw new Error(`CHANGELOG.md has no heading \`## ${version}\``);

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { Question } from '../protocol/protocol.ts';
 import type { Gate as Planned, Measure, Measurement, Millis } from '../../operator/plan/situation.ts';
-import type { ObjectMeta } from '../../crds/metadata.ts';
+import type { ObjectMeta } from '../../crds/kind.ts';
 import type { Selector } from '../../crds/selector.ts';
 import type { Sources } from '../../crds/source.ts';
 import type { Kube } from '../kube/client.ts';

@@ -5,7 +5,7 @@ import type { TemplateRevision, Millis, NewestTemplate, Progress, Snapshot } fro
 export const TOGETHER_MS: Millis = 60_000;
 /** For so long after an edit, the template that belongs to it may follow. */
 export const TEMPLATE_WAIT_MS: Millis = 2_000;
-/** As many as status has room for (TEMPLATES_MAX in crds/template.ts). */
+/** As many as status has room for (TEMPLATES_MAX in crds/rollout.ts). */
 export const MAX_TEMPLATES = 20;
 /** For so long at most, a controller may take to look at its workload. */
 const CONTROLLER_TIMEOUT_MS: Millis = 30_000;

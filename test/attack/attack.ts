@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { median } from '../../hack/bench/median.ts';
+import { median } from '../../hack/bench/findings.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import { type Cluster, createCluster } from '../support/cluster.ts';

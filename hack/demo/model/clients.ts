@@ -1,4 +1,4 @@
-/** Clients of a model, in the Open Inference Protocol V2: each asks again as soon as it is answered, over a connection of its own. */
+/** Clients of a model, which use the Open Inference Protocol V2. Each client sends its next request as soon as it has a response. */
 
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -7,39 +7,39 @@ import { SAMPLE } from './manifests.ts';
 export type Clients = {
   readonly count: () => number;
   readonly failures: () => readonly string[];
-  /** Each answer that ever came, once. */
-  readonly heard: () => readonly number[];
+  /** The distinct values that the model has returned. */
+  readonly outputs: () => readonly number[];
 };
 
 const CLIENTS = 2;
-/** A slow answer is none that failed: a busy machine starts five servers at once. */
+/** The timeout is long, because five servers may start at once on a busy machine. */
 const TIMEOUT_MS = 30_000;
 
 export function clients(at: string, signal: AbortSignal): Clients {
   const failures: string[] = [];
-  const acknowledged = new Set<number>();
+  const outputs = new Set<number>();
   let count = 0;
   const client = async () => {
     while (!signal.aborted) {
       count += 1;
       await askOnce(at).then(
-        (answer) => void acknowledged.add(answer),
+        (answer) => void outputs.add(answer),
         (error: Error) => void failures.push(error.message),
       );
     }
   };
   for (let i = 0; i < CLIENTS; i++) void client();
-  return { count: () => count, failures: () => failures, heard: () => [...acknowledged] };
+  return { count: () => count, failures: () => failures, outputs: () => [...outputs] };
 }
 
-/** What the model `fraud` answers there. */
+/** Sends one request to the model `fraud` at the base URL `at`, and returns its output. */
 export function askOnce(at: string): Promise<number> {
   return new Promise((resolve, reject) => {
     const sent = request(`${at}/v2/models/fraud/infer`, { method: 'POST', agent: false, timeout: TIMEOUT_MS }, (response) => {
       text(response).then((body) => {
         if (response.statusCode !== 200) return reject(new Error(`status ${response.statusCode}: ${body.slice(0, 200)}`));
         const [output] = (JSON.parse(body) as { readonly outputs: readonly { readonly data: readonly number[] }[] }).outputs;
-        // Of a 32-bit number.
+        // Round away the error of a 32-bit float.
         resolve(Number((output?.data[0] ?? Number.NaN).toFixed(3)));
       }, reject);
     });

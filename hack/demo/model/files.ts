@@ -1,11 +1,11 @@
-/** The host of the models' files, on this machine: pods reach it over HTTPS. */
+/** An HTTPS server on this machine, from which the sidecars fetch the models' files. */
 
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:https';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
 import { tritonFiles } from '../../../test/models/servers.ts';
 
-/** What each version answers, as the body of a Python function; null: its code is broken. */
+/** The body of each version's Python function. Null is a version with broken code. */
 export const VERSIONS: Readonly<Record<string, string | null>> = {
   1: 'return 1',
   2: 'return 1.05',
@@ -16,11 +16,11 @@ export const VERSIONS: Readonly<Record<string, string | null>> = {
 
 export type Host = {
   readonly ca: string;
-  /** Of `model.json`. */
+  /** Returns the content of `model.json` for a version. */
   readonly pointer: (version: string) => string;
 };
 
-export async function openHost(address: string, signal: AbortSignal): Promise<Host> {
+export async function startHost(address: string, signal: AbortSignal): Promise<Host> {
   const { ca, issue } = await testCa();
   const files = new Map<string, string>(
     Object.entries(VERSIONS).flatMap(([version, body]) =>

@@ -1,6 +1,6 @@
 /**
- * The story of docs/models.md, told on real Triton servers in pods and checked as it goes: exits 1 where a promise is broken. Times decide nothing.
- * Needs KUBECONFIG, KUBECTL, HELM, a cluster with our images, and the folder of Triton: `make demo-model` brings them.
+ * Runs the demo of docs/models.md on real Triton servers, and exits with 1 if a promise is broken.
+ * It needs KUBECONFIG, KUBECTL, HELM, a cluster with our images, and Triton's folder. `make demo-model` provides them.
  */
 
 import { writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { seconds } from '../report.ts';
 import { screen } from '../screen.ts';
 import { until } from '../until.ts';
 import { askOnce, clients } from './clients.ts';
-import { type Host, openHost } from './files.ts';
+import { type Host, startHost } from './files.ts';
 import { NAMESPACE, PORT, pointerTo, policyFor, servers } from './manifests.ts';
 
 const PODS = 4;
@@ -22,7 +22,7 @@ const end = new AbortController();
 const { say, line, live, paint } = screen(process.stdout);
 let isBroken = false;
 try {
-  await tell(process.argv[2] ?? '', end.signal);
+  await runDemo(process.argv[2] ?? '', end.signal);
 } catch (error) {
   say(paint('red', `The demo could not go on: ${(error as Error).message}`));
   isBroken = true;
@@ -31,12 +31,12 @@ try {
   process.exitCode = isBroken ? 1 : 0;
 }
 
-async function tell(installed: string, signal: AbortSignal): Promise<void> {
+async function runDemo(installed: string, signal: AbortSignal): Promise<void> {
   const began = Date.now();
-  // The machine, as pods see it: beside the API server.
+  // Pods reach this machine at the first address of the API server's subnet.
   const api = new URL(await kubectl('config', 'view', '--minify', '-o', 'jsonpath={.clusters[0].cluster.server}'));
   const address = api.hostname.replace(/\d+$/, '1');
-  const host = await openHost(address, signal);
+  const host = await startHost(address, signal);
   await install(installed, address, host);
   const ip = await kubectl('get', 'service', 'fraud', '-n', NAMESPACE, '-o', 'jsonpath={.spec.clusterIP}');
   const asking = clients(`http://${ip}:${PORT}`, signal);
@@ -79,7 +79,7 @@ async function tell(installed: string, signal: AbortSignal): Promise<void> {
       'one pod was asked, and it refused',
       status.outcome === 'RolledBack' && message.test(status.quarantined?.at(-1)?.message ?? ''),
     );
-    promise('no client was ever answered by it', !asking.heard().some((answer) => answer !== 1 && answer !== 1.05));
+    promise('no client was ever answered by it', !asking.outputs().some((answer) => answer !== 1 && answer !== 1.05));
     promise('no request failed', asking.failures().length === 0);
   }
   say();
@@ -141,7 +141,7 @@ async function ended(rollout: number): Promise<ReloadPolicyStatus> {
   return done ?? (await statusOf());
 }
 
-/** What each pod answers, asked at its own address; NaN where it does not. */
+/** Returns the model's output from each pod, or NaN for a pod that does not respond. */
 async function answers(): Promise<readonly number[]> {
   const ips = await kubectl('get', 'pods', '-n', NAMESPACE, '-l', 'app=fraud', '-o', 'jsonpath={.items[*].status.podIP}');
   return await Promise.all(

@@ -1,12 +1,12 @@
-/** What a user would apply: the pointer, its policy, and Triton servers. Only where Triton itself comes from is this machine's own. */
-
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Host } from './files.ts';
 
+/** The demo's manifests: the ConfigMap with `model.json`, its policy, and the Triton servers. Triton is mounted from this machine. */
+
 export const NAMESPACE = 'scoring';
 export const PORT = 8000;
-/** In the Open Inference Protocol, V2. */
+/** A request in the Open Inference Protocol V2. */
 export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","data":[0]}]}';
 const LABELS = { app: 'fraud' };
 
@@ -49,7 +49,7 @@ export function policyFor(address: string, { ca }: Host): readonly object[] {
 export function servers(installed: string, replicas: number): readonly object[] {
   const [python = ''] = readdirSync(join(installed, 'lib'));
   const server = `/triton/lib/${python}/site-packages/pytriton/tritonserver`;
-  // Its Python may be another one than the system's.
+  // The virtual environment may use another Python than the system's.
   const [, home = '/usr/bin'] = /^home = (.*)$/m.exec(readFileSync(join(installed, 'pyvenv.cfg'), 'utf8')) ?? [];
   const base = dirname(home);
   const host = {
@@ -78,7 +78,7 @@ export function servers(installed: string, replicas: number): readonly object[] 
       { name: 'PATH', value: '/triton/bin:/usr/bin:/bin' },
       { name: 'LD_LIBRARY_PATH', value: `${base}/lib:/usr/lib/x86_64-linux-gnu` },
     ],
-    // A pod is asked when its server has a model.
+    // A pod gets traffic only after its server has loaded the model.
     readinessProbe: { httpGet: { path: '/v2/models/fraud/ready', port: PORT }, periodSeconds: 1, failureThreshold: 2 },
     volumeMounts: [
       ...mounts,

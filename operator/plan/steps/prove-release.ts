@@ -10,7 +10,7 @@ import { judgeGates } from './measured-gates.ts';
 
 /** Two minutes, less what it takes to see the first pod Ready, and to let the others start. */
 export const MAX_PROVING_MS: Millis = 115_000;
-/** As many as status has room for (RELEASES_MAX in crds/release.ts). */
+/** As many as status has room for (RELEASES_MAX in crds/rollout.ts). */
 const MAX_RELEASES = 10;
 
 /** A pod that waits with other config than its release has is made again when it is so old, so that pods are not made again all the time. */

@@ -14,31 +14,31 @@ import { type Session, session } from '../../sidecar/link/operator-stream.ts';
 
 export type Dial = { readonly operator: string; readonly token: string; readonly ca: string };
 
-/** A revision with a file of that name is refused by everybody. */
+/** Every fake sidecar refuses a revision that has a file with this name. */
 export const REFUSED_KEY = 'refuse-me';
 
-/** From the assignment to the answer: spread, so that answers come one by one, as they do in a fleet. */
+/** The delay from an assignment to its ack. It is random, so that acks arrive one by one, as from real pods. */
 const ANSWER_MS: Spread = { least: 20, most: 600 };
 
 export type Spread = { readonly least: number; readonly most: number };
 
-/** What a bench that counts is told. */
+/** Callbacks with which a benchmark counts events. */
 export type Watch = {
   readonly connected: () => void;
   readonly lost: () => void;
   readonly assigned: () => void;
-  /** `fired`: the app would have been told. */
+  /** `fired` is true if a real sidecar would have fired its handle. */
   readonly acked: (fired: boolean) => void;
 };
 
 type Running = { readonly content: string; readonly revision: string; readonly proof: Proof; readonly at: number };
 type Refused = { readonly assign: Assign; readonly because: string; readonly at: number };
 
-/** The protocol of a sidecar over the real session, with no files and no app behind it. */
-export function madeUpSidecar({ operator, token, ca }: Dial, watch?: Watch, answerMs: Spread = ANSWER_MS): Session {
+/** Starts a fake sidecar. It speaks the real protocol over a real session, but has no files and no app. */
+export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, answerMs: Spread = ANSWER_MS): Session {
   let epoch: Epoch | null = null;
   let running: Running | null = null;
-  /** Its files are on the disk still, so that the way back needs no bytes. */
+  /** The previous revision. A real sidecar still has its files, so a rollback sends no bytes. */
   let before: Running | null = null;
   let refused: Refused | null = null;
   let trying: { readonly assign: Assign; missing: number } | null = null;
@@ -61,7 +61,7 @@ export function madeUpSidecar({ operator, token, ca }: Dial, watch?: Watch, answ
       watch?.lost();
     },
     log: (level) => {
-      // It has one word at this level.
+      // The session logs only one message at this level: that it has connected.
       if (level === 'info') watch?.connected();
     },
     random: Math.random,
@@ -106,8 +106,8 @@ export function madeUpSidecar({ operator, token, ca }: Dial, watch?: Watch, answ
   }
 
   function answer({ epoch, revision, content, attempt }: Assign, outcome: Outcome, firedAt: number | null): void {
-    const its = { epoch, revision, content, attempt, outcome, running: running?.content ?? null };
-    const ack: Ack = { type: 'ack', ...its, firedAt, tookMs: firedAt === null ? null : 5 };
+    const fields = { epoch, revision, content, attempt, outcome, running: running?.content ?? null };
+    const ack: Ack = { type: 'ack', ...fields, firedAt, tookMs: firedAt === null ? null : 5 };
     stream.send(ack);
     watch?.acked(firedAt !== null);
   }

@@ -1,31 +1,31 @@
 import pLimit from 'p-limit';
-import { isKube } from '../../lib/kube/errors.ts';
 import type { Kube } from '../../lib/kube/client.ts';
+import { isKube } from '../../lib/kube/errors.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
-import { waitUntil } from './wait-until.ts';
+import { waitUntil } from './measure.ts';
 
-export type MadeUpPod = { readonly metadata: { readonly namespace: string; readonly name: string; readonly uid: string } };
+export type FakePod = { readonly metadata: { readonly namespace: string; readonly name: string; readonly uid: string } };
 
-/** No kubelet, so that nothing ever runs; grace 0, so that it is gone when it is deleted. */
+/** This node has no kubelet, so its pods never run. They have no grace period, so they can still be deleted. */
 const NODE = 'made-up';
 const REQUESTS_AT_ONCE = 32;
 
-/** A namespace with its ServiceAccount, and once the node that pods are bound to. */
+/** Creates the fake node and a namespace, and waits for the namespace's ServiceAccount. */
 export async function makeNamespace(kube: Kube, name: string): Promise<void> {
-  await unlessThere(kube.create('/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE } }));
-  await unlessThere(kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
+  await ignoreAlreadyExists(kube.create('/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE } }));
+  await ignoreAlreadyExists(kube.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
   await waitUntil(
     `${name} has its ServiceAccount`,
     async () => (await kube.get(`/api/v1/namespaces/${name}/serviceaccounts/default`)) !== null,
   );
 }
 
-/** Running and Ready, with our sidecar's container and an app's, through the API server: as large as a small real one. */
-export async function makePod(kube: Kube, namespace: string, name: string, labels: Readonly<Record<string, string>>): Promise<MadeUpPod> {
+/** Creates a pod with a sidecar and an app, and sets its status to Ready. The object is as large as a small real pod. */
+export async function makePod(kube: Kube, namespace: string, name: string, labels: Readonly<Record<string, string>>): Promise<FakePod> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
-  const container = (its: string) => ({ name: its, image: 'localhost/none:1', resources: { requests: { cpu: '50m', memory: '64Mi' } } });
-  const pod = await kube.create<MadeUpPod>(path, {
+  const container = (containerName: string) => ({ name: containerName, image: 'localhost/none:1', resources: { requests: { cpu: '50m', memory: '64Mi' } } });
+  const pod = await kube.create<FakePod>(path, {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, labels },
@@ -41,7 +41,7 @@ export async function makePod(kube: Kube, namespace: string, name: string, label
 }
 
 /** The token that the kubelet would mount into the pod. */
-export async function tokenOf(kube: Kube, { metadata: { namespace, name, uid } }: MadeUpPod): Promise<string> {
+export async function tokenOf(kube: Kube, { metadata: { namespace, name, uid } }: FakePod): Promise<string> {
   const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name, uid };
   const body = {
     apiVersion: 'authentication.k8s.io/v1',
@@ -52,8 +52,8 @@ export async function tokenOf(kube: Kube, { metadata: { namespace, name, uid } }
   return (await kube.create<{ readonly status: { readonly token: string } }>(path, body)).status.token;
 }
 
-/** All of them, a few at a time, in their order. */
-export async function each<A, B>(all: readonly A[], work: (one: A, index: number) => Promise<B>): Promise<readonly B[]> {
+/** Runs `work` for all items with limited concurrency. The results keep the order of the items. */
+export async function mapConcurrently<A, B>(all: readonly A[], work: (one: A, index: number) => Promise<B>): Promise<readonly B[]> {
   return await pLimit(REQUESTS_AT_ONCE).map(all, work);
 }
 
@@ -83,7 +83,7 @@ function ready(...containers: readonly { readonly name: string; readonly image: 
   };
 }
 
-export async function unlessThere<T>(making: Promise<T>): Promise<void> {
+export async function ignoreAlreadyExists<T>(making: Promise<T>): Promise<void> {
   await making.catch((error: unknown) => {
     if (!isKube(error, 'AlreadyExists')) throw error;
   });

@@ -1,3 +1,5 @@
+/** Reads the memory and CPU time of a process from /proc, and waits without disturbing that process. */
+
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -19,7 +21,7 @@ export function cpuMsOf(pid: number): number {
   return (Number(user) + Number(system)) * 10;
 }
 
-/** When it needs less than a tenth of a core for three seconds. */
+/** Resolves when the process has used less than a tenth of a core for three seconds. */
 export async function untilIdle(pid: number): Promise<void> {
   for (let quiet = 0; quiet < 3; ) {
     const before = cpuMsOf(pid);
@@ -35,7 +37,7 @@ export function privateMb(pid: number): number {
   return (kb * 1024) / 1e6;
 }
 
-/** CPU time of all threads that it has, in ms; the kernel counts in nanoseconds. */
+/** CPU time of all live threads, in ms. It is more precise than `cpuMsOf`, because the kernel counts it in nanoseconds. */
 export function threadsCpuMs(pid: number): number {
   const ns = readdirSync(`/proc/${pid}/task`).map((tid) =>
     Number(readFileSync(`/proc/${pid}/task/${tid}/schedstat`, 'utf8').split(' ')[0]),
@@ -47,6 +49,19 @@ export function threadsCpuMs(pid: number): number {
 export function connectionsOf(pid: number): number {
   const lines = ['tcp', 'tcp6'].flatMap((file) => readFileSync(`/proc/${pid}/net/${file}`, 'utf8').split('\n').slice(1));
   const fields = lines.map((line) => line.trim().split(/\s+/));
-  const established = new Set(fields.filter((its) => its[3] === '01').map((its) => `socket:[${its[9]}]`));
+  const established = new Set(fields.filter((columns) => columns[3] === '01').map((columns) => `socket:[${columns[9]}]`));
   return readdirSync(`/proc/${pid}/fd`).filter((fd) => established.has(readlinkSync(`/proc/${pid}/fd/${fd}`))).length;
+}
+
+const POLL_MS = 250;
+/** The timeout is long, because a busy machine may be slow. */
+const TIMEOUT_MS = 900_000;
+
+/** Polls slowly, to leave the CPU to the measured process. Throws after 15 minutes, with `what` in the message. */
+export async function waitUntil(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const end = performance.now() + TIMEOUT_MS;
+  while (!(await holds())) {
+    if (performance.now() > end) throw new Error(`waited ${TIMEOUT_MS} ms in vain until ${what}`);
+    await sleep(POLL_MS);
+  }
 }

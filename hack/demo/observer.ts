@@ -1,34 +1,34 @@
-/** What the cluster says of the fleet, as it changes: the policy's status, the operator's log, the Reloads, and each pod asked directly. */
-
-import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { Reload } from '../../crds/reload.ts';
+import { podUrls } from './cluster.ts';
 import { follow, kubectl } from './kubectl.ts';
 import { fetchOnce } from './load.ts';
-import { podUrls } from './there.ts';
 
-export type Fleet = {
+/** Observes the demo's rollouts through the policy's status, the operator's log, the Reloads and requests to each pod. */
+
+export type Observer = {
   readonly status: () => ReloadPolicyStatus;
-  /** What pods answered, first to last, by the operator's log. */
-  readonly answers: () => readonly Answer[];
+  /** The acks of the pods in the operator's log, oldest first. */
+  readonly answers: () => readonly LoggedAck[];
   readonly reload: (rollout: number) => Promise<Reload>;
-  /** How many pods serve which version, such as `v2 → 10`, each asked at its own address. */
+  /** Asks each pod, and returns the number of pods for each version, such as `v2 → 10`. */
   readonly serving: () => Promise<ReadonlyMap<string, number>>;
 };
 
-export type Answer = {
+export type LoggedAck = {
   readonly msg: 'pod applied' | 'pod refused';
   readonly pod: string;
   readonly revision: string;
   readonly attempt: string;
-  /** When the app was told, by the machine's clock; null where nothing was fired. */
+  /** When the sidecar fired the handle, in ms since 1970. Null if it fired none. */
   readonly firedAt: number | null;
-  /** From there to the proof. */
+  /** The time from `firedAt` until the reload was verified. */
   readonly tookMs: number | null;
 };
 
-export function watchFleet(signal: AbortSignal): Fleet {
+export function createObserver(signal: AbortSignal): Observer {
   let status: ReloadPolicyStatus = {};
-  const answers = new Map<string, Answer>();
+  const answers = new Map<string, LoggedAck>();
   follow(
     ['get', 'reloadpolicy', 'web', '-n', 'shop', '--watch', '-o', 'jsonpath={.status}{"\\n"}'],
     (line) => {
@@ -47,9 +47,9 @@ export function watchFleet(signal: AbortSignal): Fleet {
   return { status: () => status, answers: () => [...answers.values()], reload, serving };
 }
 
-function answerIn(line: string): Answer | null {
+function answerIn(line: string): LoggedAck | null {
   if (!/"pod (applied|refused)"/.test(line)) return null;
-  return JSON.parse(line) as Answer;
+  return JSON.parse(line) as LoggedAck;
 }
 
 async function reload(rollout: number): Promise<Reload> {

@@ -1,0 +1,95 @@
+/** The fields of a policy that say when pods get an edit: `waves`, `trigger` and `windows`. */
+
+import { z } from 'zod';
+import { DURATION, durationField, millis } from './duration.ts';
+import { labelKey } from './names.ts';
+import { celText, matches, type Rule, ruled } from './rule.ts';
+import { CEL_PERCENTS, shareField } from './share.ts';
+
+type Wave = z.output<typeof Wave>;
+const Wave = z.object({
+  upTo: shareField('upTo', { atLeast: 1 }).describe(
+    'How far the rollout reaches with this wave, counting the waves before it: a count of pods such as 1, or a share of all pods such as 10%, rounded up.',
+  ),
+  bake: durationField('bake', { from: '0s', upTo: '24h' })
+    .default('30s')
+    .describe("For how long the gates must hold after the wave's last pod applied. A duration from 0s to 24h."),
+  approval: z
+    .enum(['Required'])
+    .optional()
+    .describe('Required: the wave opens only when a person has approved it on the Reload, by spec.approve. Also the first wave.'),
+  spread: labelKey('spread', 'topology.kubernetes.io/zone')
+    .optional()
+    .describe('A label of nodes, such as topology.kubernetes.io/zone: the wave takes pods of its values in turn.'),
+});
+
+// In CEL, `[value].all(name, …)` gives a value a name: it is computed once.
+
+/** Comparing a count with a percent needs the number of pods, so the planner does that. */
+const countsRise: Rule<readonly Wave[]> = {
+  cel: '[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))',
+  message: 'waves: upTo must rise from wave to wave (counts)',
+  holds: (waves) => rise(waves.flatMap(({ upTo }) => (typeof upTo === 'number' ? [upTo] : []))),
+};
+const percentsRise: Rule<readonly Wave[]> = {
+  cel: `[${CEL_PERCENTS}].all(percents, self.map(w, w.upTo in percents, w.upTo) == percents.filter(p, self.exists(w, w.upTo == p)))`,
+  message: 'waves: upTo must rise from wave to wave (percents)',
+  holds: (waves) => rise(waves.flatMap(({ upTo }) => (typeof upTo === 'string' ? [Number.parseInt(upTo, 10)] : []))),
+};
+
+/** A revision that passes the last gate becomes stable for all pods. So the last wave must test it on all pods. */
+const reachesAll: Rule<readonly Wave[]> = {
+  cel: "self.size() == 0 || self[self.size() - 1].upTo == '100%'",
+  message: 'waves: the last one must reach 100%',
+  holds: (waves) => waves.length === 0 || waves.at(-1)?.upTo === '100%',
+};
+
+export const Waves = ruled(z.array(Wave).min(1).max(16), countsRise, percentsRise, reachesAll);
+
+function rise(numbers: readonly number[]): boolean {
+  return numbers.every((number, i) => i === 0 || number > (numbers[i - 1] ?? 0));
+}
+
+const UnruledTrigger = z.object({
+  quiet: durationField('quiet', { from: '0s', upTo: '10m' })
+    .optional()
+    .describe(
+      'The rollout begins when there was no other edit for this time. A duration from 0s to 10m. Without it 0s where the policy has one source, and 2s where it has more.',
+    ),
+  maxWait: durationField('maxWait', { from: '0s', upTo: '1h' })
+    .default('30s')
+    .describe('The rollout begins this long after the first edit at the latest, even if more edits come. A duration from 0s to 1h.'),
+  minInterval: durationField('minInterval', { from: '0s', upTo: '24h' })
+    .default('0s')
+    .describe('The least time between the starts of two rollouts. A duration from 0s to 24h.'),
+  renewalInterval: durationField('renewalInterval', { from: '0s', upTo: '24h' })
+    .default('10m')
+    .describe('Pods are replaced for what machines renew at most once in this time. A duration from 0s to 24h.'),
+});
+
+/** This rule skips invalid durations, because the fields' own rules report them. */
+const quietEnds: Rule<z.output<typeof UnruledTrigger>> = {
+  cel: `!has(self.quiet) || !self.quiet.matches(${celText(DURATION)}) || !self.maxWait.matches(${celText(DURATION)}) || duration(self.quiet) <= duration(self.maxWait)`,
+  message: 'trigger.quiet must not be longer than trigger.maxWait',
+  holds: ({ quiet, maxWait }) =>
+    quiet === undefined || !DURATION.test(quiet) || !DURATION.test(maxWait) || millis(quiet) <= millis(maxWait),
+};
+
+export const Trigger = ruled(UnruledTrigger, quietEnds);
+
+/** Checks only the characters and the number of fields. The operator checks the values. */
+const CRON = /^[-0-9A-Za-z*/,#?]+( +[-0-9A-Za-z*/,#?]+){4}$/;
+const TIME_ZONE = /^[A-Za-z0-9_+-]+(\/[A-Za-z0-9_+-]+)*$/;
+
+const Window = z.object({
+  cron: ruled(
+    z.string().min(1).max(128),
+    matches(CRON, 'cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5'),
+  ).describe("When it opens: minute, hour, day of the month, month, day of the week. 0 2 * * 1-5 is 2 o'clock from Monday to Friday."),
+  duration: durationField('duration', { from: '1m', upTo: '168h' }).describe('For how long it stays open. A duration from 1m to 168h.'),
+  timeZone: ruled(z.string().min(1).max(64), matches(TIME_ZONE, 'timeZone must be the name of a time zone such as Europe/Berlin'))
+    .default('UTC')
+    .describe('The time zone of cron, by its IANA name such as Europe/Berlin. It keeps summer time.'),
+});
+
+export const Windows = z.array(Window).min(1).max(16);

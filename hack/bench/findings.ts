@@ -1,0 +1,37 @@
+/** The results of a benchmark: Markdown tables, and the statistics in them. */
+
+/** The result of a benchmark. `broken` lists the promises that a count breaks. Times never break a promise. */
+export type Findings = { readonly tables: readonly Table[]; readonly broken: readonly string[] };
+
+/** `description` describes how the values were measured. */
+export type Table = {
+  readonly title: string;
+  readonly description: string;
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly (string | number)[])[];
+};
+
+/** Renders Markdown that is also aligned in a terminal. The first column is text, and the others are numbers. */
+export function renderTable({ title, description, columns, rows }: Table): string {
+  const cells = [columns, ...rows].map((row) => row.map(String));
+  const widths = columns.map((_, i) => Math.max(3, ...cells.map((row) => row[i]?.length ?? 0)));
+  const line = (row: readonly string[]) =>
+    `| ${row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0))).join(' | ')} |`;
+  const rule = `|${widths.map((width, i) => (i === 0 ? `:${'-'.repeat(width + 1)}` : `${'-'.repeat(width + 1)}:`)).join('|')}|`;
+  const [head = [], ...body] = cells;
+  return [`### ${title}`, '', description, '', line(head), rule, ...body.map(line)].join('\n');
+}
+
+/** Returns NaN for an empty list. */
+export function median(values: readonly number[]): number {
+  return (quantile(values, 0.5, Math.floor) + quantile(values, 0.5, Math.ceil)) / 2;
+}
+
+/** With fewer than 100 values, this is the largest value. */
+export function p99(values: readonly number[]): number {
+  return quantile(values, 0.99, Math.ceil);
+}
+
+function quantile(values: readonly number[], part: number, round: (index: number) => number): number {
+  return values.toSorted((a, b) => a - b)[round((values.length - 1) * part)] ?? Number.NaN;
+}
