@@ -39,22 +39,22 @@ export type AccessSpec = {
   readonly expect?: { readonly [Field in keyof Expect]?: Expect[Field] | undefined } | undefined;
 };
 
-export function tellAccess({ scheme, ca, auth, expect }: AccessSpec): Access {
+export function accessToWire({ scheme, ca, auth, expect }: AccessSpec): Access {
   return {
     scheme,
     ca: caOf(ca),
     auth: auth === undefined ? null : { type: auth.type, secret: auth.secret.name },
-    expect: tellExpect(expect),
+    expect: expectToWire(expect),
   };
 }
 
-export function tellExpect({ status = null, jsonPath = null, matches = null }: AccessSpec['expect'] = {}): Expect {
+export function expectToWire({ status = null, jsonPath = null, matches = null }: AccessSpec['expect'] = {}): Expect {
   return { status, jsonPath, matches };
 }
 
 /** Returns the keys that must be mounted for this request: its CA and its login. */
 export function keysOf(spec: AccessSpec): readonly MountedKey[] {
-  const { ca, auth } = tellAccess(spec);
+  const { ca, auth } = accessToWire(spec);
   return [...(ca === null ? [] : [ca]), ...(auth === null ? [] : loginKeys(auth))];
 }
 

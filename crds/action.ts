@@ -15,16 +15,25 @@ export function by() {
     .string()
     .min(1)
     .max(BY_MAX)
-    .describe("Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.");
+    .describe('Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.');
 }
 
-const authorFields = { by: by().optional(), reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why you do this, in your own words.') };
+const authorFields = {
+  by: by().optional(),
+  reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why you do this, in your own words.'),
+};
 const wave = () => z.int().min(1).max(WAVES_MAX);
 
 /** Fields of a Reload's spec. The operator handles each action once. The action stays in effect until the field is removed. */
 export const actions = {
-  abort: z.object(authorFields).optional().describe('End the rollout: pods with the edit go back to stable, and the edit is in quarantine.'),
-  pause: z.object(authorFields).optional().describe('Hold the rollout: no other pod gets the edit, and no wave opens. Remove the field to resume.'),
+  abort: z
+    .object(authorFields)
+    .optional()
+    .describe('End the rollout: pods with the edit go back to stable, and the edit is in quarantine.'),
+  pause: z
+    .object(authorFields)
+    .optional()
+    .describe('Hold the rollout: no other pod gets the edit, and no wave opens. Remove the field to resume.'),
   promote: z
     .object({
       wave: wave().optional().describe('The last wave to open this way. The first wave is 1. Without it, all waves open.'),
@@ -42,7 +51,9 @@ export const actions = {
       reason: messageField(LISTED_MESSAGE_MAX).min(1).describe('Why the edit should succeed now, in your own words.'),
     })
     .optional()
-    .describe('Lift the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.'),
+    .describe(
+      'Lift the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.',
+    ),
 } as const;
 
 const Acknowledged = z.object({

@@ -1229,7 +1229,7 @@ spec:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('24h')
                       message: refresh must be a duration such as 30s or 1h30m, from 1s to 24h
                 refreshOn:
-                  description: Who may say that the server should be asked now. Nothing of what they say gets into the ConfigMap.
+                  description: Webhooks and brokers that can start a refresh at once. The content of their messages never gets into the ConfigMap.
                   type: array
                   maxItems: 4
                   items:
@@ -1647,14 +1647,14 @@ spec:
                         enum:
                           - Ready
                       status:
-                        description: Whether it is so.
+                        description: Whether the condition is met.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       observedGeneration:
-                        description: The generation of the spec that this was said of.
+                        description: The generation of the spec that this condition describes.
                         type: integer
                         minimum: 0
                       lastTransitionTime:

@@ -6,6 +6,9 @@ import { dataKey, objectName } from './names.ts';
 import { expression } from './re2.ts';
 import { matches, type Rule, ruled, setOf } from './rule.ts';
 
+/** The subset of JSONPath that the sidecar and the operator support: `$.a.b[0]['c d']`. */
+const JSON_PATH = /^\$(\.[A-Za-z_][-A-Za-z0-9_]*|\[[0-9]{1,9}\]|\['[^']+'\])*$/;
+
 export function port() {
   return z.int().min(1).max(65_535).describe("The app's port, on the pod's own loopback.");
 }
@@ -80,9 +83,6 @@ export const caNeedsHttps: Rule<{ readonly scheme: string; readonly ca?: unknown
   message: 'ca goes with scheme: HTTPS only',
   holds: ({ scheme, ca }) => ca === undefined || scheme === 'HTTPS',
 };
-
-/** The subset of JSONPath that the sidecar and the operator support: `$.a.b[0]['c d']`. */
-const JSON_PATH = /^\$(\.[A-Za-z_][-A-Za-z0-9_]*|\[[0-9]{1,9}\]|\['[^']+'\])*$/;
 
 export function jsonPath() {
   return ruled(z.string().max(256), matches(JSON_PATH, "jsonPath must be a path such as $.config.version or $.items[0]['a name']"));

@@ -30,7 +30,7 @@ const EXPANDED_MAX = 2_256;
 const FOLDED_MAX = 3;
 
 /** Returns true if compiling could take seconds, as for `a{0,1000}|` repeated many times. The API server accepts such expressions. */
-export function isLaborious(text: string): boolean {
+export function isSlowToCompile(text: string): boolean {
   // Large classes look like `\pL`, `k-\x{10ffff}` or `A-ſ`.
   const folded = /\(\?[a-zA-Z]*i/.test(text) ? [...text.matchAll(/\\[pP]|-(?:\\x|[\u{80}-\u{10ffff}])/gu)].length : 0;
   return expandedLength(text) > EXPANDED_MAX || folded > FOLDED_MAX;
@@ -80,7 +80,7 @@ function timesOf(least = '1', max = '0'): number {
 
 function isRe2(text: string): boolean {
   // The expression is not compiled here. Its gate reports later that it is too slow.
-  if (isLaborious(text)) return true;
+  if (isSlowToCompile(text)) return true;
   try {
     RE2JS.compile(text);
     return true;

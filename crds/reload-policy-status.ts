@@ -31,7 +31,9 @@ const words = z.string().max(64);
 
 const PodCounts = z.object({
   total: count().describe('Pods that the selector matches, less those that have ended or are on their way out.'),
-  managed: count().describe('Those that have the sidecar, or can be replaced by the policy. A rollout never waits for the others.'),
+  managed: count().describe(
+    'Those that take part: they have the sidecar, or the policy can replace them. A rollout never waits for the others.',
+  ),
   connected: count().describe('Those whose sidecar is connected.'),
   assigned: count().describe('Those to which the candidate is assigned, or stable between rollouts.'),
   applied: count().describe('Those that applied what is assigned.'),

@@ -60,7 +60,7 @@ export function certificate() {
     .describe(`The certificate to show, where the server asks for one. ${SEND_TO_NOTE}`);
 }
 
-export const SEND_TO_NOTE =
+const SEND_TO_NOTE =
   'The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com.';
 
 /** The key of the ConfigMap or Secret that receives a whole file. */

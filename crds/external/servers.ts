@@ -19,7 +19,7 @@ import {
 } from './fields.ts';
 
 /** The place in an HTTP response where a value is found. */
-export const Place = ruled(
+export const ResponseField = ruled(
   z.object({
     header: ruled(z.string().max(128), matches(/^[A-Za-z0-9-]+$/, 'header must be the name of a header, such as X-Version'))
       .optional()
@@ -40,8 +40,8 @@ const http = {
     file: fileKey('app.yaml'),
     auth: auth(),
     ca: ca(),
-    version: Place.optional().describe('Where the answer says its version. Without it, the version is the ETag.'),
-    changedBy: Place.optional().describe('Where the answer says who changed the file.'),
+    version: ResponseField.optional().describe('Where the answer says its version. Without it, the version is the ETag.'),
+    changedBy: ResponseField.optional().describe('Where the answer says who changed the file.'),
   }),
 };
 

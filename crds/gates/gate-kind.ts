@@ -28,7 +28,13 @@ export function severalOf<Entry extends { readonly name: string }>(
   schema: z.ZodType<Entry>,
   { maxGates, ...kind }: Described<Entry> & { readonly maxGates: number },
 ) {
-  return { ...kind, schema: mapOf('name', z.array(schema).max(maxGates)), maxGates, isNamed: true, entries: (spec: readonly Entry[]) => spec };
+  return {
+    ...kind,
+    schema: mapOf('name', z.array(schema).max(maxGates)),
+    maxGates,
+    isNamed: true,
+    entries: (spec: readonly Entry[]) => spec,
+  };
 }
 
 /** Defines a kind of which a policy may have only one gate. */

@@ -105,13 +105,13 @@ export const Handle = ruled(
 type HandleSpec = z.output<typeof Handle>;
 
 /** Returns the handle as the operator sends it to a sidecar, without `verify`. Throws for `restart`. */
-export function tellHandle(handle: HandleSpec): { readonly kind: HandleName } {
+export function handleToWire(handle: HandleSpec): { readonly kind: HandleName } {
   const { name, kind, spec } = kindIn(handle);
   return { ...kind.toWire(spec), kind: name };
 }
 
 /** Returns the keys of the logins and CAs that the sidecar needs to reload the app and to verify the reload. */
-export function mountedFor(handle: HandleSpec): readonly MountedKey[] {
+export function handleKeys(handle: HandleSpec): readonly MountedKey[] {
   if (handle.restart !== undefined) return [];
   const { kind, spec } = kindIn(handle);
   const request = handle.verify?.http;
@@ -119,7 +119,7 @@ export function mountedFor(handle: HandleSpec): readonly MountedKey[] {
 }
 
 /** Returns the name of an additional volume that the sidecar writes to, or null. */
-export function writtenFor(handle: HandleSpec): string | null {
+export function writtenVolume(handle: HandleSpec): string | null {
   if (handle.restart !== undefined) return null;
   const { kind, spec } = kindIn(handle);
   return kind.writes?.(spec) ?? null;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { keysOf, tellAccess } from '../access.ts';
+import { keysOf, accessToWire } from '../access.ts';
 import { access, caNeedsHttps, httpPath, port } from '../http.ts';
 import { dataKey } from '../names.ts';
 import { mapOf, matches, ruled } from '../rule.ts';
@@ -50,6 +50,6 @@ export const http = handleKind({
     method,
     headers,
     ...(body !== undefined && { bodyKey: body.key }),
-    access: tellAccess(more),
+    access: accessToWire(more),
   }),
 });

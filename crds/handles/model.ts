@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type AccessSpec, keysOf, signingKeys, tellAccess } from '../access.ts';
+import { type AccessSpec, keysOf, signingKeys, accessToWire } from '../access.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, httpPath, port } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
@@ -143,7 +143,7 @@ function stepsToWire(steps: { readonly [Name in 'ready' | 'load' | 'swap' | 'unl
 type BucketSpec = { readonly region: string; readonly secret: { readonly name: string } };
 
 function loginOf(fetch: Omit<AccessSpec, 'scheme'> & { readonly bucket?: BucketSpec | undefined }) {
-  const { ca, auth } = tellAccess({ ...fetch, scheme: 'HTTPS' });
+  const { ca, auth } = accessToWire({ ...fetch, scheme: 'HTTPS' });
   return { ca, auth, bucket: fetch.bucket === undefined ? null : { region: fetch.bucket.region, secret: fetch.bucket.secret.name } };
 }
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Place, SERVERS } from '../../crds/external/servers.ts';
+import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization } from '../../lib/http/auth-headers.ts';
 import { atPath } from '../../lib/http/expect.ts';
@@ -55,7 +55,7 @@ export function headersOf(given: Auth, login: readonly string[]): Readonly<Recor
 /** The answer is the user's own document, and no schema looks at its values. */
 const DOCUMENT_WEIGHT = 12 << 20;
 
-function found({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof Place>): string | null {
+function found({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {
   if (header !== undefined) return String(headers[header.toLowerCase()] ?? '') || null;
   const value = atPath(jsonOf(z.unknown(), body, DOCUMENT_WEIGHT), path);
   return typeof value === 'string' ? value : null;

@@ -24,7 +24,11 @@ export async function makeNamespace(kube: Kube, name: string): Promise<void> {
 /** Creates a pod with a sidecar and an app, and sets its status to Ready. The object is as large as a small real pod. */
 export async function makePod(kube: Kube, namespace: string, name: string, labels: Readonly<Record<string, string>>): Promise<FakePod> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
-  const container = (containerName: string) => ({ name: containerName, image: 'localhost/none:1', resources: { requests: { cpu: '50m', memory: '64Mi' } } });
+  const container = (containerName: string) => ({
+    name: containerName,
+    image: 'localhost/none:1',
+    resources: { requests: { cpu: '50m', memory: '64Mi' } },
+  });
   const pod = await kube.create<FakePod>(path, {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -59,14 +59,14 @@ export async function floorBench(): Promise<Findings> {
       pings.push(await cost(PING.length, () => streams.forEach((stream) => stream.write(PING))));
       sends.push(await cost(KILOBYTE.length, () => send({ kind: 'send' })));
     }
-    const [ping, send] = [median(pings), median(sends)];
+    const [ping, sendUs] = [median(pings), median(sends)];
     const rows = [
       ['memory a session, KB', memoryKb.toFixed(1), '60'],
       ['a handshake, µs of CPU', handshake.toFixed(0), ''],
       ['a ping and its answer, µs of CPU', ping.toFixed(0), ''],
       ['… of 10,000 each 30 s, % of a core', (ping / 30).toFixed(1), '2.5'],
-      ['1 KiB out and an answer in, µs of CPU', send.toFixed(0), ''],
-      ['… of 10,000, s', (send / 100).toFixed(2), '0.8'],
+      ['1 KiB out and an answer in, µs of CPU', sendUs.toFixed(0), ''],
+      ['… of 10,000, s', (sendUs / 100).toFixed(2), '0.8'],
     ];
     return {
       tables: [

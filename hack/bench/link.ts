@@ -186,7 +186,7 @@ function contentOf(version: string): string {
 }
 
 /** Fake pods on a real API server. Each pod has a TLS session with its own pod-bound token. */
-type LinkFleet = Pick<Crowd, 'count' | 'beginAnew' | 'close'> & {
+type LinkFleet = Pick<Crowd, 'count' | 'resetCounts' | 'close'> & {
   /** Creates pods until there are `pods` in total. Their sidecars do not connect yet. */
   readonly grow: (pods: number) => Promise<void>;
   /** Connects sidecars until `pods` are connected in total. */

@@ -52,7 +52,8 @@ export async function perform(act: Act, observer: Observer, load: Load, live: (t
   };
   if (act.checker) await check(act.checker);
   const applied = await apply(act.edit);
-  const hasSeen = () => (observer.status().observedSources ?? []).some(({ resourceVersion }) => resourceVersion === applied.resourceVersion);
+  const hasSeen = () =>
+    (observer.status().observedSources ?? []).some(({ resourceVersion }) => resourceVersion === applied.resourceVersion);
   await until(() => {
     const { rollout = 0, outcome, phase, message = '', reasons = [] } = observer.status();
     const isChecked = reasons.every(({ reason }) => reason !== 'PreflightRunning');

@@ -63,9 +63,10 @@ function drawSvg(rows: readonly Row[]): string {
     const [x, y, width] = [NAMES + MARGIN + (span.start - start) * scale, MARGIN + i * ROW, Math.max(2, (span.end - span.start) * scale)];
     const kind = span.error === null ? 'good' : 'bad';
     const pod = span.fields['k8s.pod.name'];
-    const says = [formatDuration(span.end - span.start), ...(pod === undefined ? [] : [pod, ...(span.error === null ? [] : [span.error])])].join(
-      ', ',
-    );
+    const says = [
+      formatDuration(span.end - span.start),
+      ...(pod === undefined ? [] : [pod, ...(span.error === null ? [] : [span.error])]),
+    ].join(', ');
     // If the label does not fit after the bar, it goes before the bar.
     const [at, anchor] = x + width > WIDTH - 200 && x > NAMES + 200 ? [x - 6, 'end'] : [x + width + 6, 'start'];
     return `  <text class="text" x="${MARGIN + depth * 16}" y="${y + 16}">${span.name}</text>

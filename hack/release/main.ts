@@ -59,7 +59,9 @@ async function images(): Promise<{ readonly operator: string; readonly sidecar: 
     const layer = readFileSync(join(folder, 'layer.tar'));
     const bytes = await gzip(layer);
     const env = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'NODE_ENV=production'];
-    const fetched = rows(folder).map(([name = '', packageVersion = '', sha256 = '']) => fetchedComponent(name, packageVersion, sha256, architecture));
+    const fetched = rows(folder).map(([name = '', packageVersion = '', sha256 = '']) =>
+      fetchedComponent(name, packageVersion, sha256, architecture),
+    );
     bases.push({ bytes, fetched, base: { digest: digestOf(bytes), unzipped: digestOf(layer), size: bytes.length, architecture, env } });
   }
   const fetched = bases.flatMap((base) => base.fetched);

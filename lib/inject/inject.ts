@@ -1,4 +1,4 @@
-import { mountedFor, targetOf, writtenFor } from '../../crds/handles/handle.ts';
+import { handleKeys, targetOf, writtenVolume } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
@@ -105,7 +105,7 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
     bounds: policy.status?.containerBounds ?? {},
     startsOn,
     logins: loginsFor(policy.spec),
-    writes: writtenFor(handle),
+    writes: writtenVolume(handle),
   };
   const message = refusalOf({ ...own, pod: ownPart, handle, found, operator: options.operator });
   if (message !== null) return refused(message);
@@ -182,6 +182,6 @@ function withSidecar({ pod, own, found, user, signals, options }: Injected): Pod
 
 /** Keys of logins and certificates with which the sidecar asks the app, each once. */
 export function loginsFor({ handle, gates }: Pick<ReloadPolicySpec, 'handle' | 'gates'>): readonly MountedKey[] {
-  const keys = [...mountedFor(handle), ...gatesIn(gates, (kind, entry) => kind.mounts?.(entry) ?? []).flat()];
+  const keys = [...handleKeys(handle), ...gatesIn(gates, (kind, entry) => kind.mounts?.(entry) ?? []).flat()];
   return keys.filter(({ source, key }, i) => keys.findIndex((each) => each.source === source && each.key === key) === i);
 }

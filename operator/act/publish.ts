@@ -2,8 +2,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Container } from '../../lib/kube/containers.ts';
 import { millis } from '../../crds/duration.ts';
-import { targetOf, tellHandle } from '../../crds/handles/handle.ts';
-import { tellAccess } from '../../crds/access.ts';
+import { targetOf, handleToWire } from '../../crds/handles/handle.ts';
+import { accessToWire } from '../../crds/access.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Attempt, Handle, Verify } from '../../lib/protocol/protocol.ts';
@@ -97,7 +97,7 @@ export function appOf(
 
 /** What a sidecar is told of the policy's handle. */
 export function handleOf({ handle, sources }: ReloadPolicySpec): Handle {
-  return { ...tellHandle(handle), verify: verifyFrame(handle.verify, sources) };
+  return { ...handleToWire(handle), verify: verifyFrame(handle.verify, sources) };
 }
 
 /** A header that the policy has itself stays as it is. */
@@ -119,6 +119,6 @@ function verifyFrame(verify: ReloadPolicySpec['handle']['verify'], sources: Relo
     jsonPath: jsonPath ?? null,
     equals:
       equals === undefined ? null : source && equals.key !== undefined ? { source: pathOfSource(source), key: equals.key } : 'Revision',
-    access: tellAccess(verify.http),
+    access: accessToWire(verify.http),
   };
 }

@@ -1,5 +1,5 @@
 import { text as textOf } from 'node:stream/consumers';
-import { handleKindIn, mountedFor, targetOf } from '../../crds/handles/handle.ts';
+import { handleKindIn, handleKeys, targetOf } from '../../crds/handles/handle.ts';
 import { firstLine, mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
 import type { Kube, Query } from '../../lib/kube/client.ts';
 import { hasSecret } from '../../lib/kube/references.ts';
@@ -80,7 +80,7 @@ async function wordsFor(
 function givesNoSecret(entry: PolicyEntry, labels: Pod['labels']): boolean {
   if (entry.kind === 'unreadable') return false;
   const { targets, handle } = entry.policy.spec;
-  return !matches(targets.selector, labels) || (mayQuote(entry.policy) && mountedFor(handle).length === 0);
+  return !matches(targets.selector, labels) || (mayQuote(entry.policy) && handleKeys(handle).length === 0);
 }
 
 /** The first line that tells of trouble. An app that ended on its edit wrote it before its container started again. */

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { RE2JS } from 're2js';
 import type { Reload } from '../../crds/reload.ts';
-import { expression, isLaborious } from '../../crds/re2.ts';
+import { expression, isSlowToCompile } from '../../crds/re2.ts';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { stripBudget } from '../../lib/kube/namespace-limits.ts';
 import { expressionOf } from '../../lib/gates/http/http.ts';
@@ -176,7 +176,7 @@ for (const text of [
   `[+-[:alpha:]${'a{0,1000}|'.repeat(20)}]`,
 ])
   test(`an expression that takes long to read is not read: ${text.slice(0, 24)}`, () => {
-    assert.ok(text.length <= 256 && isLaborious(text));
+    assert.ok(text.length <= 256 && isSlowToCompile(text));
     assert.ok(expression('matches').safeParse(text).success, 'the API server has let it in');
     const read = expressionOf(text, slots(1));
     assert.match(typeof read === 'string' ? read : '', /^matches takes too long to read/);
@@ -194,11 +194,11 @@ test('an expression that people write is read', () => {
     '^"status":"ok","digest":"(?:[0-9a-f]{2}){64}"$',
     '^(\\d{1,3}\\.){3}\\d{1,3}$',
   ])
-    assert.equal(isLaborious(text), false);
+    assert.equal(isSlowToCompile(text), false);
 });
 
 test('an expression with a class that has no end is weighed in one look', () => {
-  for (const text of [`[+-[:alpha:]\\Q][${'\\d'.repeat(100)}`, `[${'\\d'.repeat(100)}`]) assert.equal(isLaborious(text), false);
+  for (const text of [`[+-[:alpha:]\\Q][${'\\d'.repeat(100)}`, `[${'\\d'.repeat(100)}`]) assert.equal(isSlowToCompile(text), false);
 });
 
 test('a policy is compared with a thousand others in turns: whoever else waits goes first when one is over', async () => {

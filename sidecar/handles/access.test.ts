@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { Handle, tellHandle } from '../../crds/handles/handle.ts';
+import { Handle, handleToWire } from '../../crds/handles/handle.ts';
 import { testCa } from '../testing/certificate.ts';
 import { kindOf, readHandle, type Context } from './index.ts';
 
@@ -103,7 +103,7 @@ async function reload(t: TestContext, spec: object, more: Readonly<Record<string
     fs.mkdirSync(path.dirname(path.join(logins, file)), { recursive: true });
     fs.writeFileSync(path.join(logins, file), text);
   }
-  const told = readHandle(tellHandle(Handle.parse({ http: { path: '/-/reload', ...spec } })), null);
+  const told = readHandle(handleToWire(Handle.parse({ http: { path: '/-/reload', ...spec } })), null);
   const context = { logins, quote: (text: string) => text, wallClock: () => 7 } as Context;
   const fired = await kindOf(told).fire(told, null, 30_000, new AbortController().signal, context);
   return fired.kind === 'fired' ? 'fired' : fired.because;

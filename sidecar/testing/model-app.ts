@@ -1,4 +1,4 @@
-import { Handle, tellHandle } from '../../crds/handles/handle.ts';
+import { Handle, handleToWire } from '../../crds/handles/handle.ts';
 import { kindOf, readHandle, type Context } from '../handles/index.ts';
 import type { Placed } from '../state/journal.ts';
 
@@ -22,7 +22,7 @@ export function appAt(
   more: object = {},
   { isBack = false, timeoutMs = 5000, pointer = {}, proc = '/nowhere', models = '/nowhere', logins = '' }: Around = {},
 ) {
-  const told = readHandle(tellHandle(Handle.parse({ model: { server: 'Triton', port, samples: [SAMPLE], ...more } })), null);
+  const told = readHandle(handleToWire(Handle.parse({ model: { server: 'Triton', port, samples: [SAMPLE], ...more } })), null);
   const kind = kindOf(told);
   const { signal } = new AbortController();
   const had: Placed[] = [];

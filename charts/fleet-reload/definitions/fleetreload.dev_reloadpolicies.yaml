@@ -66,7 +66,7 @@ spec:
                   type: string
                   maxLength: 63
             spec:
-              description: What is wanted.
+              description: The desired behaviour.
               type: object
               required:
                 - targets
@@ -156,13 +156,13 @@ spec:
                     - rule: self.filter(s, has(s.secret)).all(a, self.exists_one(b, has(b.secret) && a.secret.name == b.secret.name))
                       message: "sources: a secret is named twice; put its keys into one entry"
                 targets:
-                  description: The fleet.
+                  description: The pods that get the config.
                   type: object
                   required:
                     - selector
                   properties:
                     selector:
-                      description: Which pods of the policy's own namespace are pods.
+                      description: Selects pods in the policy's own namespace.
                       type: object
                       properties:
                         matchLabels:
@@ -500,7 +500,7 @@ spec:
                                 - path
                               properties:
                                 method:
-                                  description: Of the request.
+                                  description: The method of the request.
                                   type: string
                                   enum:
                                     - GET
@@ -526,7 +526,7 @@ spec:
                                 - path
                               properties:
                                 method:
-                                  description: Of the request.
+                                  description: The method of the request.
                                   type: string
                                   enum:
                                     - GET
@@ -552,7 +552,7 @@ spec:
                                 - path
                               properties:
                                 method:
-                                  description: Of the request.
+                                  description: The method of the request.
                                   type: string
                                   enum:
                                     - GET
@@ -578,7 +578,7 @@ spec:
                                 - path
                               properties:
                                 method:
-                                  description: Of the request.
+                                  description: The method of the request.
                                   type: string
                                   enum:
                                     - GET
@@ -604,7 +604,7 @@ spec:
                                 - path
                               properties:
                                 method:
-                                  description: Of the request.
+                                  description: The method of the request.
                                   type: string
                                   enum:
                                     - GET
@@ -1075,7 +1075,7 @@ spec:
                             properties: {}
                             x-kubernetes-preserve-unknown-fields: true
                     command:
-                      description: The app's own checker, or a trial start, in a pod beside the fleet. Needs the chart's value jobGate, since the operator makes a Job for it.
+                      description: The app's own checker, or a trial start, in a separate pod. Needs the chart's value jobGate, since the operator makes a Job for it.
                       type: object
                       properties:
                         container:
@@ -1194,7 +1194,7 @@ spec:
                       - upTo
                     properties:
                       upTo:
-                        description: "How far the rollout reaches with this wave, counting the waves before it: a count of pods such as 1, or a share of the fleet such as 10%, rounded up."
+                        description: "How far the rollout reaches with this wave, counting the waves before it: a count of pods such as 1, or a share of all pods such as 10%, rounded up."
                         maxLength: 32
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
@@ -1255,7 +1255,7 @@ spec:
                           - path
                         properties:
                           name:
-                            description: The name of the gate, such as errors. One of its own among all gates.
+                            description: The name of the gate, such as errors. It must be unique among all gates of the policy.
                             type: string
                             minLength: 1
                             maxLength: 63
@@ -1423,7 +1423,7 @@ spec:
                           - prometheus
                         properties:
                           name:
-                            description: The name of the gate, such as errors. One of its own among all gates.
+                            description: The name of the gate, such as errors. It must be unique among all gates of the policy.
                             type: string
                             minLength: 1
                             maxLength: 63
@@ -1583,7 +1583,7 @@ spec:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
                 maxUnavailable:
-                  description: "Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of the fleet, rounded down and at least 1."
+                  description: "Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of all pods, rounded down and at least 1."
                   default: 25%
                   maxLength: 32
                   x-kubernetes-int-or-string: true
@@ -1591,7 +1591,7 @@ spec:
                     - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                       message: maxUnavailable must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                 maxFailures:
-                  description: "Pods that may fail before the rollout does: a count, or a share of the fleet. With 0 the first failure rolls back."
+                  description: "Pods that may fail before the rollout does: a count, or a share of all pods. With 0 the first failure rolls back."
                   default: 0
                   maxLength: 32
                   x-kubernetes-int-or-string: true
@@ -1690,7 +1690,7 @@ spec:
                 - rule: "!has(self.handle) || has(self.handle.restart) || !self.sources.exists(s, (has(s.configMap) && has(s.configMap.live) && s.configMap.live) || (has(s.secret) && has(s.secret.live) && s.secret.live))"
                   message: "sources: live is for a policy that replaces pods (restart): with another handle the sidecar brings the files"
             status:
-              description: How far it is. Written by the operator, whose only memory it is.
+              description: The progress of rollouts. The operator writes it, and keeps no other state.
               type: object
               default:
                 observedGeneration: 0
@@ -1720,14 +1720,14 @@ spec:
                           - Reconciling
                           - Stalled
                       status:
-                        description: Whether it is so.
+                        description: Whether the condition is met.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       observedGeneration:
-                        description: The generation of the spec that this was said of.
+                        description: The generation of the spec that this condition describes.
                         type: integer
                         minimum: 0
                       lastTransitionTime:
@@ -1814,7 +1814,7 @@ spec:
                         type: string
                         maxLength: 512
                 wakeAt:
-                  description: When the operator looks again if nothing happens first.
+                  description: When the operator reconciles the policy again, if nothing happens before.
                   type: string
                   format: date-time
                 stableRevision:
@@ -1933,11 +1933,11 @@ spec:
                   type: string
                   maxLength: 64
                 forgiven:
-                  description: Failures of pods that a person passed over by promote.
+                  description: The number of pod failures that a person skipped with promote.
                   type: integer
                   minimum: 0
                 heard:
-                  description: What became of abort, pause, promote and approve on the rollout's Reload.
+                  description: The results of abort, pause, promote and approve on the rollout's Reload.
                   type: array
                   maxItems: 4
                   items:
@@ -1956,28 +1956,28 @@ spec:
                           - promote
                           - approve
                       wave:
-                        description: "Of promote and approve: the wave."
+                        description: The wave, for promote and approve.
                         type: integer
                         minimum: 1
                         maximum: 16
                       by:
-                        description: "Who said it: the user where admission checked it, else the field manager of the write."
+                        description: The user, if admission checked the name. Otherwise the field manager of the write.
                         type: string
                         maxLength: 253
                       reason:
-                        description: Why, as it was said.
+                        description: The reason that the user gave.
                         type: string
                         maxLength: 180
                       at:
-                        description: When it was heard.
+                        description: When the operator handled the action.
                         type: string
                         format: date-time
                       refused:
-                        description: Why it makes no sense. Absent where it was taken up.
+                        description: Why the operator refused the action. Absent if it was accepted.
                         type: string
                         maxLength: 180
                 undone:
-                  description: "What the sources said when a person went to another revision: passed over until they say something else."
+                  description: The revision that the sources had when a person chose another revision. It is ignored until the sources change.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
@@ -2267,7 +2267,7 @@ spec:
                       type: integer
                       minimum: 0
                     managed:
-                      description: Those with our sidecar. The others are never waited for.
+                      description: "Those that take part: they have the sidecar, or the policy can replace them. A rollout never waits for the others."
                       type: integer
                       minimum: 0
                     connected:
@@ -2324,7 +2324,7 @@ spec:
                         type: string
                         maxLength: 64
                 files:
-                  description: "Files of the largest revision in use, where there are more than 350: new pods get room for so many."
+                  description: "Files of the largest revision in use, where there are more than 350: the volumes of new pods are sized for this number."
                   type: integer
                   minimum: 0
                   maximum: 1000000

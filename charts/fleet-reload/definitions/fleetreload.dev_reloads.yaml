@@ -38,7 +38,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: "A Reload is the record of one rollout of a policy, and where actions are said to it. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the fleet should go to that revision, or try it again."
+          description: "A Reload is the record of one rollout of a policy, and takes the actions for that rollout. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the pods should get that revision, or try it again."
           type: object
           required:
             - spec
@@ -70,7 +70,7 @@ spec:
                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                       message: "policy must be an object's name: lower case letters, digits, - and ."
                 revision:
-                  description: "The revision that was rolled out. In a request: the one that the fleet should go to."
+                  description: "The revision that was rolled out. In a request: the revision that the pods should get."
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
@@ -89,7 +89,7 @@ spec:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "from must be a revision's name: 16 hex digits"
                 fromSources:
-                  description: "What that one is made of: by it the fleet can be asked to go back there."
+                  description: The sources of that revision. They are needed to go back to it.
                   type: array
                   maxItems: 64
                   items:
@@ -151,7 +151,7 @@ spec:
                   type: string
                   maxLength: 512
                 by:
-                  description: "Who says so: your own user name, and no other one. Without it the write's field manager is who said it."
+                  description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -160,25 +160,25 @@ spec:
                   type: object
                   properties:
                     by:
-                      description: "Who says so: your own user name, and no other one. Without it the write's field manager is who said it."
+                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why, for people.
+                      description: Why you do this, in your own words.
                       type: string
                       maxLength: 180
                 pause:
-                  description: "Hold the rollout: nobody is newly asked, and no wave opens. Take it away to go on."
+                  description: "Hold the rollout: no other pod gets the edit, and no wave opens. Remove the field to resume."
                   type: object
                   properties:
                     by:
-                      description: "Who says so: your own user name, and no other one. Without it the write's field manager is who said it."
+                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why, for people.
+                      description: Why you do this, in your own words.
                       type: string
                       maxLength: 180
                 promote:
@@ -186,17 +186,17 @@ spec:
                   type: object
                   properties:
                     wave:
-                      description: The last one that opens so; the first wave is 1. Without it, all of them.
+                      description: The last wave to open this way. The first wave is 1. Without it, all waves open.
                       type: integer
                       minimum: 1
                       maximum: 16
                     by:
-                      description: "Who says so: your own user name, and no other one. Without it the write's field manager is who said it."
+                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why, for people.
+                      description: Why you do this, in your own words.
                       type: string
                       maxLength: 180
                 approve:
@@ -211,27 +211,27 @@ spec:
                       minimum: 1
                       maximum: 16
                     by:
-                      description: "Who says so: your own user name, and no other one. Without it the write's field manager is who said it."
+                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why, for people.
+                      description: Why you do this, in your own words.
                       type: string
                       maxLength: 180
                 retry:
-                  description: Lift the quarantine of what failed in this rollout; where the sources still say it, it is rolled out again.
+                  description: Lift the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.
                   type: object
                   required:
                     - reason
                   properties:
                     by:
-                      description: "Who says so: your own user name, and no other one. Without it the write's field manager is who said it."
+                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why it should go well now, for people.
+                      description: Why the edit should succeed now, in your own words.
                       type: string
                       minLength: 1
                       maxLength: 180
@@ -370,7 +370,7 @@ spec:
                   type: string
                   maxLength: 64
                 heard:
-                  description: What became of abort, pause, promote and approve, until the rollout ended.
+                  description: The results of abort, pause, promote and approve, until the rollout ended.
                   type: array
                   maxItems: 4
                   items:
@@ -389,24 +389,24 @@ spec:
                           - promote
                           - approve
                       wave:
-                        description: "Of promote and approve: the wave."
+                        description: The wave, for promote and approve.
                         type: integer
                         minimum: 1
                         maximum: 16
                       by:
-                        description: "Who said it: the user where admission checked it, else the field manager of the write."
+                        description: The user, if admission checked the name. Otherwise the field manager of the write.
                         type: string
                         maxLength: 253
                       reason:
-                        description: Why, as it was said.
+                        description: The reason that the user gave.
                         type: string
                         maxLength: 180
                       at:
-                        description: When it was heard.
+                        description: When the operator handled the action.
                         type: string
                         format: date-time
                       refused:
-                        description: Why it makes no sense. Absent where it was taken up.
+                        description: Why the operator refused the action. Absent if it was accepted.
                         type: string
                         maxLength: 180
                 templates:
@@ -428,13 +428,13 @@ spec:
                         type: string
                         maxLength: 253
                 answer:
-                  description: What became of a request, or of retry.
+                  description: The result of a request, or of retry.
                   type: object
                   required:
                     - at
                   properties:
                     refused:
-                      description: Why nothing comes of it. Absent where it was taken up.
+                      description: Why the operator refused the request. Absent if it was accepted.
                       type: string
                       maxLength: 512
                     rollout:

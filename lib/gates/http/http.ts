@@ -4,8 +4,8 @@ import { RE2JS } from 're2js';
 import type { HttpSpec } from '../../../crds/gates/http.ts';
 import { cut } from '../../text/cut.ts';
 import { millis } from '../../../crds/duration.ts';
-import { isLaborious } from '../../../crds/re2.ts';
-import { type Expect, keysOf, loginKeys, tellAccess, tellExpect } from '../../../crds/access.ts';
+import { isSlowToCompile } from '../../../crds/re2.ts';
+import { type Expect, keysOf, loginKeys, accessToWire, expectToWire } from '../../../crds/access.ts';
 import { authorization, tlsFor } from '../../http/auth-headers.ts';
 import { type JudgeOptions, type MatchResult, matchExpression, wrongWith } from '../../http/expect.ts';
 import { hasSecret } from '../../kube/references.ts';
@@ -33,7 +33,7 @@ type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<string | null>;
 
 /** Sends a request to each canary pod. A pod that does not answer counts as a failure, so the gate cannot pass without answers. */
 export function httpGate(spec: HttpSpec, edge: Asking): Gate {
-  const expect = tellExpect(spec.expect);
+  const expect = expectToWire(spec.expect);
   const expression = expect.matches === null ? null : expressionOf(expect.matches, edge.inTurn);
   return {
     name: spec.name,
@@ -61,7 +61,7 @@ export function httpGate(spec: HttpSpec, edge: Asking): Gate {
 
 /** The sidecar has the login and the CA: the operator needs no right to Secrets, and no password crosses the network. */
 function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: Asking): Probe {
-  const question = { port: spec.port, path: spec.path, access: { ...tellAccess(spec), expect }, timeoutMs: TIMEOUT_MS };
+  const question = { port: spec.port, path: spec.path, access: { ...accessToWire(spec), expect }, timeoutMs: TIMEOUT_MS };
   return async ({ uid }) => {
     const message = await askPod(uid, question);
     return message === null ? null : `: ${message}`;
@@ -101,7 +101,7 @@ async function readCredentials(
   { kube, inTurn }: Asking,
   namespace: string,
 ): Promise<Pick<HttpRequest, 'tls' | 'headers'> | string> {
-  const { ca, auth } = tellAccess(spec);
+  const { ca, auth } = accessToWire(spec);
   const certificates = ca === null ? null : await readKeys(kube, namespace, [ca]);
   if (typeof certificates === 'string') return certificates;
   const secureContext = certificates === null ? null : await loadCa(certificates.values.join('\n'), inTurn);
@@ -119,7 +119,8 @@ export type Expression = { readonly probe: (text: string) => Promise<MatchResult
 
 /** Checks a user's regular expression, which may match anywhere in a text. Returns a message if it is invalid or too costly. */
 export function expressionOf(text: string, inTurn: InTurn): Expression | string {
-  if (isLaborious(text)) return 'matches takes too long to read: use fewer counts such as {0,1000}, and with (?i) fewer classes of letters';
+  if (isSlowToCompile(text))
+    return 'matches takes too long to read: use fewer counts such as {0,1000}, and with (?i) fewer classes of letters';
   try {
     RE2JS.compile(text);
     // A compiled expression may take a megabyte, and a namespace may have thousands of gates: none is kept.

@@ -4,13 +4,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { Handle, tellHandle } from '../../../crds/handles/handle.ts';
+import { Handle, handleToWire } from '../../../crds/handles/handle.ts';
 import { kindOf, readHandle, type Context } from '../index.ts';
 
 const { signal } = new AbortController();
 
 function aHandle(port: number) {
-  return readHandle(tellHandle(Handle.parse({ http: { port, path: '/config', body: { key: 'kong.json' } } })), null);
+  return readHandle(handleToWire(Handle.parse({ http: { port, path: '/config', body: { key: 'kong.json' } } })), null);
 }
 
 /** Each of these sources has the key kong.json. */
