@@ -17,7 +17,7 @@ import { readJournal, writeJournal } from './state/journal-file.ts';
 import { jsonLog } from './log/json-log.ts';
 import { mayStart, resume } from './decide/decide.ts';
 import { optionsFrom } from './options.ts';
-import type { Ack, Answer, Assign, FromOperator, Question, Want } from '../lib/protocol/protocol.ts';
+import type { Ack, GateAnswer, Assign, FromOperator, GateQuestion, Want } from '../lib/protocol/protocol.ts';
 import { errorSummary } from '../lib/text/one-line.ts';
 import { type Session, session } from './link/operator-stream.ts';
 import { answerStartup } from './runtime/startup-probe.ts';
@@ -115,7 +115,7 @@ function main(): void {
     }
   };
   /** A gate's: the operator has no login. Of an app that may be logged in to, nothing is quoted. */
-  const answerFor = async ({ id, port, path: at, access, timeoutMs }: Question): Promise<Answer> => {
+  const answerFor = async ({ id, port, path: at, access, timeoutMs }: GateQuestion): Promise<GateAnswer> => {
     const request = { port, path: at, method: 'GET', headers: [], access };
     const answer = await ask(request, timeoutMs, new AbortController().signal, { quote: () => null, logins: options.logins });
     return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.because : null };

@@ -1,6 +1,5 @@
 import { Option } from 'commander';
-import type { Pod } from '../../lib/inject/inject.ts';
-import { allContainers } from '../../lib/inject/pod-spec.ts';
+import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { INJECT_LABEL, isSidecar } from '../../lib/kube/pod-marks.ts';
@@ -39,7 +38,7 @@ export const doctor = onCluster<{ readonly system?: string }>(
 
 async function findingsOf(cluster: Cluster, name: string): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
-  const pod = await kube.get<Pod>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }));
+  const pod = await kube.get<PodManifest>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }));
   if (pod === null) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
   const sidecars = allContainers(pod).flatMap((it) => (isSidecar(it.name) ? it.name : []));
   const words = new Map(await Promise.all(sidecars.map(async (it) => [it, await wordsOf(kube, namespace, name, it)] as const)));

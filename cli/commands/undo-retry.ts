@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { planned } from '../../lib/policy/planned-policy.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { before, retryable } from '../actions/past-revisions.ts';
 import { answered, patch, say } from '../actions/request.ts';
 import { byUser, type Cluster, MANAGER } from '../cluster/cluster.ts';
@@ -50,7 +50,7 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
     if (outcome.exitCode !== 0) return outcome;
     if (now) return await hurry(cluster, await policyOf(cluster, name), reason);
     const its = reloads.filter(({ spec }) => spec.policy === name);
-    const { says } = estimate(planned(policy.spec).waves, its, policy.status?.pods?.managed);
+    const { says } = estimate(toPlannerPolicy(policy.spec).waves, its, policy.status?.pods?.managed);
     return { ...outcome, said: [`${says} ${quicker(name)}`] };
   },
 );

@@ -3,7 +3,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { mapGates } from '../../lib/gates/table.ts';
-import { planned } from '../../lib/policy/planned-policy.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { startOf } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
@@ -147,7 +147,7 @@ export function countedStable({ phase, candidateRevision, stableRevision, pods }
 /** Those that the present or last rollout opened, and then those that the policy has beyond them. */
 function wavesOf({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   const { waves = [], candidateRevision, bakeStartedAt = null } = status;
-  const plan = planned(spec).waves;
+  const plan = toPlannerPolicy(spec).waves;
   const opened = waves.map(({ upTo, pods, openedAt, passedAt, approvedBy }, i): WaveView => {
     const isLast = i === waves.length - 1;
     return {

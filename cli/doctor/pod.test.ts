@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '../../lib/inject/inject.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import type { Words } from '../cluster/sidecar-log.ts';
 import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import { podFindings } from './pod.ts';
@@ -8,7 +8,7 @@ import { podFindings } from './pod.ts';
 const POLICY = aPolicy(healthy);
 const WORDS: Words = { running: { revision: STABLE, proof: 'Confirmed' }, asked: null, answered: true, refused: null, trouble: null };
 const SIDECAR = { name: 'fleet-reload', restartPolicy: 'Always' };
-const POD: Pod = {
+const POD: PodManifest = {
   metadata: { labels: { app: 'web' } },
   spec: {
     shareProcessNamespace: true,
@@ -20,9 +20,9 @@ const POD: Pod = {
 };
 const REFUSED = { attempt: '7.1', revision: CANDIDATE, message: 'nginx kept its workers' };
 
-const wrongOf = (pod: Pod, policies = [POLICY], words: Words | string = WORDS) =>
+const wrongOf = (pod: PodManifest, policies = [POLICY], words: Words | string = WORDS) =>
   podFindings(pod, policies, () => words).flatMap(({ wrong }) => wrong ?? []);
-const withSpec = (spec: object): Pod => ({ ...POD, spec: { ...POD.spec, ...spec } });
+const withSpec = (spec: object): PodManifest => ({ ...POD, spec: { ...POD.spec, ...spec } });
 
 test('of a pod that is well nothing is wrong', () => {
   assert.deepEqual(wrongOf(POD), []);

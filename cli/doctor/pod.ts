@@ -2,9 +2,9 @@ import { targetOf } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { claimsOf, provingPolicy, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
 import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
-import { injectEach, type Pod } from '../../lib/inject/inject.ts';
+import { injectEach } from '../../lib/inject/inject.ts';
+import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
-import { allContainers } from '../../lib/inject/pod-spec.ts';
 import { INJECT_LABEL, SLOT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -18,7 +18,7 @@ const SIDECAR = 'it has the sidecar';
  * where nobody may look.
  */
 export function podFindings(
-  pod: Pod,
+  pod: PodManifest,
   policies: readonly ReloadPolicy[],
   words: (sidecar: string) => Words | string,
   isLabelled: boolean | null = null,
@@ -46,7 +46,7 @@ export function podFindings(
 }
 
 type Looked = {
-  readonly pod: Pod;
+  readonly pod: PodManifest;
   readonly policy: ReloadPolicy;
   /** All that select the pod. */
   readonly mine: readonly ReloadPolicy[];
@@ -68,7 +68,7 @@ function findingsFor({ pod, policy, mine, sidecar, words, isLabelled }: Looked):
   ];
 }
 
-function withoutSidecar(pod: Pod, policy: ReloadPolicy, mine: readonly ReloadPolicy[]): Finding {
+function withoutSidecar(pod: PodManifest, policy: ReloadPolicy, mine: readonly ReloadPolicy[]): Finding {
   const each = injectEach(pod, mine, { image: 'sidecar', operator: 'fleet-reload:8443' });
   const injection = each.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ?? each[0];
   if (injection.kind !== 'injected') return { what: SIDECAR, wrong: injection.message };
@@ -79,7 +79,7 @@ function withoutSidecar(pod: Pod, policy: ReloadPolicy, mine: readonly ReloadPol
   return { what: SIDECAR, wrong };
 }
 
-function processesOf({ spec }: Pod): Finding {
+function processesOf({ spec }: PodManifest): Finding {
   const wrong = spec.shareProcessNamespace
     ? null
     : 'a signal cannot reach the app: set spec.shareProcessNamespace: true in the pod template';
@@ -88,7 +88,7 @@ function processesOf({ spec }: Pod): Finding {
 
 type Target = NonNullable<ReturnType<typeof targetOf>>;
 
-function reached(pod: Pod, { handle, by, process, container }: Target): Finding {
+function reached(pod: PodManifest, { handle, by, process, container }: Target): Finding {
   const what = `it has what is told by ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
   const names = appsOf(pod).map(({ name }) => name);
   const isThere = container === undefined || names.includes(container);
@@ -96,7 +96,7 @@ function reached(pod: Pod, { handle, by, process, container }: Target): Finding 
 }
 
 /** A signal reaches a process of the same user only, unless it comes from root, to whom injection gives the capability for it. */
-function userOf(pod: Pod, name: string, { container }: Target): Finding {
+function userOf(pod: PodManifest, name: string, { container }: Target): Finding {
   const what = 'the sidecar may signal the app';
   const ofPod = pod.spec.securityContext?.runAsUser;
   const sidecar = allContainers(pod).find((it) => it.name === name)?.securityContext?.runAsUser ?? ofPod;
@@ -113,7 +113,7 @@ function userOf(pod: Pod, name: string, { container }: Target): Finding {
   };
 }
 
-function annotatedIn({ metadata }: Pod): number | undefined {
+function annotatedIn({ metadata }: PodManifest): number | undefined {
   const text = metadata?.annotations?.[RUN_AS_USER]?.split(':')[0];
   return text === undefined ? undefined : Number(text);
 }

@@ -1,18 +1,18 @@
 import { z } from 'zod';
-import type { Pod } from '../../lib/inject/inject.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 
 /** A pod, or what pods are made from, in an object of a file. */
 export type Template = {
   /** `Deployment web` */
   readonly what: string;
   readonly namespace: string | undefined;
-  readonly pod: Pod;
+  readonly pod: PodManifest;
   /** The object with this pod in place of its own. */
-  readonly with: (pod: Pod) => unknown;
+  readonly with: (pod: PodManifest) => unknown;
 };
 
 const PATHS: Readonly<Record<string, readonly string[]>> = {
-  Pod: [],
+  PodManifest: [],
   Deployment: ['spec', 'template'],
   StatefulSet: ['spec', 'template'],
   DaemonSet: ['spec', 'template'],
@@ -53,7 +53,7 @@ export function templateOf(object: unknown): Template | string | null {
   const pod = path.reduce<unknown>((at, key) => (at as Record<string, unknown> | undefined)?.[key], object);
   const wrong = PodShape.safeParse(pod).error?.issues[0];
   if (wrong) return `${what}: ${[...path, ...wrong.path].join('.')}: ${wrong.message}`;
-  return { what, namespace: metadata.namespace, pod: pod as Pod, with: (other) => replaced(object, path, other) };
+  return { what, namespace: metadata.namespace, pod: pod as PodManifest, with: (other) => replaced(object, path, other) };
 }
 
 function replaced(object: unknown, [key, ...path]: readonly string[], value: unknown): unknown {

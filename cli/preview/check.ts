@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isNoRight, refusalIn, shortened } from '../../lib/kube/jobs.ts';
+import { isJobForbidden, refusalIn, shortPolicyName } from '../../lib/kube/jobs.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
-import { checkedFor } from '../../lib/preflight/preflight.ts';
+import { buildCheckInput } from '../../lib/preflight/preflight.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { poll } from '../terminal/poll.ts';
@@ -20,8 +20,8 @@ export async function checkHere(
   sources: readonly SourceContent[],
 ): Promise<string | null> {
   const owner = pods.find((pod) => pod.owner !== null)?.owner ?? null;
-  const checked = checkedFor(policy, { name: '', sources }, owner);
-  const name = `${shortened(policy.metadata.name)}-plan-${randomBytes(3).toString('hex')}`;
+  const checked = buildCheckInput(policy, { name: '', sources }, owner);
+  const name = `${shortPolicyName(policy.metadata.name)}-plan-${randomBytes(3).toString('hex')}`;
   // Only the operator may set its mark.
   const check = createCheck(kube, { ...checked, name, metadata: {}, marks: {} });
   try {
@@ -31,7 +31,7 @@ export async function checkHere(
     }, LONGEST_MS);
     return verdict?.kind === 'failed' ? verdict.message : null;
   } catch (error) {
-    const refusal = error instanceof KubeError && !isNoRight(error) ? refusalIn(error) : null;
+    const refusal = error instanceof KubeError && !isJobForbidden(error) ? refusalIn(error) : null;
     if (refusal === null) throw error;
     return refusal;
   } finally {

@@ -7,7 +7,7 @@ import { mapGates } from '../../lib/gates/table.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { slots } from '../../lib/limits/limiters.ts';
-import { planned } from '../../lib/policy/planned-policy.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { Measurement } from '../../operator/plan/situation.ts';
 import { faultIn } from '../../operator/plan/steps/measured-gates.ts';
 import { serviceIn, throughPods, throughServices } from '../cluster/proxy.ts';
@@ -80,7 +80,7 @@ async function measured(gate: Measurable, policy: ReloadPolicy, pods: readonly P
     const outcome = await gate.measure({ policy, measure }, AbortSignal.timeout(WITHIN_MS));
     const measurement = { ...outcome, at: 0 } as Measurement;
     if (measurement.kind === 'unknown') return `not known now: ${measurement.message}${lastSaid(policy, gate.name)}`;
-    const plan = planned(policy.spec);
+    const plan = toPlannerPolicy(policy.spec);
     const judged = plan.gates.find(({ name }) => name === gate.name);
     const wrong = judged ? faultIn(judged, measurement, { policy: plan }) : null;
     if (wrong !== null) return `does not hold now: ${wrong}`;

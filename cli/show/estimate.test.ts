@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload } from '../../crds/reload.ts';
-import { planned } from '../../lib/policy/planned-policy.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { aPolicy, aReload, healthy, NOW } from '../testing/objects.ts';
 import { estimate } from './estimate.ts';
 
 /** 1 for 2s, 50% for 30s after an approval, 100% for 30s. */
-const { waves } = planned(aPolicy(healthy).spec);
+const { waves } = toPlannerPolicy(aPolicy(healthy).spec);
 const unapproved = waves.map((wave) => ({ ...wave, approval: false }));
 
 type Wave = NonNullable<NonNullable<Reload['status']>['waves']>[number];

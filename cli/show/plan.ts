@@ -2,7 +2,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import { timeOf } from '../../crds/time.ts';
-import { planned } from '../../lib/policy/planned-policy.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { windowOf } from '../../lib/policy/windows.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
@@ -35,7 +35,7 @@ export function plan(asked: Planned): string {
       ? `${name}: its sources are not known yet: the operator finds them in the pods\n`
       : `${name}: nothing would be rolled out: the sources say what stable is\n`;
   if (isNothing && edited === '') return nothing;
-  const { waves, maxUnavailable } = planned(policy.spec);
+  const { waves, maxUnavailable } = toPlannerPolicy(policy.spec);
   const rows = waves.map(({ upTo, bakeMs, approval }, i) => [
     String(i + 1),
     String(upTo),

@@ -1,5 +1,6 @@
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { inject, type Pod } from '../../lib/inject/inject.ts';
+import { inject } from '../../lib/inject/inject.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { type Findings, median, p99 } from './findings.ts';
 
 const POLICIES = 1_000;
@@ -10,7 +11,7 @@ const OPTIONS = { image: 'localhost/fleet-reload-sidecar:dev', operator: 'fleet-
 /** Measures `inject` for one pod in a namespace with 1,000 policies. The webhook's JSON handling is not included. */
 export function injectBench(): Findings {
   const policies = Array.from({ length: POLICIES }, (_, i) => aPolicy(i));
-  const pods: Readonly<Record<string, Pod>> = {
+  const pods: Readonly<Record<string, PodManifest>> = {
     'a large pod, of the last policy': largePod(`app-${POLICIES - 1}`),
     'the same, injected before': injected(largePod(`app-${POLICIES - 1}`), policies),
     'the same, refused by its last container': refused(largePod(`app-${POLICIES - 1}`)),
@@ -56,19 +57,19 @@ function aPolicy(i: number): ReloadPolicy {
   });
 }
 
-function injected(pod: Pod, policies: readonly ReloadPolicy[]): Pod {
+function injected(pod: PodManifest, policies: readonly ReloadPolicy[]): PodManifest {
   const injection = inject(pod, policies, OPTIONS);
   if (injection.kind !== 'injected') throw new Error(`the large pod is not injected: ${injection.message}`);
   return injection.pod;
 }
 
-function refused({ spec, ...pod }: Pod): Pod {
+function refused({ spec, ...pod }: PodManifest): PodManifest {
   const last = { name: 'last', envFrom: [{ configMapRef: { name: 'config-15' } }] };
   return { ...pod, spec: { ...spec, containers: [...spec.containers, last] } };
 }
 
 /** Returns a pod with 30 containers and 40 volumes. Half of the volumes use the sources `config-0` to `config-15`. */
-export function largePod(app: string): Pod {
+export function largePod(app: string): PodManifest {
   const volumes = Array.from({ length: 40 }, (_, i) => ({
     name: `volume-${i}`,
     configMap: { name: i % 2 === 0 ? `config-${(i / 2) % 16}` : `other-${i}`, items: items(20), defaultMode: 0o644 },

@@ -4,7 +4,7 @@ import { BY_MAX } from '../../crds/action.ts';
 import { jsonBytes } from '../../lib/policy/fit-status.ts';
 import { plan } from '../../operator/plan/plan.ts';
 import type { Acknowledged, Plan, Progress, WaveRecord } from '../../operator/plan/situation.ts';
-import { statusOf } from '../../lib/policy/status.ts';
+import { buildStatus } from '../../lib/policy/status.ts';
 import { aFleet, aPolicy, askedPods, type Fleet, join, refuse } from '../../test/fleet/index.ts';
 import type { Findings } from './findings.ts';
 
@@ -61,7 +61,7 @@ function sizesOf({ pod, source, reason, full }: Case) {
   const names = Array.from({ length: 16 }, (_, i) => `${i}`.padStart(source, 's'));
   const shown = factsOf(fleet, plan(fleet.situation()), names);
   const facts = full ? { ...shown, ...fullOf(shown.progress, reason) } : { ...shown, progress: { ...shown.progress, message: reason } };
-  const status = ReloadPolicyStatus.parse(statusOf(facts, undefined));
+  const status = ReloadPolicyStatus.parse(buildStatus(facts, undefined));
   if (status.pods?.refused !== PODS) throw new Error('the pods did not all refuse');
   const spec = { sources: names.map((name) => ({ configMap: { name } })), ...fleet.policy };
   return {
@@ -87,7 +87,7 @@ function refusedBy(nameOf: (index: number) => string, reason: string): Fleet {
   return fleet;
 }
 
-type Facts = Parameters<typeof statusOf>[0];
+type Facts = Parameters<typeof buildStatus>[0];
 const AT = 1_790_000_000_000;
 
 function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
@@ -102,7 +102,7 @@ function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
     wakeAt: AT,
     revisions: [STABLE, CANDIDATE].map((name) => ({ name, sources })),
     observed: names.map((name) => ({ kind: 'ConfigMap', name, resourceVersion: '123456789012' })),
-    fleet: pods,
+    pods,
     now: AT,
   };
 }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Pod } from '../../lib/inject/inject.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
@@ -21,7 +21,7 @@ const INJECT = { 'fleetreload.dev/inject': 'true' };
 const SPANS = 'dist/bench/spans.sock';
 const SENT_MS = 6_000;
 
-type Sized = { readonly name: string; readonly pod: Pod; readonly creates: number };
+type Sized = { readonly name: string; readonly pod: PodManifest; readonly creates: number };
 
 const APP = { name: 'app-0', image: 'localhost/none:1', volumeMounts: [{ name: 'conf', mountPath: '/etc/app' }] };
 const SMALL: Sized = {
@@ -83,7 +83,7 @@ async function measure(kube: Kube, operator: Operator, { name, pod, creates }: S
 }
 
 /** Alternates between the two kinds of pods, so that both see the same load on the machine. */
-async function inTurn(kube: Kube, pod: Pod, times: number): Promise<Pick<Round, 'asking' | 'others'>> {
+async function inTurn(kube: Kube, pod: PodManifest, times: number): Promise<Pick<Round, 'asking' | 'others'>> {
   const asking: Created[] = [];
   const others: Created[] = [];
   for (let i = 0; i < times; i++) {
@@ -94,10 +94,10 @@ async function inTurn(kube: Kube, pod: Pod, times: number): Promise<Pick<Round, 
 }
 
 /** Creates the pod as a dry run, which goes through admission and needs no node. */
-async function create(kube: Kube, { metadata, spec }: Pod, more: Readonly<Record<string, string>>): Promise<Created> {
+async function create(kube: Kube, { metadata, spec }: PodManifest, more: Readonly<Record<string, string>>): Promise<Created> {
   const body = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'tried-', labels: { ...metadata?.labels, ...more } }, spec };
   const start = performance.now();
-  const made = await kube.create<Pod>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, { query: { dryRun: 'All' } });
+  const made = await kube.create<PodManifest>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, { query: { dryRun: 'All' } });
   const ms = performance.now() - start;
   return { isInjected: made.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER, ms };
 }

@@ -48,7 +48,7 @@ ${listReasons()
 type Phase = typeof INITIAL_PROGRESS.phase;
 
 function statusesIn(of: Phase): readonly string[] {
-  const facts = { progress: { ...INITIAL_PROGRESS, phase: of }, fleet: [], generation: 1, now: 0 };
+  const facts = { progress: { ...INITIAL_PROGRESS, phase: of }, pods: [], generation: 1, now: 0 };
   return buildConditions(facts, []).map(({ status }) => status);
 }
 

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import type { Question } from '../protocol/protocol.ts';
+import type { GateQuestion } from '../protocol/protocol.ts';
 import type { Gate as Planned, Measure, Measurement, Millis } from '../../operator/plan/situation.ts';
 import type { ObjectMeta } from '../../crds/kind.ts';
 import type { Selector } from '../../crds/selector.ts';
@@ -13,7 +13,7 @@ export type GateRunner<Entry> = {
   /** Tells the planner how to judge the measurements: as values, as answers of pods, or as a Job. */
   readonly plan: (entry: Entry) => Planned;
   /** Creates the gate that measures during one bake. */
-  readonly measure: (entry: Entry, edge: Edge) => Gate;
+  readonly measure: (entry: Entry, edge: GateContext) => Gate;
 };
 
 /** One gate of one bake. */
@@ -51,7 +51,7 @@ export type Bake = { readonly policy: GatedPolicy; readonly measure: Measure };
 export type Outcome = Measurement extends infer Each ? (Each extends unknown ? Omit<Each, 'at'> : never) : never;
 
 /** The clients and limits that gates use. */
-export type Edge = {
+export type GateContext = {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
   readonly podOf: PodOf;
   readonly ask: Ask;
@@ -62,7 +62,7 @@ export type Edge = {
   readonly askPod: AskPod;
 };
 
-type AskPod = (uid: string, question: Omit<Question, 'type' | 'id'>) => Promise<string | null>;
+type AskPod = (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Promise<string | null>;
 
 export type PodOf = (
   uid: string,

@@ -7,7 +7,7 @@ import { createListener, type Limits, stopReadingAfter } from './listener.ts';
 export type Endpoint = { readonly status: number; readonly type: string; readonly body: string };
 /** `authorization`: the header of the request. */
 export type Endpoints = Readonly<Record<string, (authorization?: string) => Endpoint | Promise<Endpoint>>>;
-export type Http = { readonly port: number; readonly close: () => void };
+export type HttpServer = { readonly port: number; readonly close: () => void };
 
 /** Prometheus times out after 10 s by default. A client that reads more slowly keeps the response in our memory. */
 export const METRICS_LIMITS: Limits = {
@@ -71,7 +71,7 @@ function isSameSecret(a: string, b: string): boolean {
 }
 
 /** Serves read-only endpoints to any client. Each connection gets one answer, within `limits`. */
-export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<Http> {
+export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<HttpServer> {
   const notFound = `there is ${Object.keys(endpoints).join(' and ')}\n`;
   const answer = async (path: string, authorization?: string): Promise<Endpoint> =>
     (await endpoints[path]?.(authorization)) ?? { status: 404, type: 'text/plain', body: notFound };

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { type Injection, injectEach } from './inject.ts';
-import type { Pod } from './pod-spec.ts';
+import type { PodManifest } from './pod-spec.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 /** nginx behind haproxy in one pod, each with a config and a user of its own. */
-const POD: Pod = parse(`
+const POD: PodManifest = parse(`
 metadata: { labels: { app: web, fleetreload.dev/inject: "true" } }
 spec:
   containers:
@@ -28,12 +28,12 @@ const maps = (...names: string[]) => names.map((name) => ({ configMap: { name } 
 const web = aged('web', 1, { sources: maps('web-config'), handle: signals('nginx') });
 const proxy = aged('proxy', 2, { sources: maps('proxy-config'), handle: signals('haproxy') });
 
-const podIn = (injections: readonly Injection[]): Pod => {
+const podIn = (injections: readonly Injection[]): PodManifest => {
   const last = injections.findLast((it) => it.kind === 'injected');
   assert.ok(last?.kind === 'injected', JSON.stringify(injections));
   return last.pod;
 };
-const sidecarsIn = ({ spec }: Pod) =>
+const sidecarsIn = ({ spec }: PodManifest) =>
   (spec.initContainers ?? []).map(({ name, securityContext, env = [] }) => ({
     name,
     user: securityContext?.runAsUser,
@@ -88,7 +88,7 @@ test('a pod that one policy reloads and another restarts has one sidecar, and ke
 });
 
 /** Both apps have the certificate: `tls` is what nginx mounts, and `haproxy` what haproxy does. */
-const certified = (ofProxy: string): Pod => ({
+const certified = (ofProxy: string): PodManifest => ({
   ...POD,
   spec: {
     containers: POD.spec.containers.map((it) => ({

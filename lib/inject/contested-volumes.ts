@@ -3,10 +3,11 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { pathOf, shownBy } from './filled-volumes.ts';
+import { shownBy } from './filled-volumes.ts';
+import { pathOfSource } from '../sources/content.ts';
 import { findSidecar } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';
-import { allContainers, type Pod, type Volume } from './pod-spec.ts';
+import { allContainers, type PodManifest, type Volume } from './pod-spec.ts';
 import { describeSource } from './eligibility.ts';
 
 /** Volumes that show sources of this policy and belong to another one: the volume's name, and the other policy's. */
@@ -19,10 +20,10 @@ type ShownIn = ReadonlyMap<string, readonly SourcePath[]>;
  * Two policies may have the same source, such as a certificate. Each policy owns the volumes that only its own app mounts. Other volumes belong to the oldest
  * policy. `policies`: all that select the pod, the oldest first. A pod may have thousands of volumes and mounts, so each is looked at once.
  */
-export function contestedIn(pod: Pod, policies: readonly ReloadPolicy[]): (policy: ReloadPolicy) => Contested {
+export function contestedIn(pod: PodManifest, policies: readonly ReloadPolicy[]): (policy: ReloadPolicy) => Contested {
   if (policies.length < 2) return () => new Map();
   const users = usersIn(pod);
-  const sources = policies.map((policy) => ({ policy, paths: new Set(sourcesOf(policy.spec.sources).map(pathOf)) }));
+  const sources = policies.map((policy) => ({ policy, paths: new Set(sourcesOf(policy.spec.sources).map(pathOfSource)) }));
   const volumes = [...shownIn(pod)].map(([volume, paths]) => ({
     volume,
     apps: users.get(volume) ?? new Set<string>(),
@@ -54,7 +55,7 @@ export function contestedIn(pod: Pod, policies: readonly ReloadPolicy[]): (polic
 const MAX_SIDECARS = 64;
 
 /** By volume: the containers of the app that mount it. */
-function usersIn(pod: Pod): ReadonlyMap<string, ReadonlySet<string>> {
+function usersIn(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
   const users = new Map<string, Set<string>>();
   for (const app of appsOf(pod)) {
     for (const { name } of app.volumeMounts ?? []) {
@@ -66,11 +67,11 @@ function usersIn(pod: Pod): ReadonlyMap<string, ReadonlySet<string>> {
 }
 
 /** Why the policy cannot have one of its sources: another policy owns all volumes that show it. Null where it can have them all. */
-export function checkContested(pod: Pod, sources: readonly Source[], contested: Contested): string | null {
+export function checkContested(pod: PodManifest, sources: readonly Source[], contested: Contested): string | null {
   if (contested.size === 0) return null;
   const shown = shownIn(pod);
   for (const source of sources) {
-    const volumes = [...shown].flatMap(([volume, paths]) => (paths.includes(pathOf(source)) ? volume : []));
+    const volumes = [...shown].flatMap(([volume, paths]) => (paths.includes(pathOfSource(source)) ? volume : []));
     const [lost] = volumes;
     if (lost === undefined || !volumes.every((volume) => contested.has(volume))) continue;
     return `volume ${lost} shows ${describeSource(source)}, which belongs to policy ${contested.get(lost)} in this pod: give each app a volume of its own for it, or let one policy have the sources of both`;
@@ -79,12 +80,15 @@ export function checkContested(pod: Pod, sources: readonly Source[], contested: 
 }
 
 /** The pod with these volumes emptied, and a function that fills them again. */
-export function withoutVolumes(pod: Pod, contested: Contested): { readonly pod: Pod; readonly restore: (pod: Pod) => Pod } {
+export function withoutVolumes(
+  pod: PodManifest,
+  contested: Contested,
+): { readonly pod: PodManifest; readonly restore: (pod: PodManifest) => PodManifest } {
   if (contested.size === 0) return { pod, restore: (same) => same };
   const hidden = new Map(
     (pod.spec.volumes ?? []).flatMap((volume) => (contested.has(volume.name) ? [[volume.name, volume] as const] : [])),
   );
-  const withVolumes = (before: Pod, volumeOf: (volume: Volume) => Volume): Pod => ({
+  const withVolumes = (before: PodManifest, volumeOf: (volume: Volume) => Volume): PodManifest => ({
     ...before,
     spec: { ...before.spec, volumes: (before.spec.volumes ?? []).map(volumeOf) },
   });
@@ -94,14 +98,14 @@ export function withoutVolumes(pod: Pod, contested: Contested): { readonly pod: 
   };
 }
 
-function shownIn(pod: Pod): ShownIn {
+function shownIn(pod: PodManifest): ShownIn {
   const shown = new Map<string, SourcePath[]>();
   const add = (volume: string, path: SourcePath) => {
     const paths = shown.get(volume);
     if (paths === undefined) shown.set(volume, [path]);
     else paths.push(path);
   };
-  for (const volume of pod.spec.volumes ?? []) for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOf(it));
+  for (const volume of pod.spec.volumes ?? []) for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOfSource(it));
   const sidecars = new Set(allContainers(pod).flatMap(({ name }) => (isSidecar(name) ? name : [])));
   for (const name of [...sidecars].slice(0, MAX_SIDECARS)) {
     const found = findSidecar(pod, name);

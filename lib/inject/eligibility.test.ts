@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { inject, type Pod } from './inject.ts';
+import { inject } from './inject.ts';
+import type { PodManifest } from './pod-spec.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 const POLICY = `
@@ -227,7 +228,7 @@ for (const { title, spec = '{}', policy = '{}', user, says } of REFUSED) {
 
 const policy = aPolicy(parse(POLICY));
 
-function injected(spec: Pod['spec'] = parse(SPEC)): Pod {
+function injected(spec: PodManifest['spec'] = parse(SPEC)): PodManifest {
   const injection = inject({ metadata: { labels: { app: 'web' } }, spec }, [policy], OPTIONS);
   assert.equal(injection.kind, 'injected');
   return injection.pod;

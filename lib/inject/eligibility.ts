@@ -15,7 +15,7 @@ import {
   withMountPoints,
 } from './filled-volumes.ts';
 import { type SidecarConfig, ownVolumes } from './own-volumes.ts';
-import { allContainers, type Container, type Pod, type Volume } from './pod-spec.ts';
+import { allContainers, type Container, type PodManifest, type Volume } from './pod-spec.ts';
 import { filledVariable } from './sidecar-container.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { appsOf } from './identity.ts';
@@ -23,7 +23,7 @@ import type { Source } from '../../crds/source.ts';
 import { templateOf } from '../kube/workloads.ts';
 
 /** The first reason why the sidecar cannot own this pod's files, with what to do about it. Null where it can. */
-export function refusalOf(input: InjectionInput): string | null {
+export function checkEligibility(input: InjectionInput): string | null {
   return (
     checkPodSize(input) ??
     checkNode(input) ??
@@ -87,7 +87,7 @@ function checkDns({ pod: { spec }, operator }: InjectionInput): string | null {
 const MAX_KIB = 256;
 
 /** Refuses a pod that is so large that its review would delay other pods. */
-export function checkPodSize({ pod, found }: InjectionInput): string | null {
+function checkPodSize({ pod, found }: InjectionInput): string | null {
   const relevant = [pod.spec.volumes, allContainers(pod).map(({ volumeMounts }) => volumeMounts), found];
   const kib = Math.ceil(JSON.stringify(relevant).length / 1024);
   return kib <= MAX_KIB
@@ -116,7 +116,7 @@ function firstSegment(path: string): string | undefined {
 }
 
 /** Refuses a pod whose list of volumes is too long for the sidecar's environment variable. */
-export function checkVariableSize({ pod, sources, found }: InjectionInput): string | null {
+function checkVariableSize({ pod, sources, found }: InjectionInput): string | null {
   const before = found.kind === 'injected' ? found.filled : [];
   const all = withMountPoints([...before, ...filledBy(sources, pod)], pod);
   const kib = Math.ceil(Buffer.byteLength(filledVariable(withAlone(all, pod, new Set(before.map(({ name }) => name))))) / 1024);
@@ -127,7 +127,7 @@ export function checkVariableSize({ pod, sources, found }: InjectionInput): stri
 
 /** A pod, and the sidecar that it would get. */
 export type InjectionInput = SidecarConfig & {
-  readonly pod: Pod;
+  readonly pod: PodManifest;
   readonly handle: ReloadPolicy['spec']['handle'];
   readonly found: FoundSidecar;
   /** HOST:PORT */
@@ -135,7 +135,7 @@ export type InjectionInput = SidecarConfig & {
 };
 
 /** Refuses a pod in which only init containers read the sources. No reload would bring an edit to the app. */
-export function checkInitOnlyReaders(input: InjectionInput): string | null {
+function checkInitOnlyReaders(input: InjectionInput): string | null {
   const { pod, found } = input;
   if (found.kind === 'injected') return null;
   const readers = readersIn(input);
@@ -146,7 +146,7 @@ export function checkInitOnlyReaders(input: InjectionInput): string | null {
 }
 
 /** Refuses a pod with a container that reads a source only as it starts. */
-export function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string | null {
+function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string | null {
   const shows = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
   const filled = new Set(found.kind === 'injected' ? found.filled.map(({ name }) => name) : []);
   const names = new Set([...shows.map(({ name }) => name), ...filled]);
@@ -167,7 +167,7 @@ export function checkReadOnce({ pod, sources, handle, found }: InjectionInput): 
 }
 
 /** The containers that mount a source, or take a variable from one. */
-export function readersIn({ pod, sources }: InjectionInput): readonly Container[] {
+function readersIn({ pod, sources }: InjectionInput): readonly Container[] {
   const shows = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
   const names = new Set(shows.map(({ name }) => name));
   return allContainers(pod).filter(
@@ -200,7 +200,7 @@ function unchanging(what: string, source: Source): string {
 }
 
 /** Refuses a pod without a volume for the sources, or with a volume that shows more than the sidecar can fill in. */
-export function checkVolumes({ pod: { spec }, sources, found }: InjectionInput): string | null {
+function checkVolumes({ pod: { spec }, sources, found }: InjectionInput): string | null {
   const volumes = (spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
   if (volumes.length === 0 && found.kind !== 'injected')
     return `no volume of the pod shows a source of its policy (${sources.map(describeSource).join(', ')}): mount one, or let the policy not select the pod`;
@@ -246,7 +246,7 @@ function missingKeys({ items = [] }: Shown, keys: readonly string[]): string | n
 /**
  * Returns why pods of this template get no sidecar or pin, or null. The reason is that the first such pod did not start, or was refused.
  */
-export function exemptedBy({ status }: ReloadPolicy, { metadata = {} }: Pod, part: 'sidecar' | 'pin'): string | null {
+export function exemptedBy({ status }: ReloadPolicy, { metadata = {} }: PodManifest, part: 'sidecar' | 'pin'): string | null {
   const template = templateOf(metadata);
   const exemption = status?.exemptions?.find((it) => it.template === template && it.verdict !== 'Cleared');
   if (exemption === undefined) return null;

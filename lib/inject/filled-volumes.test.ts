@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inject, type Injection, type Pod } from './inject.ts';
+import { inject, type Injection } from './inject.ts';
+import type { PodManifest } from './pod-spec.ts';
 import { filledBy, withMountPoints } from './filled-volumes.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
@@ -50,7 +51,7 @@ test('whoever mounts it counts, be it an init container', () => {
 test('what others mount inside since is made room for, too, and nothing else of the sidecar changes', () => {
   const policy = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 8080, path: '/' } } });
   const conf = { name: 'conf', mountPath: '/etc/app' };
-  const given: Pod = {
+  const given: PodManifest = {
     metadata: { labels: { app: 'web' } },
     spec: { containers: [{ name: 'app', volumeMounts: [conf] }], volumes: [{ name: 'conf', configMap: { name: 'web' } }] },
   };
@@ -64,7 +65,7 @@ test('what others mount inside since is made room for, too, and nothing else of 
   assert.deepEqual({ ...now, env: [] }, { ...before, env: [] });
 });
 
-function podIn(injection: Injection): Pod {
+function podIn(injection: Injection): PodManifest {
   assert.ok(injection.kind === 'injected');
   return injection.pod;
 }
@@ -76,7 +77,7 @@ const modeFor = (
 ) => {
   const volumeMounts = [{ name: 'tls', mountPath: '/tls' }];
   const containers = users.map((runAsUser, i) => ({ name: `c${i}`, volumeMounts, securityContext: { runAsUser } }));
-  const pod: Pod = {
+  const pod: PodManifest = {
     spec: {
       ...(fsGroup !== undefined && { securityContext: { fsGroup } }),
       containers,

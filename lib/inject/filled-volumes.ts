@@ -2,7 +2,8 @@ import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import { allContainers, type Container, type Item, type KeysOf, type Mount, type Pod, type Volume } from './pod-spec.ts';
+import { allContainers, type Container, type Item, type KeysOf, type Mount, type PodManifest, type Volume } from './pod-spec.ts';
+import { pathOfSource } from '../sources/content.ts';
 
 /** The sidecar's environment variable with the volumes that it fills, as JSON. */
 export const FILLED = 'FLEETRELOAD_VOLUMES';
@@ -47,7 +48,7 @@ export function sourceIn(sources: readonly Source[], shown: { readonly kind: str
 }
 
 /** The volumes that show sources, which the sidecar is going to fill. `owner`: the user that the sidecar runs as. Files are that user's. */
-export function filledBy(sources: readonly Source[], pod: Pod, owner?: number): readonly FilledVolume[] {
+export function filledBy(sources: readonly Source[], pod: PodManifest, owner?: number): readonly FilledVolume[] {
   const isReadByOwnerAlone = readByOwnerAlone(pod, owner);
   return (pod.spec.volumes ?? []).flatMap((volume) => {
     const shown = shownBy(volume).filter((each) => each !== null && sourceIn(sources, each) !== undefined) as readonly Shown[];
@@ -57,14 +58,10 @@ export function filledBy(sources: readonly Source[], pod: Pod, owner?: number): 
     return [
       {
         name: volume.name,
-        sources: shown.map((each) => ({ source: pathOf(each), optional: each.optional ?? false, mode, ...itemsOf(each, modeOf) })),
+        sources: shown.map((each) => ({ source: pathOfSource(each), optional: each.optional ?? false, mode, ...itemsOf(each, modeOf) })),
       },
     ];
   });
-}
-
-export function pathOf({ kind, name }: Pick<Source, 'kind' | 'name'>): SourcePath {
-  return `${kind === 'Secret' ? 'secrets' : 'configmaps'}/${name}`;
 }
 
 function itemsOf({ items = [] }: Shown, modeOf: (mode: number) => number): { readonly items?: readonly Item[] } {
@@ -86,7 +83,7 @@ function modeFor(fsGroup: number | undefined, isReadByOwnerAlone: boolean): (mod
 }
 
 /** Whether all containers that mount a volume run as the owner of its files. It is false for root, whose files keep the kubelet's modes. */
-function readByOwnerAlone(pod: Pod, owner: number | undefined): (volume: string) => boolean {
+function readByOwnerAlone(pod: PodManifest, owner: number | undefined): (volume: string) => boolean {
   if (owner === undefined || owner === 0) return () => false;
   // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
   const isOnly = allContainers(pod).filter(({ name }) => !isSidecar(name)).length === 1;
@@ -107,7 +104,7 @@ export type FoundSidecar =
   | { readonly kind: 'byHand' }
   | { readonly kind: 'stranger' };
 
-export function findSidecar(pod: Pod, container: string): FoundSidecar {
+export function findSidecar(pod: PodManifest, container: string): FoundSidecar {
   const sidecar = allContainers(pod).find(({ name }) => name === container);
   if (!sidecar) return { kind: 'nothing' };
   const text = sidecar.env?.find(({ name }) => name === FILLED)?.value;
@@ -138,7 +135,7 @@ function hasPaths({ items = [] }: { readonly items?: unknown }): boolean {
 }
 
 /** The subPaths by which an app mounts a filled volume: the folder with all files, or one path, whose files are written in place. */
-export const WHOLE = 'files';
+const WHOLE = 'files';
 const ALONE = 'alone/';
 
 /** The one path of a volume that is mounted; null where all files are. `isFilled`: a sidecar fills the volume already, so the subPath has our folder. */
@@ -148,7 +145,7 @@ export function singlePathOf({ subPath }: Mount, isFilled: boolean): string | nu
 }
 
 /** Adds to each volume the paths that containers mount alone. `filled`: names of the volumes that a sidecar fills already. */
-export function withAlone(volumes: readonly FilledVolume[], pod: Pod, filled: ReadonlySet<string>): readonly FilledVolume[] {
+export function withAlone(volumes: readonly FilledVolume[], pod: PodManifest, filled: ReadonlySet<string>): readonly FilledVolume[] {
   const alone = Map.groupBy(
     allContainers(pod).flatMap(({ volumeMounts = [] }) =>
       volumeMounts.flatMap((mount) => ({ volume: mount.name, path: singlePathOf(mount, filled.has(mount.name)) })),
@@ -178,7 +175,7 @@ export function withReadOnlyMounts(container: Container, volumes: ReadonlySet<st
  * Adds to each volume the paths where the pod mounts something inside it, such as `tls`: /etc/app/tls is inside a volume at /etc/app.
  * The kubelet cannot make folders in a read-only volume, so the sidecar makes them.
  */
-export function withMountPoints(volumes: readonly FilledVolume[], pod: Pod): readonly FilledVolume[] {
+export function withMountPoints(volumes: readonly FilledVolume[], pod: PodManifest): readonly FilledVolume[] {
   const inside = mountPointsIn(pod);
   return volumes.map((volume) => {
     const mountPoints = inside.get(volume.name);
@@ -187,7 +184,7 @@ export function withMountPoints(volumes: readonly FilledVolume[], pod: Pod): rea
 }
 
 /** By volume: the paths inside it where the pod mounts something. */
-function mountPointsIn(pod: Pod): ReadonlyMap<string, ReadonlySet<string>> {
+function mountPointsIn(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
   const inside = new Map<string, Set<string>>();
   for (const container of allContainers(pod))
     for (const [volume, path] of nestedIn(container)) inside.set(volume, (inside.get(volume) ?? new Set()).add(path));

@@ -6,7 +6,7 @@ import { inject } from './inject.ts';
 import { checkProcessSharing, usersOf } from './identity.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Pod } from './pod-spec.ts';
+import type { PodManifest } from './pod-spec.ts';
 
 const POLICY = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { signal: { container: 'nginx', process: 'nginx' } } });
 const SPEC = {
@@ -104,6 +104,6 @@ for (const [title, pod, handle, mayShare] of [
   ],
 ] as const)
   test(`a pod of ${title} ${mayShare ? 'gets' : 'is asked before it gets'} the sidecar`, () => {
-    const message = checkProcessSharing(parse(pod) as Pod, parse(handle) as ReloadPolicy['spec']['handle']);
+    const message = checkProcessSharing(parse(pod) as PodManifest, parse(handle) as ReloadPolicy['spec']['handle']);
     assert.equal(message === null, mayShare, message ?? '');
   });

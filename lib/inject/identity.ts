@@ -2,7 +2,7 @@ import { targetOf } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
-import type { Container, Pod, User } from './pod-spec.ts';
+import type { Container, PodManifest, User } from './pod-spec.ts';
 import { ownerOf, type Pod as RunningPod, type RawPod } from '../kube/pods.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 
@@ -21,7 +21,7 @@ export type Reported = (container: string) => string | undefined;
  * The sidecar runs as the app's user, where the pod says which one that is: so its signals reach the app, and the app can read files that only their owner may
  * read. Else it runs as root, where the pod allows root.
  */
-export function identityOf(pod: Pod, handle: ReloadPolicy['spec']['handle'], reported: Reported = () => undefined): Identity {
+export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handle'], reported: Reported = () => undefined): Identity {
   const apps = appsOf(pod);
   const target = targetOf(handle);
   const targets = target?.container === undefined ? apps : apps.filter(({ name }) => name === target.container);
@@ -56,7 +56,7 @@ function identityAmong(users: readonly User[]): Identity | null {
 }
 
 /** The containers that run as long as the pod does: also native sidecars, which are among the init containers. */
-export function appsOf({ spec }: Pod): readonly Container[] {
+export function appsOf({ spec }: PodManifest): readonly Container[] {
   const stay = (spec.initContainers ?? []).filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name));
   return [...spec.containers, ...stay];
 }
@@ -82,7 +82,7 @@ function parseUser(annotation: string): Identity {
 }
 
 /** Any user but root: the pod's, or the one of the sidecar's image. */
-function inherited({ spec }: Pod): Identity {
+function inherited({ spec }: PodManifest): Identity {
   return { kind: 'known', user: { runAsNonRoot: spec.securityContext?.runAsUser !== 0 } };
 }
 
@@ -91,7 +91,7 @@ function known(runAsUser: number, runAsGroup: number | undefined): Identity {
 }
 
 /** A container's own securityContext overrides the pod's. */
-function userOf({ spec }: Pod, { securityContext }: Container): User {
+function userOf({ spec }: PodManifest, { securityContext }: Container): User {
   const { runAsUser, runAsGroup, runAsNonRoot } = { ...spec.securityContext, ...securityContext };
   return { runAsUser, runAsGroup, runAsNonRoot };
 }
@@ -115,13 +115,13 @@ export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): Co
 }
 
 /** The user of that container in earlier pods of the same owner. */
-export function userSeen({ status }: ReloadPolicy, { metadata }: Pod, container: string): string | undefined {
+export function userSeen({ status }: ReloadPolicy, { metadata }: PodManifest, container: string): string | undefined {
   const { owner } = ownerOf((metadata ?? {}) as RawPod['metadata']);
   return status?.users?.find((it) => it.owner === owner && it.container === container)?.user;
 }
 
 /** A pod's annotation: `true` lets containers see each other's processes, as `shareProcessNamespace: true` does. */
-export const SHARES = 'fleetreload.dev/share-processes';
+const SHARES = 'fleetreload.dev/share-processes';
 
 /**
  * Returns why the pod's containers may not share their processes, which a signal needs. Returns null if they may.
@@ -130,7 +130,7 @@ export const SHARES = 'fleetreload.dev/share-processes';
  * It need not agree if no container has a Secret, or if all users differ. One container may leave its user to its image, as an app beside a
  * service mesh does.
  */
-export function checkProcessSharing(pod: Pod, { signal }: ReloadPolicy['spec']['handle']): string | null {
+export function checkProcessSharing(pod: PodManifest, { signal }: ReloadPolicy['spec']['handle']): string | null {
   const { spec, metadata } = pod;
   if (!signal || spec.shareProcessNamespace === true || metadata?.annotations?.[SHARES] === 'true') return null;
   if (!appsOf(pod).some((app) => hasSecret(pod, app))) return null;
@@ -140,7 +140,7 @@ export function checkProcessSharing(pod: Pod, { signal }: ReloadPolicy['spec']['
   return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: agree by the annotation ${SHARES}: "true", or reload by http`;
 }
 
-function hasSecret({ spec: { volumes = [] } }: Pod, app: Container): boolean {
+function hasSecret({ spec: { volumes = [] } }: PodManifest, app: Container): boolean {
   const mounted = volumes.filter(({ name }) => app.volumeMounts?.some((mount) => mount.name === name));
   return referencesIn({ containers: [app], volumes: mounted } as Referring).some((source) => source.startsWith('Secret/'));
 }

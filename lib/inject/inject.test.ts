@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { hasSidecarOf, inject, type Pod } from './inject.ts';
+import { hasSidecarOf, inject } from './inject.ts';
+import type { PodManifest } from './pod-spec.ts';
 import { aPolicy, OPTIONS, type Shape, shapes } from './testing/shapes.ts';
 import { createPinning } from '../../operator/webhook/pinning.ts';
 import { createSlots } from '../../operator/webhook/slots/slots.ts';
@@ -101,10 +102,10 @@ spec:
 `;
 const policyOf = (restartOn: object) =>
   aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { http: { port: 80, path: '/' }, restartOn } });
-const refsIn = ({ spec }: Pod) => referencesIn(spec as Referring).filter((ref) => ref !== 'ConfigMap/fleetreload-ca');
+const refsIn = ({ spec }: PodManifest) => referencesIn(spec as Referring).filter((ref) => ref !== 'ConfigMap/fleetreload-ca');
 const PINNED = 'ConfigMap/web-aaaaaaaaaaaaaaaa';
 
-async function made(pod: Pod, restartOn: object): Promise<Pod> {
+async function made(pod: PodManifest, restartOn: object): Promise<PodManifest> {
   const policy = policyOf(restartOn);
   const injection = inject(pod, [policy], OPTIONS);
   assert.equal(injection.kind, 'injected', JSON.stringify(injection));
@@ -141,7 +142,7 @@ test('a variable of a key that the policy does not take stays as it is', async (
     handle: { http: { port: 80, path: '/' }, restartOn: { keys: ['listen.conf'] } },
   });
   const volumes = [{ name: 'conf', configMap: { name: 'web', items: [{ key: 'listen.conf', path: 'listen.conf' }] } }];
-  const pod: Pod = parse(POD);
+  const pod: PodManifest = parse(POD);
   const injection = inject({ ...pod, spec: { ...pod.spec, volumes } }, [policy], OPTIONS);
   assert.ok(injection.kind === 'injected');
   const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
@@ -164,7 +165,7 @@ test('pods of a template whose first one did not start with the sidecar come wit
       message: 'the pod did not start',
     };
     const ownerReferences = [{ kind: 'ReplicaSet', name: template, controller: true }];
-    const pod: Pod = {
+    const pod: PodManifest = {
       metadata: { labels: { app: 'web' }, ownerReferences },
       spec: {
         containers: [{ name: 'app', volumeMounts: [{ name: 'conf', mountPath: '/etc/app' }] }],

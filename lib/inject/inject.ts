@@ -10,12 +10,11 @@ import { type Contested, contestedIn, checkContested, withoutVolumes } from './c
 import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withAlone, withMountPoints } from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
 import { inMemory, type SidecarConfig, ownVolumes, type StartsOn } from './own-volumes.ts';
-import { allContainers, type Container, type Pod, type User } from './pod-spec.ts';
-import { exemptedBy, refusalOf } from './eligibility.ts';
+import { allContainers, type Container, type PodManifest, type User } from './pod-spec.ts';
+import { exemptedBy, checkEligibility } from './eligibility.ts';
 import { withMoreVolumes, type InjectOptions, sidecarFor } from './sidecar-container.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
 
-export type { Pod } from './pod-spec.ts';
 export type { InjectOptions } from './sidecar-container.ts';
 
 export type Injection =
@@ -23,7 +22,7 @@ export type Injection =
   | { readonly kind: 'none'; readonly message: string }
   /** A policy reloads the pod, but the sidecar cannot own its files. */
   | { readonly kind: 'refused'; readonly policy: string; readonly message: string }
-  | { readonly kind: 'injected'; readonly policy: string; readonly pod: Pod };
+  | { readonly kind: 'injected'; readonly policy: string; readonly pod: PodManifest };
 
 /** A pod gets sidecars for at most this many policies, the oldest first. */
 const MAX_SIDECARS = 8;
@@ -36,7 +35,11 @@ const JOB =
  * A second call changes nothing, but takes up volumes that others have added since. `policies`: all of the pod's namespace.
  * There is an answer for each policy that reloads the pod, the oldest first. The pod of the last 'injected' answer has all sidecars.
  */
-export function injectEach(pod: Pod, policies: readonly ReloadPolicy[], options: InjectOptions): readonly [Injection, ...Injection[]] {
+export function injectEach(
+  pod: PodManifest,
+  policies: readonly ReloadPolicy[],
+  options: InjectOptions,
+): readonly [Injection, ...Injection[]] {
   const labels = pod.metadata?.labels ?? {};
   if (labels[INJECT_LABEL] === 'false') return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
   const claims = claimsOf(labels, policies);
@@ -70,7 +73,7 @@ export function injectEach(pod: Pod, policies: readonly ReloadPolicy[], options:
 }
 
 /** Like `injectEach`, with one result: the pod with all its sidecars, or why it gets none. */
-export function inject(pod: Pod, policies: readonly ReloadPolicy[], options: InjectOptions): Injection {
+export function inject(pod: PodManifest, policies: readonly ReloadPolicy[], options: InjectOptions): Injection {
   const each = injectEach(pod, policies, options);
   return each.findLast(({ kind }) => kind === 'injected') ?? each.find(({ kind }) => kind === 'refused') ?? each[0];
 }
@@ -84,7 +87,7 @@ type Claim = {
   readonly options: InjectOptions;
 };
 
-function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod: Pod): Injection {
+function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod: PodManifest): Injection {
   const { handle } = policy.spec;
   const { name } = policy.metadata;
   const container = sidecarOf(policy)(sidecarsOf(pod)) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
@@ -107,7 +110,7 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
     logins: loginsFor(policy.spec),
     writes: writtenVolume(handle),
   };
-  const message = refusalOf({ ...own, pod: ownPart, handle, found, operator: options.operator });
+  const message = checkEligibility({ ...own, pod: ownPart, handle, found, operator: options.operator });
   if (message !== null) return refused(message);
   const identity = identityOf(ownPart, handle, (each) => userSeen(policy, pod, each));
   if (identity.kind === 'refused') return refused(identity.message);
@@ -117,7 +120,7 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
   return { kind: 'injected', policy: name, pod: restore(withSidecar({ pod: ownPart, own, found, user: identity.user, signals, options })) };
 }
 
-export function hasSidecarOf(policy: ReloadPolicy, pod: Pod): boolean {
+export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
   return sidecarOf(policy)(sidecarsOf(pod)) !== null;
 }
 
@@ -135,7 +138,7 @@ function tooLargeFor({ status }: ReloadPolicy): string | null {
 }
 
 /** The pod's sidecars, as the operator will see them once the pod exists. */
-function sidecarsOf({ spec }: Pod): Parameters<SidecarOf>[0] {
+function sidecarsOf({ spec }: PodManifest): Parameters<SidecarOf>[0] {
   const names = allContainers({ spec }).flatMap(({ name }) => (isSidecar(name) ? name : []));
   return {
     managed: names.includes(SIDECAR_CONTAINER),
@@ -145,7 +148,7 @@ function sidecarsOf({ spec }: Pod): Parameters<SidecarOf>[0] {
 }
 
 type Injected = {
-  readonly pod: Pod;
+  readonly pod: PodManifest;
   readonly own: SidecarConfig;
   readonly found: FoundSidecar;
   readonly user: User;
@@ -153,7 +156,7 @@ type Injected = {
   readonly options: InjectOptions;
 };
 
-function withSidecar({ pod, own, found, user, signals, options }: Injected): Pod {
+function withSidecar({ pod, own, found, user, signals, options }: Injected): PodManifest {
   const { spec } = pod;
   const filled = filledBy(own.sources, pod, user.runAsUser);
   const before = found.kind === 'injected' ? found.filled : [];
@@ -181,7 +184,7 @@ function withSidecar({ pod, own, found, user, signals, options }: Injected): Pod
 }
 
 /** Keys of logins and certificates with which the sidecar asks the app, each once. */
-export function loginsFor({ handle, gates }: Pick<ReloadPolicySpec, 'handle' | 'gates'>): readonly MountedKey[] {
+function loginsFor({ handle, gates }: Pick<ReloadPolicySpec, 'handle' | 'gates'>): readonly MountedKey[] {
   const keys = [...handleKeys(handle), ...gatesIn(gates, (kind, entry) => kind.mounts?.(entry) ?? []).flat()];
   return keys.filter(({ source, key }, i) => keys.findIndex((each) => each.source === source && each.key === key) === i);
 }

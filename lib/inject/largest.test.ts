@@ -3,9 +3,10 @@ import { test } from 'node:test';
 import { sourcesOf } from '../../crds/source.ts';
 import { startsOn } from './claim.ts';
 import { contestedIn } from './contested-volumes.ts';
-import { inject, type Pod } from './inject.ts';
+import { inject } from './inject.ts';
+import type { PodManifest } from './pod-spec.ts';
 import { filledBy, filledVolumesIn, withMountPoints } from './filled-volumes.ts';
-import { pinned } from './pin.ts';
+import { pinPod } from './pin.ts';
 import { patchOf } from '../../operator/webhook/admission-review.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
@@ -22,7 +23,7 @@ const conf = { name: 'conf', configMap: { name: 'web' } };
 const at = { name: 'conf', mountPath: '/a' };
 const app = { name: 'app', volumeMounts: [at] };
 
-const pods: Readonly<Record<string, Pod['spec']>> = {
+const pods: Readonly<Record<string, PodManifest['spec']>> = {
   'mounts inside a volume': {
     containers: [{ name: 'app', volumeMounts: [at, ...fill((i) => ({ name: 'x', mountPath: `/a/${i}` }))] }],
     volumes: [conf],
@@ -161,6 +162,6 @@ test('a pod with 50,000 references is pinned to 64 sources with long names of da
     digest: 'f'.repeat(16),
   }));
   const envFrom = [...Array(50_000).fill('x-0123456789abcdef'), sources[0]?.name].map((name: string) => ({ configMapRef: { name } }));
-  const pod = pinned({ spec: { containers: [{ name: 'app', envFrom }] } }, { revision: 'r1', slot: 'p', sources });
+  const pod = pinPod({ spec: { containers: [{ name: 'app', envFrom }] } }, { revision: 'r1', slot: 'p', sources });
   assert.equal(pod?.spec.containers[0]?.envFrom?.at(-1)?.configMapRef?.name, `${sources[0]?.name}-${'f'.repeat(16)}`);
 });

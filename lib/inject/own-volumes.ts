@@ -3,9 +3,9 @@ import type { Source } from '../../crds/source.ts';
 import { MAX_REVISION_BYTES, type MountedKey } from '../protocol/protocol.ts';
 import type { ContainerBounds } from '../kube/namespace-limits.ts';
 import { SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
-import { type FilledVolume, pathOf } from './filled-volumes.ts';
-import type { Mount, Pod, Volume } from './pod-spec.ts';
-import { FEW_FILES } from '../sources/content.ts';
+import type { FilledVolume } from './filled-volumes.ts';
+import { FEW_FILES, pathOfSource } from '../sources/content.ts';
+import type { Mount, PodManifest, Volume } from './pod-spec.ts';
 
 /** Replaces a volume's ConfigMap or Secret by memory, which the sidecar fills. The kubelet keeps a Secret's files in memory, too. */
 export function inMemory({ name }: Volume, files: number): Volume {
@@ -43,7 +43,7 @@ export function ownVolumes({ container, sources, files, startsOn, logins }: Side
 }
 
 export function ownMounts(
-  { spec }: Pod,
+  { spec }: PodManifest,
   filled: readonly FilledVolume[],
   { container, sources, logins, writes }: SidecarConfig,
 ): readonly Mount[] {
@@ -51,7 +51,7 @@ export function ownMounts(
     ...filled.map(fileMount),
     ...sources.map((source) => ({
       name: nameFor(source, sources, container),
-      mountPath: `/fleet/bootstrap/${pathOf(source)}`,
+      mountPath: `/fleet/bootstrap/${pathOfSource(source)}`,
       readOnly: true,
     })),
     { name: volumeOf(container, 'state'), mountPath: '/fleet/state' },
@@ -114,7 +114,7 @@ function nameFor(source: Source, sources: readonly Source[], container: string):
   const isAlone = container === SIDECAR_CONTAINER;
   const shared = sources.some(({ kind, name }) => name === source.name && kind !== source.kind);
   if (isAlone && !shared && plain.length <= 63 && !plain.includes('.')) return plain;
-  const digest = digestOf(isAlone ? pathOf(source) : `${container}/${pathOf(source)}`);
+  const digest = digestOf(isAlone ? pathOfSource(source) : `${container}/${pathOfSource(source)}`);
   return `${source.name.replaceAll('.', '-').slice(0, 40)}-${digest}-stable`;
 }
 
@@ -134,7 +134,7 @@ export function volumeSizeMib(files: number): number {
 }
 
 /** The MiB of the sidecar's own volume. It has the journal, and the next journal while that is written. Each names the files of three revisions. */
-export function journalSizeMib(files: number): number {
+function journalSizeMib(files: number): number {
   return 8 + mibOf(countIfMany(files) * 2 * 3 * LONGEST_ENTRY_BYTES);
 }
 

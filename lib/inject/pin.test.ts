@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { pinned } from './pin.ts';
+import { pinPod } from './pin.ts';
 
 const web = { kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const;
 const login = { kind: 'Secret', name: 'login', digest: 'bbbbbbbbbbbbbbbb' } as const;
@@ -41,7 +41,7 @@ const PINNED = POD.replaceAll('name: web, key', 'name: web-aaaaaaaaaaaaaaaa, key
   .replaceAll('{ name: extra, optional', '{ name: extra-0000000000000000, optional');
 
 test('volumes, items, projected volumes, subPath, env and envFrom of all containers refer to the kept objects, and all else stays', () => {
-  const { spec, metadata } = pinned(parse(POD), revision) ?? {};
+  const { spec, metadata } = pinPod(parse(POD), revision) ?? {};
   assert.deepEqual(spec, parse(PINNED).spec);
   assert.deepEqual(metadata, {
     labels: { app: 'web' },
@@ -51,25 +51,25 @@ test('volumes, items, projected volumes, subPath, env and envFrom of all contain
 
 test('a copy of a pinned pod is pinned anew', () => {
   const next = { ...revision, sources: [{ ...web, digest: 'dddddddddddddddd' }, login, absent] };
-  const copy = pinned(parse(POD), revision);
+  const copy = pinPod(parse(POD), revision);
   assert.ok(copy);
-  assert.deepEqual(pinned(copy, next), pinned(parse(POD), next));
+  assert.deepEqual(pinPod(copy, next), pinPod(parse(POD), next));
 });
 
 test('a pod that cannot start without a source that is not there yet reads it live', () => {
   const pod = parse(POD.replace('{ name: extra, optional: true }', '{ name: extra }'));
-  assert.match(JSON.stringify(pinned(pod, revision)), /"configMap":{"name":"extra"}/);
+  assert.match(JSON.stringify(pinPod(pod, revision)), /"configMap":{"name":"extra"}/);
 });
 
 test('a pod that refers to no source is left alone', () =>
-  assert.equal(pinned(parse(POD), { ...revision, sources: [{ ...web, name: 'nobody' }] }), null));
+  assert.equal(pinPod(parse(POD), { ...revision, sources: [{ ...web, name: 'nobody' }] }), null));
 
 test('what a machine renews stays live, and the pod says with which content it started', () => {
   const renewed = [
     { source: 'Secret/login', digest: 'eeeeeeeeeeeeeeee' },
     { source: 'Secret/others', digest: 'ffffffffffffffff' },
   ];
-  const { spec, metadata } = pinned(parse(POD), { ...revision, sources: [], renewed }) ?? {};
+  const { spec, metadata } = pinPod(parse(POD), { ...revision, sources: [], renewed }) ?? {};
   assert.deepEqual(spec, parse(POD).spec);
   assert.equal(metadata?.annotations?.['fleetreload.dev/renewed'], 'Secret/login=eeeeeeeeeeeeeeee');
 });

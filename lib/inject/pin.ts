@@ -1,4 +1,4 @@
-import { allContainers, type Container, type EnvFrom, type EnvVar, type Pod, type Projection, type Volume } from './pod-spec.ts';
+import { allContainers, type Container, type EnvFrom, type EnvVar, type PodManifest, type Projection, type Volume } from './pod-spec.ts';
 import type { SourceKind } from '../sources/content.ts';
 import { optionalIn, referencesIn, type Referring } from '../kube/references.ts';
 import { isPin, pinnedName, type SourceRef, stableName, stableNameFor, withoutDigest } from '../sources/revisions.ts';
@@ -11,7 +11,7 @@ import { checkVolumeKeys, describeSource } from './eligibility.ts';
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
 export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 
-export type Pinned = {
+export type PinOptions = {
   readonly revision: string;
   readonly sources: readonly SourceRef[];
   readonly slot: string;
@@ -25,7 +25,7 @@ export type Pinned = {
  * Pins a pod to one revision: its volumes and variables refer to the revision's immutable objects in place of the sources. The kubelet mounts them as any other.
  * A copy of a pinned pod is pinned again. Null where the pod refers to no source.
  */
-export function pinned(pod: Pod, { revision, sources, slot, renewed = [], sidecar }: Pinned): Pod | null {
+export function pinPod(pod: PodManifest, { revision, sources, slot, renewed = [], sidecar }: PinOptions): PodManifest | null {
   const refersTo = new Set(referencesIn(pod.spec as Referring));
   const optional = new Set(optionalIn(pod.spec as Referring));
   const namesOf = (source: SourceRef): readonly string[] => {
@@ -57,7 +57,7 @@ export function pinned(pod: Pod, { revision, sources, slot, renewed = [], sideca
 }
 
 /** Replaces the ConfigMaps and Secrets that a pod refers to. `other` gives the new name, or null to keep an object. Null where none is replaced. */
-export function withOtherSources(pod: Pod, other: (kind: SourceKind, name: string) => string | null): Pod | null {
+export function withOtherSources(pod: PodManifest, other: (kind: SourceKind, name: string) => string | null): PodManifest | null {
   let found = false;
   const nameOf = (kind: SourceKind, name: string | undefined) => {
     const others = name === undefined ? null : other(kind, name);
@@ -76,7 +76,7 @@ export function withOtherSources(pod: Pod, other: (kind: SourceKind, name: strin
     ...(before.env && { env: before.env.map(variable) }),
     ...(before.envFrom && { envFrom: before.envFrom.map(variables) }),
   });
-  const result: Pod = {
+  const result: PodManifest = {
     ...pod,
     spec: {
       ...spec,
@@ -115,7 +115,7 @@ function withSecretName(secretName: string | undefined): { readonly secretName?:
 }
 
 /** Why a pod cannot be pinned; null where it can. A source with `keys` is kept with these keys only, and the pod must read no others. */
-export function unkeptIn(pod: Pod, sources: readonly Source[]): string | null {
+export function checkPinnable(pod: PodManifest, sources: readonly Source[]): string | null {
   for (const volume of pod.spec.volumes ?? []) {
     const message = checkVolumeKeys(volume, sources);
     if (message !== null) return message;

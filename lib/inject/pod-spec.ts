@@ -1,5 +1,5 @@
 /** The part of a pod that injection reads. All other fields are kept as they are. */
-export type Pod = {
+export type PodManifest = {
   readonly metadata?: Metadata;
   readonly spec: PodSpec;
 };
@@ -87,6 +87,6 @@ export type Projection = {
 export type KeysOf = { readonly items?: readonly Item[] | undefined; readonly optional?: boolean | undefined };
 export type Item = { readonly key: string; readonly path: string; readonly mode?: number };
 
-export function allContainers({ spec }: Pod): readonly Container[] {
+export function allContainers({ spec }: PodManifest): readonly Container[] {
   return [...(spec.initContainers ?? []), ...spec.containers];
 }

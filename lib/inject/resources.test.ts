@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod, Resources } from './pod-spec.ts';
+import type { PodManifest, Resources } from './pod-spec.ts';
 import { resourcesFor } from './sidecar-container.ts';
 
-const aPod = (resources: Resources = {}): Pod => ({ spec: { containers: [{ name: 'app', resources }] } });
+const aPod = (resources: Resources = {}): PodManifest => ({ spec: { containers: [{ name: 'app', resources }] } });
 const fixed = { cpu: '1', memory: '64Mi' };
 
 for (const [bounds, pod, requests, limits, why] of [

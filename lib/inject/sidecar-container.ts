@@ -1,6 +1,6 @@
 import { FILLED, type FilledVolume } from './filled-volumes.ts';
 import { fileMount, type SidecarConfig, ownMounts, volumeSizeMib } from './own-volumes.ts';
-import { allContainers, type Container, type Pod, type Resources, type User } from './pod-spec.ts';
+import { allContainers, type Container, type PodManifest, type Resources, type User } from './pod-spec.ts';
 import { SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
 import type { Bounds, ContainerBounds } from '../kube/namespace-limits.ts';
 
@@ -24,7 +24,7 @@ const STARTUP_PROBE = {
 
 export type SidecarInput = {
   readonly own: SidecarConfig;
-  readonly pod: Pod;
+  readonly pod: PodManifest;
   readonly filled: readonly FilledVolume[];
   readonly user: User;
   /** The handle signals the app. As root, the sidecar needs the capability KILL for that. */
@@ -90,7 +90,7 @@ type RequestAndLimit = { readonly request: number; readonly limit: number | null
  * The sidecar's requests and limits. A pod of the class Guaranteed stays in it. The sidecar has a CPU limit where all other containers have one, since a quota
  * may demand it. `bounds`: what the namespace's LimitRanges demand of a container.
  */
-export function resourcesFor(pod: Pod, filled: readonly FilledVolume[], files: number, bounds: ContainerBounds): Resources {
+export function resourcesFor(pod: PodManifest, filled: readonly FilledVolume[], files: number, bounds: ContainerBounds): Resources {
   // The pod has resources as a whole. The requests of its containers have to fit into these.
   if (pod.spec.resources !== undefined) return {};
   const max = PROGRAM_MIB + volumeSizeMib(files) * timesShown(filled);
@@ -128,12 +128,12 @@ function timesShown(filled: readonly FilledVolume[]): number {
   return max;
 }
 
-function hasCpuLimits(pod: Pod): boolean {
+function hasCpuLimits(pod: PodManifest): boolean {
   return allContainers(pod).every(({ resources }) => resources?.limits?.cpu !== undefined);
 }
 
 /** Without a request, the limit is the request. */
-function isGuaranteed(pod: Pod): boolean {
+function isGuaranteed(pod: PodManifest): boolean {
   return allContainers(pod).every(({ resources: { requests = {}, limits = {} } = {} }) =>
     (['cpu', 'memory'] as const).every((what) => limits[what] !== undefined && (requests[what] ?? limits[what]) === limits[what]),
   );

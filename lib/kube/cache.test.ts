@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Change, createCache, createMade, createOnce } from './cache.ts';
+import { type Change, createCache, createRecentlyCreated, createInterner } from './cache.ts';
 
 const object = (name: string, version: string, uid = `uid-of-${name}`) => ({
   metadata: { name, namespace: 'shop', uid, resourceVersion: version },
@@ -82,7 +82,7 @@ test('what is kept of an object may go on from what was kept before, of the same
 const labels = (app: string) => ({ labels: { app }, name: 'web' });
 
 test('two objects that say the same have one value for it, and each its own for the rest', () => {
-  const once = createOnce();
+  const once = createInterner();
   const [a, b, c] = ['web', 'web', 'api'].map((app) => once(labels(app), 'labels'));
   assert.equal(a?.labels, b?.labels);
   assert.deepEqual([a, c], [labels('web'), labels('api')]);
@@ -90,21 +90,21 @@ test('two objects that say the same have one value for it, and each its own for 
 });
 
 test('the same text is the same in each field, and a text is never taken for the list that it spells', () => {
-  const once = createOnce();
+  const once = createInterner();
   const list = once({ of: ['a'] as readonly string[] }, 'of');
   assert.equal(once({ of: ['a'] as readonly string[] }, 'of').of, list.of);
   assert.equal(once({ of: '["a"]' }, 'of').of, '["a"]');
 });
 
 test('a field that is absent or null stays so', () => {
-  const once = createOnce();
+  const once = createInterner();
   const pod: { node: string | null; owner?: string } = { node: null };
   assert.deepEqual(once(pod, 'node'), { node: null });
   assert.equal('owner' in once(pod, 'owner'), false);
 });
 
 test('of what was not met lately nothing is kept, however much of it there is; what is met again and again stays', () => {
-  const once = createOnce(2);
+  const once = createInterner(2);
   const first = once(labels('web'), 'labels').labels;
   for (const app of ['a', 'b', 'c']) {
     once(labels(app), 'labels');
@@ -115,7 +115,7 @@ test('of what was not met lately nothing is kept, however much of it there is; w
 });
 
 test('what was made is known for as long as the watch may be late, and forgotten with the next that is made', () => {
-  const made = createMade();
+  const made = createRecentlyCreated();
   made.add('a', 1_000);
   made.add('b', 2_000);
   assert.deepEqual([made.isRecent('a', 5_999), made.isRecent('a', 6_000), made.isRecent('c', 2_000)], [true, false, false]);

@@ -81,7 +81,7 @@ function namespaceOf(key: string): string {
 }
 
 /** Lets objects share equal values in these fields, to save memory: the labels of a Deployment's pods are kept once. */
-export type Once = <T extends object>(object: T, ...fields: readonly (keyof T)[]) => T;
+export type Interner = <T extends object>(object: T, ...fields: readonly (keyof T)[]) => T;
 
 /** This many values are remembered. Lists are ordered by namespace and name, so equal values follow each other closely. */
 const MAX_RECENT_VALUES = 500;
@@ -89,7 +89,7 @@ const MAX_RECENT_VALUES = 500;
 const MAX_RECENT_CHARS = 500_000;
 
 /** Values are compared as JSON, and must not be changed. A value is freed with the last object that has it. */
-export function createOnce(maxRecent = MAX_RECENT_VALUES): Once {
+export function createInterner(maxRecent = MAX_RECENT_VALUES): Interner {
   let recent = new Map<string, unknown>();
   let before = new Map<string, unknown>();
   let chars = 0;
@@ -112,7 +112,7 @@ export function createOnce(maxRecent = MAX_RECENT_VALUES): Once {
 }
 
 /** Objects that we made a moment ago, and that the watch may not know yet. They are forgotten after some seconds. */
-export type Made = {
+export type RecentlyCreated = {
   readonly isRecent: (key: string, now: number) => boolean;
   readonly add: (key: string, now: number) => void;
   readonly delete: (key: string) => void;
@@ -121,7 +121,7 @@ export type Made = {
 
 const WATCH_MS = 5_000;
 
-export function createMade(): Made {
+export function createRecentlyCreated(): RecentlyCreated {
   const made = new Map<string, number>();
   return {
     isRecent: (key, now) => now < (made.get(key) ?? Number.NEGATIVE_INFINITY) + WATCH_MS,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backoffMs, isExpired, KubeError, outageOf, refusalOf, type Status } from './errors.ts';
+import { backoffMs, isExpired, KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';
 
-const status = (code: number, reason: string, rest: Partial<Status> = {}): Status => ({ kind: 'Status', code, reason, ...rest });
+const status = (code: number, reason: string, rest: Partial<ApiStatus> = {}): ApiStatus => ({ kind: 'Status', code, reason, ...rest });
 
 for (const [http, body, kind, reason, message] of [
   [409, status(409, 'Conflict'), 'refusal', 'Conflict', 'another write was faster'],

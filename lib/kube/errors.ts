@@ -1,5 +1,5 @@
 /** Why a request failed. These are the API server's reasons that callers look at. There are others, and codes of the network, such as ECONNREFUSED. */
-export type Reason =
+export type ErrorReason =
   | 'NotFound'
   | 'AlreadyExists'
   | 'Conflict'
@@ -16,7 +16,7 @@ export type Reason =
   | (string & {});
 
 /** The API server's body of an error response, or of an ERROR line in a watch. */
-export type Status = {
+export type ApiStatus = {
   readonly kind: 'Status';
   readonly code?: number;
   readonly reason?: string;
@@ -35,7 +35,7 @@ const ENDING = 'NamespaceTerminating';
 
 type ErrorDetails = {
   readonly status: number | null;
-  readonly reason: Reason;
+  readonly reason: ErrorReason;
   readonly retryAfterMs?: number | null;
   readonly cause?: unknown;
 };
@@ -47,7 +47,7 @@ export class KubeError extends Error {
   readonly kind: 'outage' | 'refusal';
   /** The HTTP status; null where no answer came. */
   readonly status: number | null;
-  readonly reason: Reason;
+  readonly reason: ErrorReason;
   /** The server's Retry-After, in ms. */
   readonly retryAfterMs: number | null;
 
@@ -61,7 +61,7 @@ export class KubeError extends Error {
 }
 
 /** Whether this is a KubeError with that reason. */
-export function isKube(error: unknown, reason: Reason): error is KubeError {
+export function isKube(error: unknown, reason: ErrorReason): error is KubeError {
   return error instanceof KubeError && error.reason === reason;
 }
 
@@ -76,7 +76,7 @@ export function isExpired(error: unknown): boolean {
 }
 
 /** Builds the error for an error response. `request` is such as `GET /api/v1/pods`. `retryAfter` is the Retry-After header. */
-export function refusalOf(request: string, httpStatus: number, status: Status | null, retryAfter?: string | null): KubeError {
+export function refusalOf(request: string, httpStatus: number, status: ApiStatus | null, retryAfter?: string | null): KubeError {
   const code = status?.code ?? httpStatus;
   const reason = reasonOf(code, status);
   const seconds = status?.details?.retryAfterSeconds ?? Number(retryAfter || Number.NaN);
@@ -88,7 +88,7 @@ export function refusalOf(request: string, httpStatus: number, status: Status | 
   });
 }
 
-function reasonOf(code: number, status: Status | null): Reason {
+function reasonOf(code: number, status: ApiStatus | null): ErrorReason {
   const cause = [TOO_LARGE, ENDING].find((known) => status?.details?.causes?.some(({ reason }) => reason === known));
   if (cause !== undefined) return cause;
   if (code === 404 && !status?.details?.name) return 'UnknownKind';
@@ -111,7 +111,7 @@ export function outageOf(request: string, error: unknown): KubeError {
 const DENIAL = /admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request/;
 
 /** Returns the server's message. A message about a Secret may quote it, so only the invalid fields or the denying webhook are named. */
-function safeMessage(request: string, code: number, status: Status | null): string {
+function safeMessage(request: string, code: number, status: ApiStatus | null): string {
   const message = status?.message ?? '';
   if (!/\/secrets(\/|\?|$)/.test(request)) return message && `: ${message}`;
   const denial = DENIAL.exec(message);

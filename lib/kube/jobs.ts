@@ -29,7 +29,7 @@ export const POLICY = 'fleetreload.dev/policy';
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 
 /** Returns the Job's final condition, or null while it runs. */
-export function endOf({ status }: Job): Condition | null {
+export function finalCondition({ status }: Job): Condition | null {
   return status?.conditions?.find((it) => it.status === 'True' && (it.type === 'Complete' || it.type === 'Failed')) ?? null;
 }
 
@@ -40,7 +40,7 @@ export const ONE_TRY = {
 };
 
 /** Shortens a policy's name to 40 characters, for the start of a Job's name. A Job's name becomes a label, which has at most 63. */
-export function shortened(policy: string): string {
+export function shortPolicyName(policy: string): string {
   // Two long names may begin alike.
   return policy.length <= 40 ? policy : `${policy.slice(0, 31).replace(/[-.]+$/, '')}-${digest(policy).slice(0, 8)}`;
 }
@@ -60,7 +60,7 @@ type Status = { readonly name: string; readonly state?: { readonly terminated?: 
 type Terminated = { readonly exitCode: number; readonly reason?: string; readonly message?: string };
 
 /** Returns the last output of a failed Job's container if `isQuoted`, else its exit code. Returns null if no failed pod is left. */
-export async function lastWordsOf(kube: Pick<Kube, 'list'>, { metadata }: Job, isQuoted: boolean): Promise<string | null> {
+export async function readLastOutput(kube: Pick<Kube, 'list'>, { metadata }: Job, isQuoted: boolean): Promise<string | null> {
   const { items } = await kube.list<Pod>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: metadata.namespace }), {
     query: { labelSelector: `batch.kubernetes.io/controller-uid=${metadata.uid}` },
   });
@@ -88,16 +88,16 @@ export function lastLines(text: string): string | null {
 
 /** Returns why the API server refuses a Job, and what to do. Returns null if a retry may succeed. */
 export function refusalIn(error: KubeError): string | null {
-  if (isNoRight(error)) return 'the operator may not make Jobs here: set jobGate: true in the values of its Helm release';
-  return error.status === 400 || error.status === 403 || error.status === 422 ? `its Job is refused: ${wordsIn(error)}` : null;
+  if (isJobForbidden(error)) return 'the operator may not make Jobs here: set jobGate: true in the values of its Helm release';
+  return error.status === 400 || error.status === 403 || error.status === 422 ? `its Job is refused: ${messageForUser(error)}` : null;
 }
 
 /** Whether RBAC denied the request for a Job. */
-export function isNoRight({ status, message }: KubeError): boolean {
+export function isJobForbidden({ status, message }: KubeError): boolean {
   return status === 403 && /cannot \w+ resource "jobs"/.test(message);
 }
 
 /** Returns the error's message without the prefix `POST /apis/…: 403 Forbidden: `, which users do not need. */
-export function wordsIn({ message }: KubeError): string {
+export function messageForUser({ message }: KubeError): string {
   return firstLine(message.replace(/^[A-Z]+ \S+: (\d{3} \w+: )?/, ''), WORDS_MAX);
 }

@@ -84,7 +84,7 @@ type InvolvedObject = {
 };
 
 /** Writes an Event. Events are for people, so there are few: never one for each pod. */
-export async function emit(
+export async function emitEvent(
   kube: Pick<Kube, 'create'>,
   { apiVersion, kind, metadata }: InvolvedObject,
   event: Event,

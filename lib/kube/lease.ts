@@ -57,7 +57,7 @@ async function run(elector: Elector): Promise<void> {
 }
 
 /** Tries to take the Lease until we have it; null if the signal comes first. */
-export async function acquire(elector: Elector): Promise<Leadership | null> {
+async function acquire(elector: Elector): Promise<Leadership | null> {
   let observed: LeaseObservation | null = null;
   while (!elector.signal.aborted) {
     const startedAt = performance.now();
@@ -90,7 +90,7 @@ function logFailure({ log, path }: Elector, error: unknown): void {
 }
 
 /** Leads until the Lease is lost or released. */
-export async function lead(elector: Elector, leadership: Leadership): Promise<void> {
+async function lead(elector: Elector, leadership: Leadership): Promise<void> {
   const { signal, log, path } = elector;
   const onStop = () => leadership.over.abort(signal.reason);
   signal.addEventListener('abort', onStop, { once: true });
@@ -113,7 +113,7 @@ export async function lead(elector: Elector, leadership: Leadership): Promise<vo
 }
 
 /** Raises this leadership's number. A sidecar may have seen a higher one, if the Lease was deleted or restored. */
-export async function raise(elector: Elector, transitions: number): Promise<number> {
+async function raise(elector: Elector, transitions: number): Promise<number> {
   const { leadership } = elector;
   if (!isHeld(leadership)) throw new Error('only the leader may raise the transitions of the Lease');
   await write(elector, leadership, transitions);

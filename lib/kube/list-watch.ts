@@ -52,7 +52,7 @@ export type Run<R extends KubeObject, T> = ReflectOptions<R, T> & {
   readonly cache: Cache<R, T>;
   readonly state: ReflectorState;
   /** Called after each list. */
-  readonly onWhole: () => void;
+  readonly onListed: () => void;
 };
 
 const PAGE = 500;
@@ -68,7 +68,7 @@ export async function listPages<R extends KubeObject, T>(run: Run<R, T>): Promis
     for (const object of page.items) put(run, object, seen);
     version = page.metadata.resourceVersion;
   }
-  whole(run, seen, version);
+  finishList(run, seen, version);
 }
 
 /** Watches until the stream ends, from the version that we have. Without a version, the same stream lists first. */
@@ -118,7 +118,7 @@ function applyEvent<R extends KubeObject, T>(run: Run<R, T>, event: WatchEvent<R
       run.cache.drop(event.object);
       break;
     case 'bookmark':
-      if (seen && event.whole) whole(run, seen, event.version);
+      if (seen && event.whole) finishList(run, seen, event.version);
       break;
   }
   if (seen) return;
@@ -142,13 +142,13 @@ function put<R extends KubeObject, T>({ cache, state, log, path }: Run<R, T>, ob
   }
 }
 
-function whole<R extends KubeObject, T>({ cache, state, onWhole }: Run<R, T>, seen: ReadonlySet<string>, version: string): void {
+function finishList<R extends KubeObject, T>({ cache, state, onListed }: Run<R, T>, seen: ReadonlySet<string>, version: string): void {
   cache.keepOnly(seen);
   state.version = version;
   state.lastHeardAt = Date.now();
   state.failing = null;
   state.counts.lists += 1;
-  onWhole();
+  onListed();
 }
 
 function interrupted(path: string, reason: string, message: string): KubeError {
@@ -156,7 +156,7 @@ function interrupted(path: string, reason: string, message: string): KubeError {
 }
 
 /** Aborts its signal if `reset` is not called for `ms`, or when `outer` aborts. */
-export type Watchdog = {
+type Watchdog = {
   readonly signal: AbortSignal;
   readonly reset: () => void;
   /** Whether the timeout aborted the signal, and not `outer`. */
@@ -164,12 +164,12 @@ export type Watchdog = {
   readonly end: () => void;
 };
 
-export function createWatchdog(ms: number, outer: AbortSignal): Watchdog {
+function createWatchdog(ms: number, outer: AbortSignal): Watchdog {
   const controller = new AbortController();
   let hasFired = false;
   const timer = setTimeout(() => {
     hasFired = true;
-    controller.abort(new Error(`nothing was heard for ${ms} ms`));
+    controller.abort(new Error(`the watch was silent for ${ms} ms`));
   }, ms);
   const onOuter = () => controller.abort(outer.reason);
   if (outer.aborted) onOuter();

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { createCache, createOnce } from './cache.ts';
+import { createCache, createInterner } from './cache.ts';
 import { type Pod, type RawPod, stripPod } from './pods.ts';
 import { aLargePod, many } from './testing/large-pod.ts';
 import { stripWorkload } from './workloads.ts';
@@ -11,7 +11,7 @@ import { stripWorkload } from './workloads.ts';
 const LONG = 'x'.repeat(20_000);
 
 test('ten thousand large pods that are made and deleted leave nothing behind', async () => {
-  const once = createOnce();
+  const once = createInterner();
   const cache = createCache<RawPod, Pod>(
     (raw, before) => once(stripPod(raw, before), 'labels', 'owner', 'refersTo', 'startsOn', 'optional', 'variables', 'leftOut'),
     () => {},

@@ -61,7 +61,7 @@ const LONGEST_MS = 2 ** 31 - 1;
 export function createQueue(options: QueueOptions): Queue {
   const { work, onError, restMs = () => 0, onStart = () => {}, workers, groups, time = REAL_TIME, random = Math.random } = options;
   const groupOf = groups?.of ?? (() => '');
-  const ready = createLines(groupOf, groups?.most ?? workers);
+  const ready = createGroupQueues(groupOf, groups?.most ?? workers);
   const allowances = groups?.allowance === undefined ? null : createAllowances(groups.allowance);
   const running = new Map<string, Promise<void>>();
   const later = new Map<string, { readonly at: number; readonly cancel: () => void }>();
@@ -194,7 +194,7 @@ const REAL_TIME: Time = {
 };
 
 /** Keys that wait for a worker, in a line for each group, such as the policies of a namespace. */
-export type Lines = {
+type GroupQueues = {
   readonly has: (key: string) => boolean;
   /** `since`: when the key was due. A key that waits already keeps its place. */
   readonly add: (key: string, since: number) => void;
@@ -212,7 +212,7 @@ export type Lines = {
  * The next key comes from the group with the fewest running keys. In a tie, the group that has waited longest wins.
  * So a group with a thousand keys does not block the others. `max`: the most keys of one group that run at once.
  */
-export function createLines(groupOf: (key: string) => string, max: number): Lines {
+function createGroupQueues(groupOf: (key: string) => string, max: number): GroupQueues {
   const lines = new Map<string, Map<string, number>>();
   const remove = (key: string): boolean => {
     const group = groupOf(key);
@@ -270,7 +270,7 @@ export type TimeShare = {
   readonly burstMs: number;
 };
 
-export type Allowances = {
+type Allowances = {
   /** Counts the time that the group's work took. */
   readonly took: (group: string, ms: number, now: number) => void;
   /** For how long the group rests from now on; 0 where it may begin. */
@@ -281,7 +281,7 @@ export type Allowances = {
 const LONGEST_REST_MS = 1_000;
 
 /** A group that works all the time has to rest. So others find free workers, and a free API server. */
-export function createAllowances({ share, burstMs }: TimeShare): Allowances {
+function createAllowances({ share, burstMs }: TimeShare): Allowances {
   /** For each group, when its work would have ended if it had kept to its share. Past times are deleted. */
   const dueAt = new Map<string, number>();
   return {

@@ -49,11 +49,11 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
       options.onChange(change);
     } catch (error) {
       counts.handlerErrors += 1;
-      log.error({ path, key: change.key, err: error }, 'the handler of a change failed; it is not told again');
+      log.error({ path, key: change.key, err: error }, 'the handler of a change failed; the change is not delivered again');
     }
   };
   const cache = createCache(options.strip, notify);
-  const run = { ...options, tuning: { ...TUNING, ...options.tuning }, cache, state, onWhole: synced.resolve };
+  const run = { ...options, tuning: { ...TUNING, ...options.tuning }, cache, state, onListed: synced.resolve };
 
   const begin = Promise.resolve(options.after).catch(() => {});
   const ended = begin.then(() => follow(run)).finally(() => synced.reject(signal.reason));

@@ -1,7 +1,7 @@
 import { Agent, type Dispatcher } from 'undici';
 import type { Credential, Credentials, Tls } from './credentials.ts';
 import type { Readable } from 'node:stream';
-import { KubeError, outageOf, refusalOf, type Status } from './errors.ts';
+import { KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';
 import { createWeighing } from './json-weight.ts';
 
 export type RawRequest = {
@@ -188,9 +188,9 @@ function acceptOf(as: string, { metadataOnly }: CallOptions): { accept: string }
   return { accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : 'application/json' };
 }
 
-function statusOf(text: string): Status | null {
+function statusOf(text: string): ApiStatus | null {
   try {
-    const status = JSON.parse(text) as Status;
+    const status = JSON.parse(text) as ApiStatus;
     return status?.kind === 'Status' ? status : null;
   } catch {
     return null;

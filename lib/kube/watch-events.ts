@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import { KubeError, refusalOf, type Status } from './errors.ts';
+import { KubeError, refusalOf, type ApiStatus } from './errors.ts';
 
 /** The metadata that every object has. */
 export type KubeObject = {
@@ -52,7 +52,7 @@ type Meta = {
 
 function eventOf<R extends KubeObject>(what: string, text: string): WatchEvent<R> {
   const { type, object } = parsed(text);
-  if (type === 'ERROR') throw refusalOf(what, 500, (object ?? null) as Status | null);
+  if (type === 'ERROR') throw refusalOf(what, 500, (object ?? null) as ApiStatus | null);
   const { name, uid, resourceVersion: version, annotations } = object?.metadata ?? {};
   if (!version) throw garbled('has no resourceVersion');
   if (type === 'BOOKMARK') return { kind: 'bookmark', version, whole: annotations?.['k8s.io/initial-events-end'] === 'true' };

@@ -175,7 +175,7 @@ export async function keepServing(options: RenewOptions): Promise<Renewal> {
     trusted = await authority(publishedSince);
     if (trusted.bundle !== before.bundle) {
       publishedSince = clock.now();
-      log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'pods are told to trust other CAs');
+      log.info({ certificates: trusted.bundle.split('BEGIN CERTIFICATE').length - 1 }, 'the CA bundle for pods has changed');
       onBundle(trusted.bundle);
     }
     if (clock.now() < serving.renewAt && trusted.authority.cert === before.authority.cert) return;

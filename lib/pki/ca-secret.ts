@@ -28,7 +28,7 @@ export function nextStep({ signing, next, others }: Rotation, publishedSince: nu
 }
 
 /** The next CA is made when a third of the present one's life is left: three years of ten, twenty minutes of an hour. */
-export function nextCaDueAt({ from, until }: Life): number {
+function nextCaDueAt({ from, until }: Life): number {
   return from + ((until - from) * 2) / 3;
 }
 

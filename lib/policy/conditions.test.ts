@@ -32,7 +32,7 @@ for (const [whys, says, why] of [
   });
 
 test('a source that changes all the time is named, and the policy is Ready', () => {
-  const facts = { progress: healthy, fleet: fleetOf({ a: 'managed' }), generation: 1, now: 0 };
+  const facts = { progress: healthy, pods: fleetOf({ a: 'managed' }), generation: 1, now: 0 };
   const [ready] = buildConditions({ ...facts, restless: ['ConfigMap cache', 'ConfigMap queue'] }, []);
   assert.equal(ready?.status, 'True');
   assert.match(ready.message, /\. ConfigMap cache and 1 more changed more than 20 times within an hour: let the policy name /);
@@ -40,7 +40,7 @@ test('a source that changes all the time is named, and the policy is Ready', () 
 
 test('pods of Jobs are counted, and the policy is Ready', () => {
   const leftOut = { jobs: 2, whyOf: () => null };
-  const [ready] = buildConditions({ progress: healthy, fleet: fleetOf({ a: 'managed' }), leftOut, generation: 1, now: 0 }, []);
+  const [ready] = buildConditions({ progress: healthy, pods: fleetOf({ a: 'managed' }), leftOut, generation: 1, now: 0 }, []);
   assert.equal(ready?.status, 'True');
   assert.match(ready.message, /\. 2 pods of Jobs take no part: Job pods are never reloaded$/);
   assert.doesNotMatch(messageOf('all is well', {}, leftOut), /matches no pod/);
@@ -59,7 +59,7 @@ test('names that are too long for a message leave the reason room', () => {
 
 test('while pods take no part the policy is not Ready, whatever the others run', () => {
   const stands = (pods: Record<string, 'managed' | 'plain'>) =>
-    buildConditions({ progress: healthy, fleet: fleetOf(pods), generation: 1, now: 0 }, []).map(({ status, reason }) => [status, reason]);
+    buildConditions({ progress: healthy, pods: fleetOf(pods), generation: 1, now: 0 }, []).map(({ status, reason }) => [status, reason]);
   assert.deepEqual(stands({ a: 'managed', b: 'plain' }), [
     ['False', 'Unmanaged'],
     ['True', 'Unmanaged'],
@@ -71,7 +71,7 @@ test('while pods take no part the policy is not Ready, whatever the others run',
 test('pods that may run older content are counted and named, and the policy is Ready', () => {
   const pod = (name: string, mayBeOlder: boolean) => ({ name, managed: true, pin: { isPinned: false, mayBeOlder } }) as TargetPod;
   const fleet = [pod('c', true), pod('a', true), pod('b', false)];
-  const [ready] = buildConditions({ progress: healthy, fleet, generation: 1, now: 0 }, []);
+  const [ready] = buildConditions({ progress: healthy, pods: fleet, generation: 1, now: 0 }, []);
   assert.deepEqual([ready?.status, ready?.reason], ['True', 'PodsMayBeOlder']);
   assert.match(
     ready?.message ?? '',
@@ -80,10 +80,7 @@ test('pods that may run older content are counted and named, and the policy is R
 });
 
 test('Secrets that the operator may not see are named', () => {
-  const [ready] = buildConditions(
-    { progress: healthy, fleet: fleetOf({ a: 'managed' }), unseen: ['db', 'tls'], generation: 1, now: 0 },
-    [],
-  );
+  const [ready] = buildConditions({ progress: healthy, pods: fleetOf({ a: 'managed' }), unseen: ['db', 'tls'], generation: 1, now: 0 }, []);
   assert.match(ready?.message ?? '', /secrets\.enabled is off, so these Secrets are not followed: db, tls$/);
 });
 
@@ -93,6 +90,6 @@ const fleetOf = (pods: Record<string, 'managed' | 'plain'>) =>
 
 function messageOf(message: string, pods: Record<string, 'managed' | 'plain'>, leftOut: LeftOut = { jobs: 0, whyOf: () => null }): string {
   const progress: Progress = { ...healthy, reasons: [{ reason: 'Frozen', text: message }] };
-  const [ready] = buildConditions({ progress, fleet: fleetOf(pods), leftOut, generation: 1, now: 0 }, []);
+  const [ready] = buildConditions({ progress, pods: fleetOf(pods), leftOut, generation: 1, now: 0 }, []);
   return ready?.message ?? '';
 }

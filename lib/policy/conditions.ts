@@ -5,9 +5,9 @@ import { timeOf } from '../../crds/time.ts';
 import { codeOf, sayReasons } from '../../operator/plan/reasons.ts';
 import type { TargetPod, Millis, Progress, Reason } from '../../operator/plan/situation.ts';
 
-type Facts = {
+type ConditionFacts = {
   readonly progress: Progress;
-  readonly fleet: readonly TargetPod[];
+  readonly pods: readonly TargetPod[];
   readonly leftOut?: LeftOut;
   /** Sources that change more than 20 times an hour. */
   readonly restless?: readonly string[];
@@ -28,7 +28,7 @@ const NONE_LEFT_OUT: LeftOut = { jobs: 0, whyOf: () => null };
  * Reconciling and Stalled have a message only while they are True.
  */
 export function buildConditions(
-  { progress, fleet, leftOut = NONE_LEFT_OUT, restless = [], unseen = [], generation, now }: Facts,
+  { progress, pods, leftOut = NONE_LEFT_OUT, restless = [], unseen = [], generation, now }: ConditionFacts,
   before: readonly Condition[],
 ): Condition[] {
   const { phase, reasons } = progress;
@@ -36,15 +36,15 @@ export function buildConditions(
   const expectsNoPods = reasons.some(
     ({ reason }) => reason === 'PolicyConflict' || reason === 'Leaving' || reason === 'Left' || reason === 'Observing',
   );
-  const unmanaged = expectsNoPods ? [] : fleet.filter(({ managed }) => !managed);
+  const unmanaged = expectsNoPods ? [] : pods.filter(({ managed }) => !managed);
   const isPartial = phase === 'Healthy' && unmanaged.length > 0;
   const message = buildMessage(
     reasons,
-    (fleet.length + leftOut.jobs === 0 && !expectsNoPods
+    (pods.length + leftOut.jobs === 0 && !expectsNoPods
       ? '. The selector matches no pod'
-      : sayUnseen(unseen) + sayUnmanaged(unmanaged, leftOut) + sayUnpinned(fleet) + sayJobs(leftOut)) + sayRestless(restless),
+      : sayUnseen(unseen) + sayUnmanaged(unmanaged, leftOut) + sayUnpinned(pods) + sayJobs(leftOut)) + sayRestless(restless),
   );
-  const reason = isPartial ? 'Unmanaged' : phase === 'Healthy' && fleet.some(mayBeOlder) ? 'PodsMayBeOlder' : codeOf(reasons);
+  const reason = isPartial ? 'Unmanaged' : phase === 'Healthy' && pods.some(mayBeOlder) ? 'PodsMayBeOlder' : codeOf(reasons);
   const condition = (type: Condition['type'], holds: boolean): Condition => {
     const status = holds ? 'True' : 'False';
     const last = before.find((it) => it.type === type);
@@ -68,8 +68,8 @@ export function buildConditions(
 /** The notes about pods get up to this many characters of a message, however long the reasons before them are. */
 const MAX_SUFFIX_LENGTH = 256;
 
-function buildMessage(reasons: readonly Reason[], fleet: string): string {
-  const more = cut(fleet, MAX_SUFFIX_LENGTH);
+function buildMessage(reasons: readonly Reason[], notes: string): string {
+  const more = cut(notes, MAX_SUFFIX_LENGTH);
   return cut(sayReasons(reasons), MESSAGE_MAX - more.length) + more;
 }
 
@@ -86,14 +86,14 @@ function sayUnseen(secrets: readonly string[]): string {
 }
 
 /** Names the pods without a pin. They were created before their policy, or while the webhook was down. */
-function sayUnpinned(fleet: readonly TargetPod[]): string {
-  const unpinned = fleet.filter(({ managed, pin }) => managed && pin?.isPinned === false);
-  const older = fleet.filter(mayBeOlder);
+function sayUnpinned(pods: readonly TargetPod[]): string {
+  const unpinned = pods.filter(({ managed, pin }) => managed && pin?.isPinned === false);
+  const older = pods.filter(mayBeOlder);
   const others = unpinned.filter((pod) => !mayBeOlder(pod));
   return (
     (older.length === 0
       ? ''
-      : `. ${older.length} of ${fleet.length} pods may run older content, since they started before the last edit (${firstThree(older)}): kubectl reload pin restarts them in waves`) +
+      : `. ${older.length} of ${pods.length} pods may run older content, since they started before the last edit (${firstThree(older)}): kubectl reload pin restarts them in waves`) +
     (others.length === 0 ? '' : `. These read the live objects until they restart: ${firstThree(others)}`)
   );
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { planned } from './planned-policy.ts';
+import { toPlannerPolicy } from './planned-policy.ts';
 
 const aSpec = (changes: object = {}) =>
   ReloadPolicySpec.parse({
@@ -12,7 +12,7 @@ const aSpec = (changes: object = {}) =>
   });
 
 test('a policy that says nothing else: no approval, no quiet, no gate, and an hour for each step', () => {
-  const { waves, trigger, deadlineMs, onFailure, onNewRevision, gates } = planned(aSpec());
+  const { waves, trigger, deadlineMs, onFailure, onNewRevision, gates } = toPlannerPolicy(aSpec());
   const bakes = [
     [1, 120_000],
     ['10%', 60_000],
@@ -29,12 +29,12 @@ test('a policy that says nothing else: no approval, no quiet, no gate, and an ho
 
 test('several sources are edited one after another, and so wait 2 s for the others', () => {
   const sources = [{ configMap: { name: 'web' } }, { secret: { name: 'tls' } }];
-  assert.equal(planned(aSpec({ sources })).trigger.quietMs, 2_000);
-  assert.equal(planned(aSpec({ sources, trigger: { quiet: '0s' } })).trigger.quietMs, 0, 'unless the policy says otherwise');
+  assert.equal(toPlannerPolicy(aSpec({ sources })).trigger.quietMs, 2_000);
+  assert.equal(toPlannerPolicy(aSpec({ sources, trigger: { quiet: '0s' } })).trigger.quietMs, 0, 'unless the policy says otherwise');
 });
 
 test('what the policy says is what the planner sees', () => {
-  const { waves, trigger, deadlineMs, onFailure, onNewRevision } = planned(
+  const { waves, trigger, deadlineMs, onFailure, onNewRevision } = toPlannerPolicy(
     aSpec({
       waves: [{ upTo: 1, approval: 'Required', spread: 'topology.kubernetes.io/zone', bake: '2m' }, { upTo: '100%' }],
       trigger: { quiet: '5s', maxWait: '1m', minInterval: '1h' },
@@ -59,7 +59,7 @@ test('gates keep their names and bounds; how they are measured is not for the pl
     job: { template: { spec: {} } },
   };
   const bounds = { min: null, max: null, failures: 1, noData: 'Pause', dryRun: false, comparesControl: false };
-  assert.deepEqual(planned(aSpec({ gates })).gates, [
+  assert.deepEqual(toPlannerPolicy(aSpec({ gates })).gates, [
     { kind: 'answers', name: 'config', failures: 3 },
     { ...bounds, kind: 'values', name: 'errors', max: 0.01, noData: 'Fail', comparesControl: true },
     { ...bounds, kind: 'values', name: 'up', min: 1, failures: 3, dryRun: true },

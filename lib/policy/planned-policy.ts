@@ -10,7 +10,7 @@ const FILE_MS = 2;
 /**
  * Converts a spec to the planner's policy: durations in ms, and no absent fields. `files`: the file count of the largest revision in use.
  */
-export function planned(spec: ReloadPolicySpec, files = 0): Policy {
+export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
   return {
     waves: spec.waves.map(({ upTo, bake, approval, spread }) => ({
       upTo,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
-import { statusOf } from './status.ts';
+import { buildStatus } from './status.ts';
 import { progressOf } from './stored-progress.ts';
 import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from '../../crds/message.ts';
 import { fullStatus } from '../../crds/fixtures/full-status.ts';
@@ -17,7 +17,7 @@ test('the fullest status of two sources is under 16 KiB', () => {
   assert.ok(bytesOf(status) < 16 * 1024, `${bytesOf(status)} bytes`);
   const progress = progressOf(status);
   assert.ok(progress);
-  const rewritten = statusOf({ ...nobody, progress }, undefined);
+  const rewritten = buildStatus({ ...nobody, progress }, undefined);
   for (const [field, value] of Object.entries(rewritten))
     if (!MADE_OF_OTHER_FACTS.includes(field)) assert.deepEqual(value, status[field as keyof ReloadPolicyStatus], field);
 });
@@ -25,15 +25,15 @@ test('the fullest status of two sources is under 16 KiB', () => {
 test('10,000 pods that all refuse and 17 gates that all fail are told of as far as 16 KiB reach, and nothing that the planner remembers is cut for it', () => {
   const progress = progressOf(fullStatus());
   assert.ok(progress?.candidate);
-  const fleet = Array.from({ length: 10_000 }, (_, i) => refusing(`${i}`.padStart(63, 'p'), progress.candidate ?? ''));
+  const pods = Array.from({ length: 10_000 }, (_, i) => refusing(`${i}`.padStart(63, 'p'), progress.candidate ?? ''));
   const gates = Array.from({ length: 17 }, (_, i) => ({ gate: `gate-${i}`, kind: 'fail' as const, message: 'x'.repeat(500) }));
-  const facts = { ...nobody, revisions: fullStatus().revisions ?? [], observed: fullStatus().observedSources ?? [], fleet, gates };
+  const facts = { ...nobody, revisions: fullStatus().revisions ?? [], observed: fullStatus().observedSources ?? [], pods, gates };
 
-  const fullest = statusOf({ ...facts, progress }, undefined);
+  const fullest = buildStatus({ ...facts, progress }, undefined);
   assert.ok(bytesOf(fullest) < 16 * 1024, `${bytesOf(fullest)} bytes`);
   assert.deepEqual(progressOf(fullest), progress);
 
-  const usual = statusOf({ ...facts, progress: { ...progress, heard: [], quarantined: progress.quarantined.slice(-4) } }, undefined);
+  const usual = buildStatus({ ...facts, progress: { ...progress, heard: [], quarantined: progress.quarantined.slice(-4) } }, undefined);
   assert.ok(bytesOf(usual) < 16 * 1024, `${bytesOf(usual)} bytes`);
   assert.ok((usual.offenders?.length ?? 0) >= 8, `${usual.offenders?.length} offenders`);
   assert.ok((usual.gates?.length ?? 0) >= 8, `${usual.gates?.length} gates`);
@@ -47,16 +47,16 @@ test('of what failed long ago, the beginning of the reason is kept; of what fail
     message: 'x'.repeat(LISTED_MESSAGE_MAX),
     rollout: i + 1,
   }));
-  const status = statusOf({ ...nobody, progress: { ...INITIAL_PROGRESS, quarantined } }, undefined);
+  const status = buildStatus({ ...nobody, progress: { ...INITIAL_PROGRESS, quarantined } }, undefined);
   const lengths = status.quarantined?.map(({ message }) => message.length);
   assert.deepEqual(lengths, [...Array(16).fill(60), ...Array(4).fill(LISTED_MESSAGE_MAX)]);
-  assert.deepEqual(progressOf(statusOf({ ...nobody, progress: progressOf(status) ?? INITIAL_PROGRESS }, undefined)), progressOf(status));
+  assert.deepEqual(progressOf(buildStatus({ ...nobody, progress: progressOf(status) ?? INITIAL_PROGRESS }, undefined)), progressOf(status));
 });
 
 test('all that the planner remembers can be written to a status and read back without loss', () => {
   fc.assert(
     fc.property(progresses(), (progress) => {
-      const written = JSON.stringify(statusOf({ ...nobody, progress }, undefined));
+      const written = JSON.stringify(buildStatus({ ...nobody, progress }, undefined));
       assert.deepEqual(progressOf(ReloadPolicyStatus.parse(JSON.parse(written))), progress);
     }),
   );
@@ -72,7 +72,7 @@ const nobody = {
   wakeAt: null,
   revisions: [],
   observed: [],
-  fleet: [],
+  pods: [],
   assignments: [],
   now: 0,
 };

@@ -33,7 +33,7 @@ export type StatusFacts = {
   readonly observed: readonly Observed[];
   /** The file count of the largest revision in use. */
   readonly files?: number;
-  readonly fleet: readonly TargetPod[];
+  readonly pods: readonly TargetPod[];
   readonly leftOut?: LeftOut;
   readonly restless?: readonly string[];
   readonly unseen?: readonly string[];
@@ -50,7 +50,7 @@ export type StatusFacts = {
 };
 
 /** Builds the status that a reconcile writes. `fitStatus` shortens it to 16 KiB. */
-export function statusOf(facts: StatusFacts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
+export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
   const { progress, wakeAt, gates = [], files = 0, users = [], containerBounds = {}, exemptions = [] } = facts;
   return fitStatus({
     observedGeneration: facts.generation,
@@ -60,7 +60,7 @@ export function statusOf(facts: StatusFacts, before: ReloadPolicyStatus | undefi
       name,
       sources: sources.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest != null && { digest }) })),
     })),
-    pods: countsOf(facts),
+    pods: countPods(facts),
     observedSources: [...facts.observed],
     ...(files > FEW_FILES && { files }),
     ...(gates.length > 0 && {
@@ -82,16 +82,16 @@ export function statusOf(facts: StatusFacts, before: ReloadPolicyStatus | undefi
   });
 }
 
-type Counted = Pick<StatusFacts, 'fleet' | 'assignments' | 'progress'>;
+type Counted = Pick<StatusFacts, 'pods' | 'assignments' | 'progress'>;
 
 /** Counts the pods for `status.pods`, in one loop: there may be thousands. A pod with an open attempt is neither applied nor confirmed. */
-export function countsOf({ fleet, assignments, progress }: Counted): NonNullable<ReloadPolicyStatus['pods']> {
+export function countPods({ pods, assignments, progress }: Counted): NonNullable<ReloadPolicyStatus['pods']> {
   const wanted = progress.candidate ?? progress.stable;
   const assigned = new Set(assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid));
   const none = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0, ready: 0 };
-  const counts = { ...none, total: fleet.length, assigned: assigned.size };
+  const counts = { ...none, total: pods.length, assigned: assigned.size };
   const isObserving = progress.reasons[0]?.reason === 'Observing';
-  for (const { uid, managed, link, ready, running, asked, refused, pin } of fleet) {
+  for (const { uid, managed, link, ready, running, asked, refused, pin } of pods) {
     if (managed) counts.managed += 1;
     if (link.kind === 'connected') counts.connected += 1;
     if (ready) counts.ready += 1;
@@ -116,9 +116,9 @@ export function countsOf({ fleet, assignments, progress }: Counted): NonNullable
 }
 
 /** Lists the pods that refused the candidate, stable, or the revision that was quarantined last. */
-function listOffenders({ fleet, progress }: Omit<Counted, 'assignments'>): NonNullable<ReloadPolicyStatus['offenders']> {
+function listOffenders({ pods, progress }: Omit<Counted, 'assignments'>): NonNullable<ReloadPolicyStatus['offenders']> {
   const alive = [progress.candidate, progress.stable, progress.quarantined.at(-1)?.revision];
-  return fleet
+  return pods
     .flatMap(({ name, refused }) =>
       refused && alive.includes(refused.revision)
         ? [{ member: name, message: cut(`refused ${refused.revision}: ${refused.message}`, LISTED_MESSAGE_MAX) }]

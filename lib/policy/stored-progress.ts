@@ -26,7 +26,7 @@ export function storeRelease({ owner, template, spec, state, revision, since, re
   };
 }
 
-export function readRelease({ revision, since, readyAt, message, ...rest }: StoredRelease): ProvenRelease {
+function readRelease({ revision, since, readyAt, message, ...rest }: StoredRelease): ProvenRelease {
   return {
     ...rest,
     revision: revision ?? null,

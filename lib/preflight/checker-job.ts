@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
-import type { Pod } from '../inject/pod-spec.ts';
+import type { PodManifest } from '../inject/pod-spec.ts';
 import { checkerPod, CHECKER_LABELS, withoutSidecars } from './checker-pod.ts';
-import { digest, endOf, type Job, JOBS, MADE_FOR, MANAGED_BY, ONE_TRY } from '../kube/jobs.ts';
-import { lastWordsOf } from '../kube/jobs.ts';
+import { digest, finalCondition, type Job, JOBS, MADE_FOR, MANAGED_BY, ONE_TRY } from '../kube/jobs.ts';
+import { readLastOutput } from '../kube/jobs.ts';
 import type { Kube } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
 import { pathOf } from '../kube/paths.ts';
@@ -97,13 +97,13 @@ export function createCheck(
   }
 
   async function judge(job: Job, isQuoted: boolean): Promise<CheckVerdict> {
-    const end = endOf(job);
+    const end = finalCondition(job);
     if (end?.type === 'Complete')
       return checker.staysUp === undefined ? { kind: 'passed' } : failed('it ended by itself, with exit code 0');
     if (end?.reason === 'DeadlineExceeded')
       return failed(`it had not passed after ${checker.timeout}${trouble === null ? '' : `: ${trouble}`}`);
     if (end !== null) {
-      const words = (await lastWordsOf(kube, job, isQuoted)) ?? end.message ?? 'its pod is gone';
+      const words = (await readLastOutput(kube, job, isQuoted)) ?? end.message ?? 'its pod is gone';
       return failed(isQuoted ? words : `${words}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`);
     }
     const [pod] = await listPods(job);
@@ -114,7 +114,7 @@ export function createCheck(
     return now() - runsSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
   }
 
-  async function createJob(template: Pod, madeFor: string): Promise<CheckVerdict> {
+  async function createJob(template: PodManifest, madeFor: string): Promise<CheckVerdict> {
     const run = randomBytes(4).toString('hex');
     const { labels = {}, ownerReferences = [] } = input.metadata ?? {};
     const job = await kube.create<Job>(pathOf(JOBS, { namespace }), {
@@ -164,7 +164,7 @@ export function createCheck(
     return Object.entries(marks).every(([label, value]) => found?.metadata.labels?.[label] === value);
   }
 
-  function buildPodSpec(template: Pod, run: string): Readonly<Record<string, unknown>> | string {
+  function buildPodSpec(template: PodManifest, run: string): Readonly<Record<string, unknown>> | string {
     // A volume that a sidecar fills is empty in a template.
     const app = withoutSidecars(template);
     if (app === null)
@@ -181,12 +181,12 @@ export function createCheck(
   }
 
   /** Reads the workload's pod template. It does not have what webhooks add to pods. */
-  async function readTemplate(owner: string): Promise<Pod | null> {
+  async function readTemplate(owner: string): Promise<PodManifest | null> {
     const [kind, input = ''] = owner.split(' ');
     const plural = WORKLOADS.find((it) => it.kind === kind)?.plural;
     if (plural === undefined) return null;
     // The operator may list workloads, because it watches them. It may not get them.
-    const { items } = await kube.list<{ readonly spec: { readonly template: Pod } }>(
+    const { items } = await kube.list<{ readonly spec: { readonly template: PodManifest } }>(
       pathOf({ apiVersion: 'apps/v1', plural }, { namespace }),
       {
         query: { fieldSelector: `metadata.name=${input}` },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '../inject/pod-spec.ts';
+import type { PodManifest } from '../inject/pod-spec.ts';
 import { checkerPod } from './checker-pod.ts';
 
 const COMMAND = { command: ['nginx', '-t'], timeout: '2m' };
@@ -42,7 +42,7 @@ const app = {
   },
 };
 
-const template = app as unknown as Pod;
+const template = app as unknown as PodManifest;
 
 test('a check has what the app reads, and nothing by which it would be a second app', () => {
   assert.deepEqual(checkerPod(template, COMMAND), {

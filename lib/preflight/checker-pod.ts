@@ -4,7 +4,7 @@
  */
 
 import type { Checker } from '../../crds/preflight.ts';
-import { allContainers, type Container, type Mount, type Pod, type Projection, type Volume } from '../inject/pod-spec.ts';
+import { allContainers, type Container, type Mount, type PodManifest, type Projection, type Volume } from '../inject/pod-spec.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
@@ -53,7 +53,7 @@ const BASELINE_CAPABILITIES = new Set(
  * The container is the one that the policy names, else the first that reads config, else the first.
  * Returns a message if the template has no container of that name.
  */
-export function checkerPod(template: Pod, { container: wanted, command }: Checker): Fields | string {
+export function checkerPod(template: PodManifest, { container: wanted, command }: Checker): Fields | string {
   const containers = allContainers(template);
   const readsConfig = readsConfigIn(template);
   const container = wanted === undefined ? (containers.find(readsConfig) ?? containers[0]) : containers.find(({ name }) => name === wanted);
@@ -81,7 +81,7 @@ export function checkerPod(template: Pod, { container: wanted, command }: Checke
 }
 
 /** Whether a container reads a ConfigMap or Secret. Each volume is looked at once, however many containers there are. */
-function readsConfigIn({ spec: { volumes = [] } }: Pod): (container: Container) => boolean {
+function readsConfigIn({ spec: { volumes = [] } }: PodManifest): (container: Container) => boolean {
   const refers = (part: object) => referencesIn(part as Referring).length > 0;
   const withConfig = new Set(volumes.filter((volume) => refers({ volumes: [volume] })).map(({ name }) => name));
   return (container) => refers({ containers: [container] }) || (container.volumeMounts ?? []).some(({ name }) => withConfig.has(name));
@@ -122,7 +122,7 @@ function pickFields(from: Fields, names: readonly string[]): Fields {
  * The volumes that they would fill show their sources again. The sidecars' own volumes stay, but no container mounts them.
  * Returns null if a sidecar does not say which volumes it fills.
  */
-export function withoutSidecars(pod: Pod): Pod | null {
+export function withoutSidecars(pod: PodManifest): PodManifest | null {
   const sidecars = allContainers(pod).filter(({ name }) => isSidecar(name));
   if (sidecars.length === 0) return pod;
   const each = sidecars.map(volumesFilledBy);

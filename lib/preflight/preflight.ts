@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { POLICY, refusalIn, shortened } from '../kube/jobs.ts';
+import { POLICY, refusalIn, shortPolicyName } from '../kube/jobs.ts';
 import type { Kube } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../process/process.ts';
@@ -11,7 +11,7 @@ import type { RevisionContent } from '../sources/content.ts';
 import { KEPT_LABEL } from '../sources/revisions.ts';
 import { type Check, type CheckInput, createCheck, type CheckVerdict } from './checker-job.ts';
 import { CHECKER_LABELS } from './checker-pod.ts';
-import { judgeApart } from './schema-faults.ts';
+import { validateInChildProcess } from './schema-faults.ts';
 
 /** Runs the checks that are too slow for a reconcile: JSON Schemas, and the app's own checker. */
 export type Checks = {
@@ -29,7 +29,7 @@ type ChecksOptions = {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
   readonly onNews: (key: string) => void;
   readonly log: Pick<Log, 'warn'>;
-  readonly judgeSchemas?: typeof judgeApart;
+  readonly judgeSchemas?: typeof validateInChildProcess;
   readonly time?: Time;
 };
 
@@ -62,12 +62,12 @@ const TOO_SLOW_POLL_MS = 60_000;
 const PASSED: CheckVerdict = { kind: 'passed' };
 const RUNNING: CheckVerdict = { kind: 'running' };
 
-export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, time }: ChecksOptions): Checks {
+export function createChecks({ kube, onNews, log, judgeSchemas = validateInChildProcess, time }: ChecksOptions): Checks {
   const byUid = new Map<string, Entry>();
   const namespaceOf = (key: string) => key.slice(0, key.indexOf('/'));
   const onError = (key: string, error: unknown) => {
     const { namespace, name } = entryAt(key)?.policy.metadata ?? {};
-    log.warn({ namespace, policy: name, err: error }, 'preflight cannot look at its check: looking again');
+    log.warn({ namespace, policy: name, err: error }, 'a preflight check could not be polled; trying again');
   };
   const schemas = createQueue({
     workers: 1,
@@ -134,7 +134,7 @@ export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, tim
     const before = byUid.get(uid);
     if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);
-    const check = command === undefined ? null : createCheck(kube, checkedFor(policy, content, owner ?? null));
+    const check = command === undefined ? null : createCheck(kube, buildCheckInput(policy, content, owner ?? null));
     byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: jsonSchema.length === 0, verdict: RUNNING, isCleanedUp: false });
     (jsonSchema.length > 0 ? schemas : commands).add(`${policy.metadata.namespace}/${uid}`);
     return RUNNING;
@@ -147,13 +147,13 @@ export function createChecks({ kube, onNews, log, judgeSchemas = judgeApart, tim
     if (entry.isCleanedUp) return;
     entry.check?.end().catch((error: unknown) => {
       const { namespace, name } = entry.policy.metadata;
-      log.warn({ namespace, policy: name, err: error }, "preflight's Job could not be taken away: it goes within an hour");
+      log.warn({ namespace, policy: name, err: error }, "preflight's Job could not be deleted; Kubernetes deletes it within an hour");
     });
   }
 }
 
 /** Builds the input of a checker Job. Throws if the policy has no `preflight.command`. */
-export function checkedFor(
+export function buildCheckInput(
   { metadata, spec, apiVersion, kind }: ReloadPolicy,
   content: Pick<RevisionContent, 'name' | 'sources'>,
   owner: string | null,
@@ -163,7 +163,7 @@ export function checkedFor(
   const { namespace, name, uid } = metadata;
   return {
     namespace,
-    name: `${shortened(name)}-preflight`,
+    name: `${shortPolicyName(name)}-preflight`,
     checker: command,
     sources: content.sources,
     revision: content.name,

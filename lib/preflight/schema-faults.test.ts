@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { faultsBySchema, judgeApart, buildSchemaInput } from './schema-faults.ts';
+import { faultsBySchema, validateInChildProcess, buildSchemaInput } from './schema-faults.ts';
 
 const schema = {
   type: 'object',
@@ -57,7 +57,7 @@ test('a JSON Schema that refers to what it does not have is said to be wrong', (
 });
 
 const judge = (text: string, schema: Readonly<Record<string, unknown>>, maxMs?: number) =>
-  judgeApart(
+  validateInChildProcess(
     [{ kind: 'ConfigMap', name: 'web', digest: null, files: [{ key: 'a.json', bytes: Buffer.from(text) }] }],
     [{ source: 'web', key: 'a.json', schema }],
     maxMs,

@@ -117,7 +117,11 @@ export type SchemaVerdict =
  * Validates sources in a child process. Tenants write the schemas and documents, so validation may take unlimited time or memory.
  * A process can be killed. A worker thread cannot be stopped while V8 compiles a regular expression.
  */
-export function judgeApart(sources: readonly SourceContent[], schemas: readonly SchemaEntry[], maxMs = MAX_MS): Promise<SchemaVerdict> {
+export function validateInChildProcess(
+  sources: readonly SourceContent[],
+  schemas: readonly SchemaEntry[],
+  maxMs = MAX_MS,
+): Promise<SchemaVerdict> {
   const input = JSON.stringify(buildSchemaInput(sources, schemas));
   const options = { timeout: maxMs, killSignal: 'SIGKILL', env: {} } as const;
   return new Promise((resolve, reject) => {

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { referencesIn, type Referring } from '../kube/references.ts';
 import { shownBy } from '../inject/filled-volumes.ts';
-import { allContainers, type Pod } from '../inject/pod-spec.ts';
+import { allContainers, type PodManifest } from '../inject/pod-spec.ts';
 import { shapes } from '../inject/testing/shapes.ts';
 import { withoutSidecars } from './checker-pod.ts';
 
@@ -47,12 +47,12 @@ test('one that was written by hand says which sources are optional', () => {
   ]);
 });
 
-function shownWithout(pod: Pod): Pod {
+function shownWithout(pod: PodManifest): PodManifest {
   return withoutSidecars(pod) ?? assert.fail('a sidecar does not say what it fills');
 }
 
 /** Of each container the files that it mounts, and by which keys of what. */
-function seenIn(pod: Pod): object {
+function seenIn(pod: PodManifest): object {
   const volumes = new Map((pod.spec.volumes ?? []).map((volume) => [volume.name, volume]));
   return allContainers(pod).map(({ name, volumeMounts = [] }) => ({
     name,

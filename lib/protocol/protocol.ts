@@ -133,8 +133,8 @@ export type Outcome =
  * `back` follows a refusal: files and app return to the last good revision.
  */
 export const STEPS = ['assign', 'swap', 'fire', 'verify', 'back'] as const;
-export type Step = (typeof STEPS)[number];
-export type StepsMs = Readonly<Partial<Record<Step, number | undefined>>>;
+export type AttemptStep = (typeof STEPS)[number];
+export type StepsMs = Readonly<Partial<Record<AttemptStep, number | undefined>>>;
 
 export type Ack = {
   readonly type: 'ack';
@@ -187,7 +187,7 @@ export type Hello = {
 export type TrustCa = { readonly type: 'ca'; readonly pem: string };
 
 /** Makes the sidecar send a request to its app, for a gate whose login only the sidecar has. The request goes to the pod's loopback. */
-export type Question = {
+export type GateQuestion = {
   readonly type: 'question';
   readonly id: number;
   readonly port: number;
@@ -197,10 +197,10 @@ export type Question = {
 };
 
 /** The one answer to a `Question`. `wrong` is null if the app answered as expected. */
-export type Answer = { readonly type: 'answer'; readonly id: number; readonly wrong: string | null };
+export type GateAnswer = { readonly type: 'answer'; readonly id: number; readonly wrong: string | null };
 
-export type FromSidecar = Hello | Want | Ack | Answer;
-export type FromOperator = Assign | TrustCa | Question;
+export type FromSidecar = Hello | Want | Ack | GateAnswer;
+export type FromOperator = Assign | TrustCa | GateQuestion;
 
 /** Sorts files by source and key. Both sides use this order for the indexes in a `Want`. */
 export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(files: readonly F[]): readonly F[] {

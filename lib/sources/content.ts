@@ -142,10 +142,10 @@ function validKey(key: Buffer): Buffer {
 }
 
 /** A cache that holds its values weakly. Callers with the same key share one value, and one call of `make`. */
-export type Shared<T extends object> = (key: string, make: () => Promise<T | string>) => Promise<T | string>;
+export type WeakCache<T extends object> = (key: string, make: () => Promise<T | string>) => Promise<T | string>;
 
 /** If `make` returns a string, that is an error message. It is not cached. */
-export function createShared<T extends object>(): Shared<T> {
+export function createWeakCache<T extends object>(): WeakCache<T> {
   const known = new Map<string, WeakRef<T>>();
   const making = new Map<string, Promise<T | string>>();
   const gone = new FinalizationRegistry<string>((key) => {

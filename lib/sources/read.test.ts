@@ -44,7 +44,7 @@ test('another source, or other keys of the same one, make another revision', asy
 
 test('a required source that is not there holds, and its return is seen', async () => {
   const { edit, read } = start();
-  assert.equal(nameOf(await read(web)), 'ConfigMap web is not there: the fleet stays on what it has');
+  assert.equal(nameOf(await read(web)), 'ConfigMap web is not there: the pods keep their config');
   edit('web', { a: '1' });
   assert.equal((await read(web)).kind, 'present');
 });

@@ -4,7 +4,7 @@ import { MAX_REVISION_BYTES, MAX_REVISION_FILES } from '../protocol/protocol.ts'
 import type { Kube } from '../kube/client.ts';
 import type { SourceFault } from '../../operator/plan/reasons.ts';
 import { KubeError } from '../kube/errors.ts';
-import { createShared, digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
+import { createWeakCache, digestOf, type RevisionContent, revisionOf, type SourceContent, type SourceFile } from './content.ts';
 import { MAX_KEYS } from './source-kinds.ts';
 import {
   createSourceCache,
@@ -60,7 +60,7 @@ export function sourceReader(
 ): SourceReader {
   const objects = createSourceCache(kube, versionOf);
   /** This cache keeps no revision alive. A revision stays in it while the leader keeps it for a policy, and there it counts against the namespace's limit. */
-  const revisions = createShared<RevisionContent>();
+  const revisions = createWeakCache<RevisionContent>();
 
   return {
     forget: objects.forget,
@@ -114,7 +114,7 @@ async function buildReading(
     return {
       kind: 'held',
       reason: 'SourceMissing',
-      message: `${missing.toSorted().join(', ')} is not there: the fleet stays on what it has`,
+      message: `${missing.toSorted().join(', ')} is not there: the pods keep their config`,
       observed,
     };
 

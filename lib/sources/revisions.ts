@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
-import { createMade } from '../kube/cache.ts';
+import { createRecentlyCreated } from '../kube/cache.ts';
 import { pathOf } from '../kube/paths.ts';
-import { createShared, digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
+import { createWeakCache, digestOf, keyPrint, type RevisionContent, revisionOf, type SourceContent, type SourceKind } from './content.ts';
 import { kinds, type SourceData } from './source-kinds.ts';
 
 /** This label is on every object that the operator stores. An object without it is never rewritten or collected. */
@@ -62,7 +62,7 @@ export function isStableOf(source: string, object: string): boolean {
 }
 
 /** `web-for-`: each name that `stableNameFor` gives for the source begins with this prefix. */
-export function ownStablePrefix(source: string): string {
+function ownStablePrefix(source: string): string {
   return `${source.slice(0, 200)}${FOR}`;
 }
 
@@ -75,10 +75,10 @@ export function createRevisions(
   isMarked: (kind: SourceKind, namespace: string, name: string) => boolean,
   now: () => number = Date.now,
 ): Revisions {
-  const made = createMade();
+  const made = createRecentlyCreated();
   const keyFingerprint = keyPrint(digestKey);
   /** Policies with the same sources share one loaded revision. */
-  const shared = createShared<RevisionContent>();
+  const shared = createWeakCache<RevisionContent>();
 
   return {
     store: async (namespace, { sources }) => {

@@ -10,7 +10,7 @@ import { maxFilesIn } from '../../lib/sources/content.ts';
 import { countJobPods, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Exemption } from '../plan/exemptions.ts';
 import type { Millis, Plan } from '../plan/situation.ts';
-import { type StatusFacts, statusOf } from '../../lib/policy/status.ts';
+import { type StatusFacts, buildStatus } from '../../lib/policy/status.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** The policy as it stands after the record, and when counts that are not worth a write now should be. */
@@ -47,7 +47,7 @@ export async function record(
     revisions: alive.flatMap((name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? []),
     observed: observed.observedSources,
     files: maxFilesIn(contents),
-    fleet: situation.pods,
+    pods: situation.pods,
     leftOut: { jobs: countJobPods(observed.selected), whyOf: (pod) => whyLeftOut(pod, observed) },
     restless: observed.restless,
     unseen: unseenSecrets(observed, context.sees),
@@ -59,7 +59,7 @@ export async function record(
     gates,
     now: situation.now,
   };
-  const status = statusOf(facts, before);
+  const status = buildStatus(facts, before);
   if (needsWrite(before, status)) return await write(status);
   const countsOf = (each: ReloadPolicyStatus | undefined) => JSON.stringify([each?.pods, each?.edits]);
   if (progress.candidate !== null || countsOf(before) === countsOf(status)) return { policy, requeueAt: null };

@@ -1,7 +1,7 @@
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { wordsIn } from '../../lib/kube/jobs.ts';
+import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, Replacement, Restarts } from '../plan/situation.ts';
 import { templateRule } from '../plan/pods/order.ts';
@@ -154,7 +154,7 @@ export async function tryTo(
     return { kind: 'done' };
   } catch (error) {
     if (!(error instanceof KubeError) || error.status === null) throw error;
-    const message = wordsIn(error);
+    const message = messageForUser(error);
     log.info({ ...fields, message }, 'pod could not be replaced yet');
     const isUsual = isKube(error, 'NotFound') || isKube(error, 'Conflict') || isKube(error, 'TooManyRequests');
     return isUsual ? { kind: 'not yet' } : { kind: 'refused', message };

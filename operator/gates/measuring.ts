@@ -1,7 +1,7 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { type Ask, createAsk, isElsewhere } from '../../lib/http/ask.ts';
-import { type Bake, type Edge, type Gate, type Outcome, unknown } from '../../lib/gates/gate.ts';
+import { type Bake, type GateContext, type Gate, type Outcome, unknown } from '../../lib/gates/gate.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Measure, Measured, Measurement } from '../plan/situation.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
@@ -9,7 +9,7 @@ import { mapGates } from '../../lib/gates/table.ts';
 import { setImmediate } from 'node:timers/promises';
 import { slots, slotsByKey } from '../../lib/limits/limiters.ts';
 
-type GatesOptions = Pick<Edge, 'kube' | 'podOf' | 'askPod'> & {
+type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> & {
   /** Something was measured for the policy of that key, `NAMESPACE/NAME`: look again. */
   readonly onNews: (key: string) => void;
   readonly clock: Clock;
@@ -206,7 +206,7 @@ const LONGEST_REST_MS = 10_000;
 export function createShares(
   ask: Ask,
   clock: Pick<Clock, 'now' | 'after'>,
-): (namespace: string) => Pick<Edge, 'ask' | 'inTurn' | 'fewAtOnce'> {
+): (namespace: string) => Pick<GateContext, 'ask' | 'inTurn' | 'fewAtOnce'> {
   const [requests, turns, alone] = [slotsByKey(REQUESTS.ofNamespace), slotsByKey(1), slots(1)];
   const [lookups, measurements] = [slotsByKey(LOOKUPS), slotsByKey(LARGE_MEASUREMENTS)];
   return (namespace) => ({
@@ -233,7 +233,7 @@ const MAX_WEIGHT = 2 << 20;
  * Gives the gates of each namespace one connection to the API server at a time. Gates read logins and CAs in each round, and the namespace's own people say how large
  * these are. A heavier object is not parsed: KubeError 'TooHeavy'.
  */
-export function createReads(kube: Edge['kube']): (namespace: string) => Edge['kube'] {
+export function createReads(kube: GateContext['kube']): (namespace: string) => GateContext['kube'] {
   const reads = slotsByKey(1);
   return (namespace) => ({
     ...kube,

@@ -1,14 +1,14 @@
 import type { WebSocket } from 'ws';
 import {
   type Ack,
-  type Answer,
+  type GateAnswer,
   type Assign,
   type Epoch,
   type FileEntry,
   type FromOperator,
   type FromSidecar,
   type Hello,
-  type Question,
+  type GateQuestion,
   type Want,
 } from '../../lib/protocol/protocol.ts';
 import type { Pod } from './authenticate.ts';
@@ -28,7 +28,7 @@ export type Session = {
   /** The last assignment on this stream. */
   readonly stated: () => Assign | null;
   readonly trust: (pem: string) => void;
-  readonly ask: (question: Question) => void;
+  readonly ask: (question: GateQuestion) => void;
   readonly end: (ending: Ending) => void;
 };
 
@@ -47,7 +47,7 @@ export type Conversation = {
   readonly hello: (hello: Hello) => void;
   /** Called with acks of the assignment in flight. Before there is one: of the try that the hello named. */
   readonly ack: (ack: Ack) => void;
-  readonly answer: (answer: Answer) => void;
+  readonly answer: (answer: GateAnswer) => void;
   /** Called once, when the stream has ended. */
   readonly left: () => void;
 };

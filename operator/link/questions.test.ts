@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PLAIN } from '../../sidecar/handles/access.ts';
-import type { Question } from '../../lib/protocol/protocol.ts';
+import type { GateQuestion } from '../../lib/protocol/protocol.ts';
 import { aLink } from './testing/a-link.ts';
 
 const question = { port: 9090, path: '/health', access: PLAIN, timeoutMs: 5_000 };
@@ -11,12 +11,12 @@ test('a sidecar asks its app for us, and nobody answers for another pod', async 
   const [sidecar, other] = [await join('1'), await join('2')];
   await Promise.all([sidecar, other].map(({ next }) => next()));
   const answer = link.ask('1', question);
-  const { id, ...asked } = (await sidecar.next()) as Question;
+  const { id, ...asked } = (await sidecar.next()) as GateQuestion;
   assert.deepEqual(asked, { type: 'question', ...question });
   other.say({ type: 'answer', id, wrong: null });
   // The same stream answers in order: what the other one said was heard when this comes back.
   const second = link.ask('2', question);
-  other.say({ type: 'answer', id: ((await other.next()) as Question).id, wrong: null });
+  other.say({ type: 'answer', id: ((await other.next()) as GateQuestion).id, wrong: null });
   assert.equal(await second, null);
   sidecar.say({ type: 'answer', id, wrong: 'answered 500' });
   assert.equal(await answer, 'answered 500');

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { Ack, Answer, Epoch, Hello, Question } from '../../lib/protocol/protocol.ts';
+import type { Ack, GateAnswer, Epoch, Hello, GateQuestion } from '../../lib/protocol/protocol.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import {
   type Assignment,
@@ -47,7 +47,7 @@ export type Roster = {
   readonly outrankedBy: () => Epoch | null;
   readonly trust: (pem: string) => void;
   /** False where the pod is not connected. */
-  readonly ask: (uid: string, question: Question) => boolean;
+  readonly ask: (uid: string, question: GateQuestion) => boolean;
   /** The pod has a new stream, which replaces an older one. */
   readonly welcome: (pod: Pod, open: (events: StreamEvents) => Session) => void;
 };
@@ -141,14 +141,14 @@ export function createRoster(options: RosterOptions): Roster {
 
 /** Questions of gates that a sidecar puts to its app. The answer is what is wrong, or null. */
 export type Questions = {
-  readonly ask: (uid: string, question: Omit<Question, 'type' | 'id'>) => Promise<string | null>;
-  readonly hear: (uid: string, answer: Answer) => void;
+  readonly ask: (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Promise<string | null>;
+  readonly hear: (uid: string, answer: GateAnswer) => void;
 };
 
 /** A sidecar answers within the question's timeout. So long after that, its stream must be gone. */
 const SPARE_MS = 1_000;
 
-export function createQuestions(send: (uid: string, question: Question) => boolean, clock: Pick<Clock, 'after'>): Questions {
+export function createQuestions(send: (uid: string, question: GateQuestion) => boolean, clock: Pick<Clock, 'after'>): Questions {
   const open = new Map<number, { readonly uid: string; readonly end: (wrong: string | null) => void }>();
   let last = 0;
   return {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import {
   type Ack,
-  type Answer,
+  type GateAnswer,
   type Epoch,
   type FromSidecar,
   type Hello,
@@ -103,6 +103,6 @@ const anAck = z.object({
   stepsMs: z.object({ assign: stepMs, swap: stepMs, fire: stepMs, verify: stepMs, back: stepMs }).optional(),
 }) satisfies z.ZodType<Ack>;
 
-const anAnswer = z.object({ type: z.literal('answer'), id: whole, wrong: words.nullable() }) satisfies z.ZodType<Answer>;
+const anAnswer = z.object({ type: z.literal('answer'), id: whole, wrong: words.nullable() }) satisfies z.ZodType<GateAnswer>;
 
 const aFrame: z.ZodType<FromSidecar> = z.discriminatedUnion('type', [aHello, aWant, anAck, anAnswer]);

@@ -18,7 +18,7 @@ import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from '.
 import { editedSince, restlessSources } from './edits.ts';
 import { observePods } from './observe-pods.ts';
 import { observeWorkloads, releasesUnderWay } from './observe-workloads.ts';
-import { planned } from '../../lib/policy/planned-policy.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
 import { heldBy, heldByPreflight, sourceOf, unread, withSources } from './source-state.ts';
@@ -86,7 +86,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const now = context.now();
   // Of a policy that was just made again, or whose namespace has just let us in, as little is known as after a change of the leader.
   const leaderSince = Math.max(context.lead.since, Date.parse(creationTimestamp ?? '') || 0, context.sees.policiesSince(namespace) ?? now);
-  const spec = planned(policy.spec, maxFilesIn(contents));
+  const spec = toPlannerPolicy(policy.spec, maxFilesIn(contents));
   const pods = workloads.selected.filter(isTargetPod);
   const isReleasing = workloads.newest.some((newest) => isNewTemplate(newest, now));
   const heldEarlier =

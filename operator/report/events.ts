@@ -1,5 +1,5 @@
 import { INITIAL_PROGRESS } from '../plan/progress.ts';
-import { emit, type Event } from '../../lib/kube/kube-events.ts';
+import { emitEvent, type Event } from '../../lib/kube/kube-events.ts';
 import type { Acknowledged, Millis, Plan, Progress } from '../plan/situation.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
 import { sayAction, sayStart } from '../plan/words.ts';
@@ -160,7 +160,7 @@ export async function tellLeftOut(policy: ReloadPolicy, pods: readonly Pod[], { 
     const reason = isTargetPod(pod) ? whyWithoutSidecar(policy, pod) : null;
     if (reason === null || said.has(reason) || said.size >= MAX_SAID) continue;
     const message = `pod ${pod.name} runs without the sidecar: ${reason}`;
-    await emit(kube, policy, { type: 'Warning', reason: 'InjectionRefused', message }, now(), `epoch-${lead.transitions()}`);
+    await emitEvent(kube, policy, { type: 'Warning', reason: 'InjectionRefused', message }, now(), `epoch-${lead.transitions()}`);
     said.set(reason, now());
     cache.saidLeftOut.set(uid, said);
   }

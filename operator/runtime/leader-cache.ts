@@ -1,6 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
-import { type Made, createMade } from '../../lib/kube/cache.ts';
+import { type RecentlyCreated, createRecentlyCreated } from '../../lib/kube/cache.ts';
 import type { Burst, Changes } from '../observe/edits.ts';
 import type { KnownWindows } from '../../lib/policy/windows.ts';
 import type { Millis } from '../plan/situation.ts';
@@ -62,7 +62,7 @@ export type Turns = Map<string, { readonly uid: string; readonly until: Millis }
 
 type ReloadsCache = {
   /** By `namespace/name`. */
-  readonly made: Made;
+  readonly made: RecentlyCreated;
   /** By uid: the status that was written. */
   readonly told: Map<string, ReloadStatus>;
 };
@@ -106,7 +106,7 @@ export function createLeaderCache(): LeaderCache {
     wroteAt: (uid) => times.get(uid) ?? null,
     bootable: (uid) => boots.get(uid),
     madeBootable: (uid, revision) => void boots.set(uid, revision),
-    reloads: { made: createMade(), told: new Map() },
+    reloads: { made: createRecentlyCreated(), told: new Map() },
     ...byPolicy,
     turns: new Map(),
     forget: (uid) => {

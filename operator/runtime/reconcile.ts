@@ -6,7 +6,7 @@ import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { standingOf } from '../report/metrics/policy-metrics.ts';
 import { forgetKept } from '../report/history/collect.ts';
 import { keepHistory } from '../report/history/history.ts';
-import { emit } from '../../lib/kube/kube-events.ts';
+import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { ownerOf } from '../observe/contents.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { withAppLogs } from './app-log.ts';
@@ -155,7 +155,7 @@ async function reportChange(
   if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons)) log.info(fields, 'the reason changed');
   for (const event of events) {
     log.info({ ...fields, event: event.reason }, event.message);
-    await emit(kube, policy, event, now(), `epoch-${lead.transitions()}`);
+    await emitEvent(kube, policy, event, now(), `epoch-${lead.transitions()}`);
   }
 }
 

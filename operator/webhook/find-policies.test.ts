@@ -3,16 +3,16 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { turnedClock } from '../link/testing/turned-clock.ts';
 import { claimants, createPatience } from './find-policies.ts';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 
 const policy = aPolicy({ sources: [{ configMap: { name: 'web-config' } }], handle: { http: { port: 8080, path: '/-/reload' } } });
-const its: Pod = {
+const its: PodManifest = {
   metadata: { generateName: 'web-7d9c5b-', labels: { app: 'web', 'pod-template-hash': '7d9c5b' } },
   spec: { containers: [{ name: 'nginx' }] },
 };
 /** It waits for no policy. */
-const itsJob: Pod = { ...its, spec: { ...its.spec, restartPolicy: 'Never' } };
+const itsJob: PodManifest = { ...its, spec: { ...its.spec, restartPolicy: 'Never' } };
 
 /** `lists`: how each list of the API server goes, in turn. */
 function made(known: readonly ReloadPolicy[], ...lists: readonly (() => Promise<readonly ReloadPolicy[]>)[]) {

@@ -4,11 +4,11 @@ import { isJob } from '../../lib/kube/pods.ts';
 import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { claimsOf, isReplacing } from '../../lib/inject/claim.ts';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 
 /** Finds the policies of a new pod's namespace. Throws where they cannot be read: then the webhook's failurePolicy decides. */
-export type Claimants = (namespace: string, pod: Pod, isHurried?: boolean) => Promise<readonly ReloadPolicy[]>;
+export type Claimants = (namespace: string, pod: PodManifest, isHurried?: boolean) => Promise<readonly ReloadPolicy[]>;
 
 export type ClaimantsOptions = {
   /** The policies that the watch knows. */
@@ -82,7 +82,7 @@ function newest(policies: readonly ReloadPolicy[], known: readonly ReloadPolicy[
 }
 
 /** The same for all pods of a workload, such as `web-`, whatever their template. */
-function makerOf({ metadata: { name, generateName, labels } = {} }: Pod): string {
+function makerOf({ metadata: { name, generateName, labels } = {} }: PodManifest): string {
   const hash = labels?.[TEMPLATE_HASH];
   const maker = generateName ?? name ?? '';
   return hash === undefined ? maker : maker.replace(`${hash}-`, '');

@@ -4,14 +4,14 @@ import { until } from '../../test/support/until.ts';
 import { turnedClock } from '../link/testing/turned-clock.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { freeWhileNobodyLeads, createHolding } from './hold-releases.ts';
 
 const isLed = () => false;
 const failed = { owner: 'Deployment web', template: 'web-bad1', spec: 'v2', state: 'Failed', since: '2026-12-22T09:00:00.000Z' } as const;
 const canary: ReloadPolicy = { ...aPolicy({ releases: 'Canary' }), status: { releases: [failed] } };
 
-function aPod(template: string, kind = 'ReplicaSet', nodeName?: string): Pod {
+function aPod(template: string, kind = 'ReplicaSet', nodeName?: string): PodManifest {
   const { matchLabels = {} } = canary.spec.targets.selector;
   const metadata = { labels: matchLabels, ownerReferences: [{ kind, name: template, controller: true }] };
   return { metadata, spec: { containers: [], nodeName } };

@@ -7,7 +7,7 @@ import { pathOf } from '../../lib/kube/paths.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { provesReleases, provingPolicy } from '../../lib/inject/claim.ts';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import type { AskHold } from './slots/ask-slot.ts';
 
 /**
@@ -17,7 +17,7 @@ import type { AskHold } from './slots/ask-slot.ts';
 export function createHolding(
   askHold: AskHold,
   nobodyLeads: () => boolean,
-): (pod: Pod, policies: readonly ReloadPolicy[], isHurried?: boolean) => Promise<boolean> {
+): (pod: PodManifest, policies: readonly ReloadPolicy[], isHurried?: boolean) => Promise<boolean> {
   return async ({ metadata = {}, spec }, policies, isHurried = false) => {
     const policy = provingPolicy(metadata.labels ?? {}, policies);
     const template = templateOf(metadata);
@@ -29,7 +29,7 @@ export function createHolding(
   };
 }
 
-export function heldPod(pod: Pod): Pod {
+export function heldPod(pod: PodManifest): PodManifest {
   const { metadata, spec } = pod;
   const others = (spec.schedulingGates ?? []).filter(({ name }) => name !== WAVE_GATE);
   return {
@@ -39,7 +39,7 @@ export function heldPod(pod: Pod): Pod {
   };
 }
 
-function isOfDeployment({ ownerReferences = [] }: NonNullable<Pod['metadata']>): boolean {
+function isOfDeployment({ ownerReferences = [] }: NonNullable<PodManifest['metadata']>): boolean {
   return ownerReferences.some(({ kind, controller }) => kind === 'ReplicaSet' && controller === true);
 }
 

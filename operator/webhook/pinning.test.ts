@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { SlotQuestion } from './slots/ask-slot.ts';
 import { createPinning } from './pinning.ts';
@@ -38,14 +38,14 @@ for (const [what, container, volumes, message] of [
   ],
 ] as const)
   test(`a source with keys is kept with these alone: a pod with ${what} is ${message === null ? 'pinned' : 'refused'}`, async () => {
-    const pod: Pod = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'app', ...container }], volumes } };
+    const pod: PodManifest = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'app', ...container }], volumes } };
     const pin = createPinning({ askSlot: async () => R2, newSlot: () => 'p-1' });
     const pinning = await pin({ policy, pod, dryRun: false });
     assert.equal(pinning.kind, message === null ? 'pinned' : 'refused');
     if (pinning.kind === 'refused') assert.equal(pinning.message, message);
   });
 
-const its: Pod = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'app', ...ref('a') }] } };
+const its: PodManifest = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'app', ...ref('a') }] } };
 const status = { stableRevision: 'r1', revisions: [{ name: 'r1', sources: sourcesOf('aaaaaaaaaaaaaaaa') }] };
 
 test('a new pod starts on what the leader says, and on stable while the leader is away', async () => {
@@ -96,7 +96,7 @@ test('pods of a template that was refused with a pin come without one, and say w
     message: 'the pod was refused: forbidden',
   };
   const pinningOf = async (name: string, verdict: 'Trying' | 'Cleared') => {
-    const pod: Pod = { ...its, metadata: { ...its.metadata, ownerReferences: [{ kind: 'ReplicaSet', name, controller: true }] } };
+    const pod: PodManifest = { ...its, metadata: { ...its.metadata, ownerReferences: [{ kind: 'ReplicaSet', name, controller: true }] } };
     const pin = createPinning({ askSlot: async () => R2, newSlot: () => 'p-1' });
     return await pin({ policy: { ...policy, status: { exemptions: [{ ...exemption, verdict }] } } as typeof policy, pod, dryRun: false });
   };

@@ -4,8 +4,8 @@ import { SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { referencesIn, type Referring } from '../../lib/kube/references.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
-import { pinned, type Pinned, unkeptIn } from '../../lib/inject/pin.ts';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import { pinPod, type PinOptions, checkPinnable } from '../../lib/inject/pin.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
 
 export type PinningOptions = {
@@ -15,12 +15,12 @@ export type PinningOptions = {
 };
 
 export type Pinning =
-  | { readonly kind: 'pinned'; readonly pod: Pod }
+  | { readonly kind: 'pinned'; readonly pod: PodManifest }
   /** The pinned pod would not start, or would lack files. */
   | { readonly kind: 'refused'; readonly message: string }
   | { readonly kind: 'none'; readonly message: string };
 
-export type Asking = { readonly policy: ReloadPolicy; readonly pod: Pod; readonly dryRun: boolean; readonly isHurried?: boolean };
+export type Asking = { readonly policy: ReloadPolicy; readonly pod: PodManifest; readonly dryRun: boolean; readonly isHurried?: boolean };
 
 /** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the pod gets stable. */
 export function createPinning({ askSlot, newSlot }: PinningOptions): (asking: Asking) => Promise<Pinning> {
@@ -28,7 +28,7 @@ export function createPinning({ askSlot, newSlot }: PinningOptions): (asking: As
     const { restartOn } = policy.spec.handle;
     const isPinned = ({ kind, name, live }: Source) =>
       live !== true && !policy.status?.renewed?.some(({ source }) => source === `${kind}/${name}`);
-    const unkept = restartOn?.variables === false ? null : unkeptIn(pod, sourcesOf(policy.spec.sources).filter(isPinned));
+    const unkept = restartOn?.variables === false ? null : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinned));
     // Where a pod has a sidecar, too, the sidecar is left out, and with it the pin.
     const refused = unkept ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
     if (refused !== null) return { kind: 'refused', message: refused };
@@ -39,13 +39,13 @@ export function createPinning({ askSlot, newSlot }: PinningOptions): (asking: As
     const given = answer === 'away' ? stableOf(policy, newSlot) : answer;
     if (given === null) return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
     const sidecar = restartOn && { policy: policy.metadata.name, variables: restartOn.variables };
-    const result = pinned(pod, { ...given, ...(sidecar && { sidecar }) });
+    const result = pinPod(pod, { ...given, ...(sidecar && { sidecar }) });
     return result === null ? { kind: 'none', message: 'the pod reads no source of its policy' } : { kind: 'pinned', pod: result };
   };
 }
 
 /** What is too long to be a name in Kubernetes is left out: the API server refuses such a pod later. */
-function questionFor({ metadata, spec }: ReloadPolicy, pod: Pod, isTrial: boolean): SlotQuestion {
+function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isTrial: boolean): SlotQuestion {
   const { slot, template, refersTo } = SlotQuestion.shape;
   const itsSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
   const itsTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
@@ -61,7 +61,7 @@ function questionFor({ metadata, spec }: ReloadPolicy, pod: Pod, isTrial: boolea
 }
 
 /** The stable revision in the policy's status. */
-function stableOf({ status }: ReloadPolicy, newSlot: () => string): Pinned | null {
+function stableOf({ status }: ReloadPolicy, newSlot: () => string): PinOptions | null {
   const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
   return stable === undefined ? null : { revision: stable.name, sources: stable.sources, slot: newSlot(), renewed: status?.renewed };
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Injection } from '../../lib/inject/inject.ts';
 import type { Pinning } from './pinning.ts';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { aPod, aReview, answerIn } from '../../lib/inject/testing/a-review.ts';
 import { createWebhook } from './webhook.ts';
@@ -117,7 +117,7 @@ function aWebhook(injection: Injection | (() => never), pinning?: Pinning, isHel
   const logged: { readonly level: string }[] = [];
   const log = (level: string) => (fields: object) => void logged.push({ level, ...fields });
   const answer = createWebhook({
-    inject: (_pod: Pod) => [typeof injection === 'function' ? injection() : injection],
+    inject: (_pod: PodManifest) => [typeof injection === 'function' ? injection() : injection],
     holds: async () => isHeld,
     pin: async () => pinning ?? { kind: 'none', message: 'no pod restarts here' },
     policiesFor: async (namespace) => {

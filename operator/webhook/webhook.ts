@@ -9,17 +9,17 @@ import type { Claimants } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import { heldPod } from './hold-releases.ts';
 import { answerTo, type Asked, askedIn, patchOf } from './admission-review.ts';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { INJECT_LABEL, LEFT_OUT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 
 export type WebhookOptions = {
-  readonly inject: (pod: Pod, policies: readonly ReloadPolicy[]) => readonly Injection[];
+  readonly inject: (pod: PodManifest, policies: readonly ReloadPolicy[]) => readonly Injection[];
   readonly policiesFor: Claimants;
   /** Pins a pod for a policy that replaces its pods. */
   readonly pin: (asking: Asking) => Promise<Pinning>;
   /** Whether the pod waits for the first one of its release. */
-  readonly holds: (pod: Pod, policies: readonly ReloadPolicy[], isHurried: boolean) => Promise<boolean>;
+  readonly holds: (pod: PodManifest, policies: readonly ReloadPolicy[], isHurried: boolean) => Promise<boolean>;
   readonly onAnswer: (result: Result, tookMs: number) => void;
   readonly log: Log;
   /** Monotonic, in ms. */
@@ -69,7 +69,7 @@ async function injected(
   fields: object,
   { inject, pin, policiesFor, holds }: WebhookOptions,
 ): Promise<Verdict> {
-  const newPod = asked.pod as Pod;
+  const newPod = asked.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
   const policies = await policiesFor(asked.namespace, newPod, isHurried);
   const injections = inject(newPod, policies);
@@ -139,14 +139,14 @@ function injectedBy(injection: OfPolicy): Step {
 }
 
 /** Warnings about a pod that gets a sidecar or a pin. */
-function besides(refused: readonly Step[], asked: Pod, pod: Pod): string | null {
+function besides(refused: readonly Step[], asked: PodManifest, pod: PodManifest): string | null {
   const isSwitchedOn = asked.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
   const without = refused.map(({ policy, message }) => `fleet-reload leaves policy ${policy} out of this pod: ${message}`);
   return [...without, ...(isSwitchedOn ? [SHARED_PROCESSES] : [])].join('; ') || null;
 }
 
 /** Writes the reasons to annotations of the pod, from where they reach the status of each policy. */
-function marked(pod: Pod, refused: readonly Step[]): Pod {
+function marked(pod: PodManifest, refused: readonly Step[]): PodManifest {
   if (refused.length === 0) return pod;
   const unpinnable = refused.find(({ reloads }) => !reloads)?.message;
   const leftOut = refused.flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : [])).join('\n');

@@ -13,7 +13,7 @@ import {
   MAX_REVISION_BYTES,
   MAX_REVISION_FILES,
   MAX_TEXT_BYTES,
-  type Question,
+  type GateQuestion,
   type Verify,
 } from '../../lib/protocol/protocol.ts';
 import type { Journal } from '../state/journal.ts';
@@ -86,7 +86,7 @@ function digest(fields: Fields): string {
   return sha256;
 }
 
-function question(frame: Fields): Question {
+function question(frame: Fields): GateQuestion {
   return {
     type: 'question',
     id: integer(frame['id'], 'id', 0, Number.MAX_SAFE_INTEGER),

@@ -4,7 +4,7 @@ import type { Folders } from '../files/volume-folders.ts';
 import { kindOf, type Context } from '../handles/index.ts';
 import { verify } from '../handles/verify.ts';
 import type { Placed } from '../state/journal.ts';
-import { type Ack, type Assign, type FileEntry, inOrder, type Step, type StepsMs, type Want } from '../../lib/protocol/protocol.ts';
+import { type Ack, type Assign, type FileEntry, inOrder, type AttemptStep, type StepsMs, type Want } from '../../lib/protocol/protocol.ts';
 import { quoting } from '../log/json-log.ts';
 import { receive, type Receiver } from '../files/receive.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
@@ -185,7 +185,7 @@ function fileReason(error: unknown): string {
   return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;
 }
 
-type Timed = { readonly assign: Assign; readonly step: Step; readonly since: number; readonly ended: StepsMs };
+type Timed = { readonly assign: Assign; readonly step: AttemptStep; readonly since: number; readonly ended: StepsMs };
 
 /**
  * Adds to the ack of a try how long its steps took, for traces. It is handed every effect, in order. Nothing of it is on the disk: a try that is taken up after a
@@ -213,7 +213,7 @@ export function createStopwatch(now: () => number): (effect: Effect) => Effect {
   };
 }
 
-function stepOf(work: Work): Step {
+function stepOf(work: Work): AttemptStep {
   switch (work.kind) {
     case 'stage':
     case 'receive':

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { inject, type Pod } from '../../lib/inject/inject.ts';
+import { inject } from '../../lib/inject/inject.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { OPTIONS, type Shape, shapes } from '../../lib/inject/testing/shapes.ts';
 import { anApiUser, eventually } from '../support/api-user.ts';
 import { letsNoRootIn } from '../support/pod-security.ts';
@@ -44,11 +45,11 @@ test('a pod that PodSecurity "restricted" lets in is let in with the sidecar, to
 });
 
 /** As the API server would have them: with its defaults, and what its own admission adds. */
-async function admitted(pods: readonly Pod[]): Promise<readonly Pod[]> {
+async function admitted(pods: readonly PodManifest[]): Promise<readonly PodManifest[]> {
   const answer = await kubectl(['create', '--dry-run=server', '-o', 'yaml', '-f', '-'], listOf(pods));
-  return parseAllDocuments(answer).map((document) => document.toJS() as Pod);
+  return parseAllDocuments(answer).map((document) => document.toJS() as PodManifest);
 }
 
-function listOf(pods: readonly Pod[]): string {
+function listOf(pods: readonly PodManifest[]): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items: pods.map((pod) => ({ apiVersion: 'v1', kind: 'Pod', ...pod })) });
 }

@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { API_VERSION } from '../../crds/kind.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Pod } from '../../lib/inject/pod-spec.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { type Referring, referencesIn } from '../../lib/kube/references.ts';
 import { isPinOf } from '../../lib/sources/revisions.ts';
 import { createPinning } from '../../operator/webhook/pinning.ts';
 
 /** The pod template of a real chart, reduced to what injection looks at, with neutral names. */
-export type Shape = { readonly id: string; readonly kind: string; readonly pod: Pod };
+export type Shape = { readonly id: string; readonly kind: string; readonly pod: PodManifest };
 
 /** What stands between a shape and being managed; null where each ConfigMap and Secret that it reads is pinned. */
 export type Covered = { readonly id: string; readonly missing: string | null };

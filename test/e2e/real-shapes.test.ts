@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { describe } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { allContainers, type Container, type Pod as PodTemplate, type Volume } from '../../lib/inject/pod-spec.ts';
+import { allContainers, type Container, type PodManifest as PodTemplate, type Volume } from '../../lib/inject/pod-spec.ts';
 import { referencesIn, type Referring } from '../../lib/kube/references.ts';
 import type { Shape } from '../coverage/coverage.ts';
 import { mostDifferent } from '../coverage/most-different.ts';

@@ -11,7 +11,7 @@ import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/leader/webhook-keys.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
-import { checkedFor } from '../../lib/preflight/preflight.ts';
+import { buildCheckInput } from '../../lib/preflight/preflight.ts';
 import { letStart } from '../../operator/act/hold-pods.ts';
 import { digestKeyOf } from '../../lib/sources/content.ts';
 import { createRevisions } from '../../lib/sources/revisions.ts';
@@ -101,7 +101,7 @@ test('the operator runs checks of content that no pod has yet', async () => {
       preflight: { command: { command: ['true'] } },
     },
   });
-  const check = createCheck(operator, checkedFor(ReloadPolicy.parse(policy), contentOf('one'), 'Deployment web'));
+  const check = createCheck(operator, buildCheckInput(ReloadPolicy.parse(policy), contentOf('one'), 'Deployment web'));
   assert.deepEqual(await check.poll(), { kind: 'running' });
   const { items } = await admin.list(at('configmaps'), { query: { labelSelector: `${KEPT}=check` } });
   assert.equal(items.length, 1);

@@ -11,7 +11,7 @@ import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { aLink, anAssignment } from '../../operator/link/testing/a-link.ts';
 import { parseFrame } from '../../operator/link/sidecar-frames.ts';
 import { handleOf } from '../../operator/act/publish.ts';
-import type { Answer, Assign, Hello, Question } from '../../lib/protocol/protocol.ts';
+import type { GateAnswer, Assign, Hello, GateQuestion } from '../../lib/protocol/protocol.ts';
 
 type Recorded = {
   /** Each was understood as it is. */
@@ -42,10 +42,10 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
     const ended = sidecar.closed.then(({ says: because }) => assert.fail(`the operator ended the stream: ${because}`));
     const next = async () => (await Promise.race([sidecar.next(), ended])) as object;
     const heard = [await next(), await next()];
-    const { access } = hears[2] as Question;
+    const { access } = hears[2] as GateQuestion;
     const asking = link.ask('1', { port: 9090, path: '/health', access, timeoutMs: 5_000 });
-    const question = (await next()) as Question;
-    sidecar.say({ ...(says.at(-1) as Answer), id: question.id });
+    const question = (await next()) as GateQuestion;
+    sidecar.say({ ...(says.at(-1) as GateAnswer), id: question.id });
     await asking;
     assert.partialDeepStrictEqual([...heard, question], hears);
   });

@@ -1,6 +1,6 @@
 import { parse } from 'yaml';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { planned } from '../../lib/policy/planned-policy.ts';
+import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { TargetPod } from '../../operator/plan/situation.ts';
 import { sayReasons } from '../../operator/plan/reasons.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
@@ -32,7 +32,7 @@ const STEP_MS = 15_000;
 /** The real preflight and the real planner, on twenty pods in memory. `settings`: the policy's spec beside its selector, in YAML. */
 export function play({ before, after, harm }: Edit, settings = ''): Played {
   const spec = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'web' } } }, ...parse(settings) });
-  const fleet = aFleet(PODS, planned(spec));
+  const fleet = aFleet(PODS, toPlannerPolicy(spec));
   fleet.source = { kind: 'present', revision: 'good' };
   runFor(fleet, 1, null);
 

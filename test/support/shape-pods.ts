@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Container, Mount, Pod } from '../../lib/inject/pod-spec.ts';
+import type { Container, Mount, PodManifest } from '../../lib/inject/pod-spec.ts';
 import { shownBy } from '../../lib/inject/filled-volumes.ts';
 import type { Shape } from '../../lib/inject/testing/shapes.ts';
 import { INJECT } from './plain-fleet.ts';
@@ -7,7 +7,7 @@ import { INJECT } from './plain-fleet.ts';
 const APP = readFileSync(`${import.meta.dirname}/reading-app.ts`, 'utf8');
 
 type App = Container & { readonly image: string; readonly command: readonly string[] };
-type RunnablePod = Pod & { readonly spec: { readonly terminationGracePeriodSeconds: number } };
+type RunnablePod = PodManifest & { readonly spec: { readonly terminationGracePeriodSeconds: number } };
 
 /** A golden shape's pod that runs: each of its containers is an app that shows what it reads, and all else is as it stands there. */
 export function runnable({ pod, policy }: Shape): RunnablePod {
@@ -37,12 +37,12 @@ export function runnable({ pod, policy }: Shape): RunnablePod {
 }
 
 /** As somebody makes it who wants it injected. */
-export function asked({ metadata, spec }: Pod, name: string): object {
+export function asked({ metadata, spec }: PodManifest, name: string): object {
   return { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, name, labels: { ...metadata?.labels, ...INJECT } }, spec };
 }
 
 /** As somebody makes it who knows nothing of us. */
-export function twin({ spec }: Pod, name: string): object {
+export function twin({ spec }: PodManifest, name: string): object {
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec };
 }
 
@@ -53,13 +53,13 @@ export function toldIn({ pod: { spec }, policy }: Shape): string | null {
 }
 
 /** Whether that container reads its files once and ends, and so sees no edit. */
-export function readsOnce({ spec }: Pod, container: string): boolean {
+export function readsOnce({ spec }: PodManifest, container: string): boolean {
   const init = spec.initContainers?.find(({ name }) => name === container);
   return init !== undefined && init.restartPolicy !== 'Always';
 }
 
 /** Where a container has what a ConfigMap or a Secret shows. */
-function mountsOf({ volumeMounts = [] }: Container, { spec }: Pod): readonly string[] {
+function mountsOf({ volumeMounts = [] }: Container, { spec }: PodManifest): readonly string[] {
   const shows = ({ name }: Mount) => (spec.volumes ?? []).some((volume) => volume.name === name && shownBy(volume).length > 0);
   return volumeMounts.filter(shows).map(({ mountPath }) => mountPath);
 }

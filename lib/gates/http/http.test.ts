@@ -6,7 +6,7 @@ import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import { slots } from '../../limits/limiters.ts';
 import { createAsk } from '../../http/ask.ts';
 import { createShares } from '../../../operator/gates/measuring.ts';
-import type { Edge } from '../gate.ts';
+import type { GateContext } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
 import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
 
@@ -122,7 +122,7 @@ const AUTH = { type: 'Basic', secret: { name: 'login' } };
 
 test('where a login is needed, the sidecar of each pod asks, and the operator looks at no Secret', async () => {
   const asked: object[] = [];
-  const askPod: Edge['askPod'] = async (uid, question) => {
+  const askPod: GateContext['askPod'] = async (uid, question) => {
     asked.push(question);
     return uid === 'uid-2' ? 'GET 127.0.0.1:9090/health answered 500' : null;
   };
@@ -154,7 +154,7 @@ test('a CA is read once for all pods, in the turn of its namespace, and one of m
   const server = await aServer(t, (_, response) => response.end(), { tls: await issue(authority, ['web.shop.svc'], Date.now()) });
   const inTurn = t.mock.fn(slots(1));
   const measure = (ca: string) => {
-    const edge = { kube: aKube({ 'configmaps/own-ca': { 'ca.crt': ca } }), inTurn: inTurn as Edge['inTurn'] };
+    const edge = { kube: aKube({ 'configmaps/own-ca': { 'ca.crt': ca } }), inTurn: inTurn as GateContext['inTurn'] };
     const gate = gateOn(server.port, { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } } }, undefined, undefined, edge);
     return gate.measure(restarting(), never);
   };

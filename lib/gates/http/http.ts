@@ -11,7 +11,7 @@ import { type JudgeOptions, type MatchResult, matchExpression, wrongWith } from 
 import { hasSecret } from '../../kube/references.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { type InTurn, type HttpRequest, loadCa } from '../../http/ask.ts';
-import { type Edge, type Gate, type GateRunner, type GatedPolicy, mistake, reachable, unknown } from '../gate.ts';
+import { type GateContext, type Gate, type GateRunner, type GatedPolicy, mistake, reachable, unknown } from '../gate.ts';
 import { readKeys } from '../../kube/secret-keys.ts';
 
 const TIMEOUT_MS = 5_000;
@@ -26,7 +26,7 @@ export const http: GateRunner<HttpSpec> = {
   measure: httpGate,
 };
 
-type Asking = Pick<Edge, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askPod'>;
+type Asking = Pick<GateContext, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askPod'>;
 type ReachablePod = ReturnType<typeof reachable>[number];
 /** Sends the request to one pod. Resolves to what is wrong with the answer, or null. */
 type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<string | null>;

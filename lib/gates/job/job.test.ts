@@ -224,7 +224,7 @@ test('a Job that somebody else was faster to make is taken up', async () => {
   assert.deepEqual(await look(), RUNNING);
 });
 
-test('a Job whose pod would be part of the fleet is not made', async () => {
+test('a Job whose pod would be selected by the policy is not made', async () => {
   const { template } = GATES.job;
   const { look, kube } = aGate({ bake: aBake({ gates: { job: { template: { ...template, metadata: { labels: { app: 'web' } } } } } }) });
   const outcome = await look();

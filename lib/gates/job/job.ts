@@ -1,24 +1,34 @@
 import type { JobSpec } from '../../../crds/gates/job.ts';
 import {
   digest,
-  endOf,
+  finalCondition,
   type Job,
   JOBS,
-  lastWordsOf,
+  readLastOutput,
   MADE_FOR,
   MANAGED_BY,
   ONE_TRY,
   POLICY,
   refusalIn,
-  shortened,
-  wordsIn,
+  shortPolicyName,
+  messageForUser,
 } from '../../kube/jobs.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { pathOf } from '../../kube/paths.ts';
 import { hasSecret, referencesIn } from '../../kube/references.ts';
 import { matches } from '../../kube/selector.ts';
 import { firstLine, mayQuote } from '../../text/one-line.ts';
-import { type Bake, type Edge, type Gate, type GateRunner, type GatedPolicy, mistake, type Outcome, reachable, unknown } from '../gate.ts';
+import {
+  type Bake,
+  type GateContext,
+  type Gate,
+  type GateRunner,
+  type GatedPolicy,
+  mistake,
+  type Outcome,
+  reachable,
+  unknown,
+} from '../gate.ts';
 import { millis } from '../../../crds/duration.ts';
 
 const REVISION = 'fleetreload.dev/revision';
@@ -33,7 +43,7 @@ export const job: GateRunner<JobSpec> = {
 };
 
 /** Runs one Job in each bake. The Job's name has the rollout and the wave, so the next leader finds it and creates no second Job. */
-export function jobGate(spec: JobSpec, { kube, podOf }: Pick<Edge, 'kube' | 'podOf'>): Gate {
+export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube' | 'podOf'>): Gate {
   let isBakeOver = false;
   /** The uid of our Job while it runs. */
   let running: string | null = null;
@@ -46,7 +56,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<Edge, 'kube' | 'pod
     measure: async (bake) => {
       const labels = spec.template.metadata?.['labels'];
       if (matches(bake.policy.spec.targets.selector, (labels ?? {}) as Readonly<Record<string, string>>))
-        return mistake("the Job's pod would be part of the fleet: take the labels of spec.targets out of gates.job.template");
+        return mistake("the Job's pod would be selected by the policy: take the labels of spec.targets out of gates.job.template");
       try {
         const outcome = await poll(bake);
         // The bake ended during the request.
@@ -72,14 +82,14 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<Edge, 'kube' | 'pod
       await remove(bake, job.metadata.uid);
       return RUNNING;
     }
-    const condition = endOf(job);
+    const condition = finalCondition(job);
     running = condition === null ? job.metadata.uid : null;
     if (condition === null) return RUNNING;
     if (condition.type === 'Complete') return { kind: 'job', state: 'succeeded', words: '' };
     const words =
       condition.reason === 'DeadlineExceeded'
         ? `it ran for longer than ${spec.timeout}`
-        : await lastWordsOf(kube, job, mayQuote(bake.policy) && !hasSecret({ refersTo: referencesIn(spec.template.spec) }));
+        : await readLastOutput(kube, job, mayQuote(bake.policy) && !hasSecret({ refersTo: referencesIn(spec.template.spec) }));
     return { kind: 'job', state: 'failed', words: words ?? firstLine(condition.message ?? condition.reason ?? '', WORDS_MAX) };
   }
 
@@ -108,12 +118,12 @@ function outcomeOfError(error: unknown): Outcome {
   if (error.reason === 'AlreadyExists') return RUNNING;
   const refusal = refusalIn(error);
   if (refusal !== null) return mistake(refusal);
-  return unknown(`its Job cannot be looked at: ${wordsIn(error)}`);
+  return unknown(`its Job cannot be looked at: ${messageForUser(error)}`);
 }
 
 /** Returns a name such as `web-3-w1-gate`. It becomes a label of the Job's pod, so it has at most 63 characters. */
 function jobName({ policy, measure }: Bake): string {
-  return `${shortened(policy.metadata.name)}-${measure.rollout}-w${measure.wave + 1}-gate`;
+  return `${shortPolicyName(policy.metadata.name)}-${measure.rollout}-w${measure.wave + 1}-gate`;
 }
 
 /** Compares the owner's uid: a deleted policy of the same name may have left Jobs. */

@@ -7,7 +7,7 @@ import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import { slots } from '../../limits/limiters.ts';
 import { type InTurn, createAsk } from '../../http/ask.ts';
-import type { Edge } from '../gate.ts';
+import type { GateContext } from '../gate.ts';
 import { filledIn, metricsGate, readAnswer } from './metrics.ts';
 import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
 
@@ -189,7 +189,7 @@ async function aPrometheus(t: TestContext, tls?: { cert: string; key: string }) 
   return { server, bodies, address: `${tls ? 'https' : 'http'}://127.0.0.1:${server.port}` };
 }
 
-function gate(prometheus: object, kube: Pick<Edge, 'kube'>['kube'] = aKube(null), inTurn = slots(1)) {
+function gate(prometheus: object, kube: Pick<GateContext, 'kube'>['kube'] = aKube(null), inTurn = slots(1)) {
   const { policy } = aBake({ gates: { metrics: [{ name: 'errors', prometheus: { query: 'vector(1)', ...prometheus }, max: 1 }] } });
   const [spec] = policy.spec.gates.metrics ?? [];
   assert.ok(spec);

@@ -1,7 +1,7 @@
 import type { MetricsSpec } from '../../../crds/gates/metrics.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { Measure } from '../../../operator/plan/situation.ts';
-import { type Edge, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
+import { type GateContext, type Gate, type GateRunner, mistake, type Outcome, type PodOf, unknown } from '../gate.ts';
 import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
 import { type HttpAnswer, loadCa } from '../../http/ask.ts';
 import { cut } from '../../text/cut.ts';
@@ -32,7 +32,7 @@ export const metrics: GateRunner<MetricsSpec> = {
 /** Queries Prometheus. The first query waits for one interval, because Prometheus has no data of the bake before that. */
 export function metricsGate(
   spec: MetricsSpec,
-  { kube, ask, inTurn, fewAtOnce, podOf }: Pick<Edge, 'kube' | 'ask' | 'inTurn' | 'fewAtOnce' | 'podOf'>,
+  { kube, ask, inTurn, fewAtOnce, podOf }: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'fewAtOnce' | 'podOf'>,
 ): Gate {
   const { address, query, token, ca } = spec.prometheus;
   const base = new URL(address);

@@ -2,7 +2,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { inject, type Injection, type Pod } from '../inject.ts';
+import { inject, type Injection } from '../inject.ts';
+import type { PodManifest } from '../pod-spec.ts';
 
 /** A pod and the policy that may select it, as golden/NAME.yaml has them, and what becomes of it. */
 export type Shape = {
@@ -10,7 +11,7 @@ export type Shape = {
   /** What the shape is there for. */
   readonly why: string;
   readonly policy: ReloadPolicy;
-  readonly pod: Pod;
+  readonly pod: PodManifest;
   readonly answer: Injection;
 };
 
@@ -36,7 +37,7 @@ function rewrite(file: URL): void {
   writeFileSync(file, `${given}${ANSWER}${stringify(inject(pod, [policy], OPTIONS), { lineWidth: 0 })}`);
 }
 
-function givenIn(text: string): { readonly policy: ReloadPolicy; readonly pod: Pod } {
+function givenIn(text: string): { readonly policy: ReloadPolicy; readonly pod: PodManifest } {
   const { policy, status, pod } = parse(text);
   return { policy: { ...aPolicy(policy), ...(status && { status: ReloadPolicyStatus.parse(status) }) }, pod };
 }

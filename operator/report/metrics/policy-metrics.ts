@@ -1,4 +1,4 @@
-import { countsOf } from '../../../lib/policy/status.ts';
+import { countPods } from '../../../lib/policy/status.ts';
 import { codeOf, type ReasonCode } from '../../plan/reasons.ts';
 import type { GateVerdict, Millis, Outcome, Plan, Progress, Revision, Situation, TargetPod } from '../../plan/situation.ts';
 import type { ObservedEdit } from '../../plan/progress.ts';
@@ -15,7 +15,7 @@ export type Standing = {
   readonly revisionsRunning: number;
   readonly skewedSince: Millis | null;
   readonly lastStepAt: Millis | null;
-  readonly pods: ReturnType<typeof countsOf>;
+  readonly pods: ReturnType<typeof countPods>;
   readonly gates: readonly GateVerdict[];
   /** What edits did while the policy only observed. */
   readonly edits: readonly ObservedEdit[];
@@ -35,7 +35,7 @@ export function standingOf(situation: Situation, { progress, assignments, gates 
     revisionsRunning: revisions,
     skewedSince: since,
     lastStepAt: lastStepOf(situation, progress),
-    pods: countsOf({ fleet: pods, assignments, progress }),
+    pods: countPods({ pods, assignments, progress }),
     gates,
     edits: progress.edits.filter(({ isFirst }) => !isFirst),
     isRefusalLive: reasons.some((it) => it.reason === 'RefusedEditLive'),

@@ -4,7 +4,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Source } from '../../../crds/source.ts';
 import { replacesPods } from '../../../lib/inject/claim.ts';
-import type { Once } from '../../../lib/kube/cache.ts';
+import type { Interner } from '../../../lib/kube/cache.ts';
 import {
   covers,
   type DisruptionBudget,
@@ -61,7 +61,7 @@ export type Watching = {
   readonly listener: Listener;
   readonly rights: Rights;
   /** Keeps one copy of fields that many objects have alike. */
-  readonly once: Once;
+  readonly once: Interner;
   readonly log: Log;
 };
 

@@ -1,6 +1,6 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { Source } from '../../../crds/source.ts';
-import { createOnce } from '../../../lib/kube/cache.ts';
+import { createInterner } from '../../../lib/kube/cache.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import type { DisruptionBudget, LimitRange } from '../../../lib/kube/namespace-limits.ts';
 import { POLICIES } from '../../../lib/kube/paths.ts';
@@ -79,7 +79,7 @@ type WatchOptions = {
 export function createWatches({ kube, rights, namespace: own, listener, log, signal, isTraced = false }: WatchOptions): Watches {
   const reflectors = createReflectors({ kube, log, signal });
   const concerned = createConcernedPolicies(() => policies);
-  const watching: Watching = { reflectors, concerned, listener, rights, once: createOnce(), log };
+  const watching: Watching = { reflectors, concerned, listener, rights, once: createInterner(), log };
   const podsByUid = new Map<string, Pod>();
 
   const reloads = watchReloads(watching);
