@@ -196,7 +196,7 @@ export type GateQuestion = {
   readonly timeoutMs: number;
 };
 
-/** The one answer to a `Question`. `wrong` is null if the app answered as expected. */
+/** The one answer to a `GateQuestion`. `wrong` is null if the app answered as expected. */
 export type GateAnswer = { readonly type: 'answer'; readonly id: number; readonly wrong: string | null };
 
 export type FromSidecar = Hello | Want | Ack | GateAnswer;
