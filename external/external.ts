@@ -27,7 +27,7 @@ export type External = {
   readonly store: Copy<ExternalConfig>;
   /** What is not known yet, such as `externalconfigs in shop`. */
   readonly missing: () => readonly string[];
-  readonly lookNow: Copying['lookNow'];
+  readonly pollNow: Copying['pollNow'];
   readonly stop: () => Promise<void>;
 };
 
@@ -36,12 +36,12 @@ export function createExternal({ kube, log, signal, namespaces, allow, locate = 
   const ask = createAsk(machineClock, undefined, AT_ONCE);
   const assumeRole = createAssumeRole({ kube, ask, locate });
   const copying: Copying = createCopying({ kube, log, ask, locate, assumeRole, configs: (key) => store.get(key) });
-  const listening = createListening({ kube, log, ask, locate, assumeRole, clock: machineClock, lookNow: copying.lookNow });
+  const listening = createListening({ kube, log, ask, locate, assumeRole, clock: machineClock, pollNow: copying.pollNow });
   const reflectors = createReflectors({ kube, log, signal });
   const store = reflectors.watch<KubeObject, ExternalConfig>({
     name: EXTERNAL_CONFIGS.plural,
     in: namespaces ?? [null],
-    at: (place) => ({ path: pathIn(EXTERNAL_CONFIGS, place) }),
+    at: (namespace) => ({ path: pathIn(EXTERNAL_CONFIGS, namespace) }),
     strip: readConfig,
     onChange: (change) => {
       copying.onChange(change);
@@ -49,7 +49,7 @@ export function createExternal({ kube, log, signal, namespaces, allow, locate = 
     },
   });
   reflectors.known().catch(() => {});
-  return { store, missing: reflectors.missing, lookNow: copying.lookNow, stop };
+  return { store, missing: reflectors.missing, pollNow: copying.pollNow, stop };
 
   function stop(): Promise<void> {
     listening.stop();

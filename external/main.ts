@@ -28,19 +28,19 @@ async function run(options: ExternalOptions): Promise<void> {
   const log = createLog(options.logLevel, options.podName);
   log.info({ version: VERSION }, 'the program for ExternalConfigs starts');
 
-  const { store, missing, lookNow, stop } = createExternal({ kube, log, signal: ending.signal, ...options });
+  const { store, missing, pollNow, stop } = createExternal({ kube, log, signal: ending.signal, ...options });
   const metrics = createExternalMetrics(store);
   const unready = () => (missing().length === 0 ? null : `waiting for ${missing().join(', ')}`);
   const now = () => performance.now();
-  const pages = [
-    await serveHints({ port: options.hintPort, kube, configs: (key) => store.get(key), onHint: lookNow, clock: machineClock }),
+  const servers = [
+    await serveHints({ port: options.hintPort, kube, configs: (key) => store.get(key), onHint: pollNow, clock: machineClock }),
     ...(options.brokers.size === 0 ? [] : [await serveRelay({ port: options.relayPort, brokers: options.brokers, clock: machineClock })]),
     await serveHttp(options.httpPort, metricsEndpoints(metrics, now, options.metricsToken), METRICS_LIMITS, machineClock),
     await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, machineClock),
   ];
   await new Promise((resolve) => ending.signal.addEventListener('abort', resolve, { once: true }));
   await stop();
-  for (const page of pages) page.close();
+  for (const server of servers) server.close();
   await kube.close();
   log.info({}, 'the program for ExternalConfigs ended');
 }

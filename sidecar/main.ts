@@ -8,9 +8,9 @@ import { fileLists } from './link/operator-frames.ts';
 import { dyingAt } from './runtime/failpoint.ts';
 import { deleteOld, readText } from './files/placed-files.ts';
 import { createFolders, makeMountPoints } from './files/volume-folders.ts';
-import type { Context } from './handles/index.ts';
+import type { HandleContext } from './handles/index.ts';
 import { ask } from './handles/loopback.ts';
-import { giveBackLater, keep } from './runtime/idle-tasks.ts';
+import { freeMemoryWhenIdle, createKeeper } from './runtime/idle-tasks.ts';
 import { health } from './runtime/health.ts';
 import { hello } from './link/hello.ts';
 import { readJournal, writeJournal } from './state/journal-file.ts';
@@ -37,7 +37,7 @@ function main(): void {
   makeMountPoints(folders, (because) => log('error', because));
 
   let link: Session | null = null;
-  const context: Omit<Context, 'quote' | 'placed' | 'isBack'> = {
+  const context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'> = {
     proc: '/proc',
     self: process.pid,
     now: monotonic,
@@ -51,11 +51,11 @@ function main(): void {
     logins: options.logins,
     models: options.models,
   };
-  const giveBack = giveBackLater();
+  const freeMemory = freeMemoryWhenIdle();
   const send = (frame: Want | Ack): boolean => {
     if (frame.type === 'ack') {
       logAck(frame);
-      giveBack();
+      freeMemory();
     }
     return link?.send(frame) ?? false;
   };
@@ -63,14 +63,14 @@ function main(): void {
     if (outcome.kind === 'applied') log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
     else log('warn', 'refused', { event: 'Refused', revision, attempt, because: outcome.because });
   };
-  const does = effects({
+  const runner = effects({
     folders,
     context,
     send,
     ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }),
   });
   const timed = createStopwatch(monotonic);
-  const keeper = keep({ pod: () => driver.pod(), context, log });
+  const keeper = createKeeper({ pod: () => driver.pod(), context, log });
   const journal = recover(readJournal(options.state), folders, (because) => log('warn', because));
   deleteOld(folders);
   // A release knows no such variable: there this is `drive`, and nothing else.
@@ -80,7 +80,7 @@ function main(): void {
     write: (kept) => inVolume(options.state, () => writeJournal(options.state, kept)),
     run: (effect) => {
       if (effect.do === 'work') keeper.stop();
-      does.run(timed(effect));
+      runner.run(timed(effect));
       if (effect.do === 'ack') setImmediate(() => keeper.start());
     },
   });
@@ -95,7 +95,7 @@ function main(): void {
     if (frame === null) return;
     // The journal keeps assignments, and no bytes: they may be a Secret's.
     const { enclosed = {}, ...assign } = frame;
-    does.enclose(enclosed);
+    runner.enclose(enclosed);
     driver.post({ kind: 'assign', assign });
   };
   const onFrame = (frame: FromOperator): void => {
@@ -127,7 +127,7 @@ function main(): void {
     ca: () => trusted(options.ca, options.state),
     hello: sayHello,
     onFrame,
-    onBytes: (piece) => (lists.isWaiting() ? onAssign(lists.take(piece)) : does.take(piece)),
+    onBytes: (piece) => (lists.isWaiting() ? onAssign(lists.take(piece)) : runner.take(piece)),
     onLost: () => {
       lists.drop();
       driver.post({ kind: 'linkLost' });

@@ -3,7 +3,7 @@ import type { Volume } from './files/layout.ts';
 import { volumesFrom } from './files/read-volumes.ts';
 
 /** By environment, since a pod's manifest says it. */
-export type Options = {
+export type SidecarOptions = {
   /** FLEETRELOAD_OPERATOR: HOST:PORT of the operator's stream Service. */
   readonly operator: string;
   /** FLEETRELOAD_CONTAINER: its own name, by injection, in a pod with a sidecar for each of several policies. Null: the pod has one. */
@@ -28,7 +28,7 @@ export type Options = {
   readonly optional: ReadonlySet<string>;
 };
 
-export function optionsFrom(env: Readonly<Record<string, string | undefined>>): Options {
+export function optionsFrom(env: Readonly<Record<string, string | undefined>>): SidecarOptions {
   const root = env['FLEETRELOAD_ROOT'] ?? '/fleet';
   const operator = env['FLEETRELOAD_OPERATOR'] ?? 'fleet-reload.fleet-reload-system.svc:8443';
   const port = env['FLEETRELOAD_HEALTH_PORT'] ?? '9902';

@@ -15,10 +15,10 @@ export type Locate = (url: URL, namespace: string) => Promise<Located | string>;
  * the ExternalConfig's own namespace are asked, and what the chart lists. `allowed`: names, addresses and nets, such as `consul.infra.svc` and `10.20.0.0/16`.
  */
 export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly string[]): Locate {
-  const nets = netsOf(allowed);
+  const nets = parseNets(allowed);
   return async (url, namespace) => {
     const service = serviceIn(url.hostname, namespace);
-    const address = service === null ? null : await addressOf(kube, namespace, service);
+    const address = service === null ? null : await findServiceIp(kube, namespace, service);
     if (address !== null) return 'ip' in address ? located(url, isElsewhere, address.ip) : address.message;
     const isListed = allowed.includes(url.hostname);
     return located(url, (ip) => isElsewhere(ip) && (isListed || !isIn(PRIVATE, ip) || isIn(nets, ip)));
@@ -59,7 +59,7 @@ type Slice = {
 };
 
 /** Of the API server and not of DNS, where a Service can lead anywhere by a name. */
-async function addressOf(
+async function findServiceIp(
   kube: Pick<Kube, 'get' | 'list'>,
   namespace: string,
   { name, pod }: { readonly name: string; readonly pod?: string },
@@ -80,12 +80,12 @@ async function addressOf(
 }
 
 /** Some clusters give pods addresses of 240.0.0.0/4. 64:ff9b:1::/48 translates to whatever a network wants. */
-const PRIVATE = netsOf(
+const PRIVATE = parseNets(
   '10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 198.18.0.0/15 240.0.0.0/4 fc00::/7 fec0::/10 64:ff9b:1::/48'.split(' '),
 );
 
 /** Names are left out. */
-function netsOf(entries: readonly string[]): BlockList {
+function parseNets(entries: readonly string[]): BlockList {
   const nets = new BlockList();
   for (const entry of entries) {
     const [net = '', bits] = entry.split('/');
@@ -105,17 +105,17 @@ function isIn(nets: BlockList, address: string): boolean {
 }
 
 /** For what speaks no HTTP, by the same rules for addresses. */
-export function placeOf({ origin, servername, mayAsk = isElsewhere }: Located, tls: HttpRequest['tls']) {
+export function toSocketAddress({ origin, servername, mayAsk = isElsewhere }: Located, tls: HttpRequest['tls']) {
   assertMayAsk(origin, mayAsk);
   const { protocol, hostname, port } = new URL(origin);
   const where = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), lookup: lookupOf(mayAsk) };
   return { isPlain: protocol !== 'tls:', ...where, ...tls, ...(servername !== '' && { servername }) };
 }
 
-export type Place = ReturnType<typeof placeOf>;
+export type SocketAddress = ReturnType<typeof toSocketAddress>;
 
 /** It ends with the signal. */
-function openSocket({ isPlain, ...where }: Place, signal: AbortSignal): Socket {
+function openSocket({ isPlain, ...where }: SocketAddress, signal: AbortSignal): Socket {
   signal.throwIfAborted();
   const socket = isPlain ? connectPlain(where) : connectTls(where);
   signal.addEventListener('abort', () => socket.destroy(), { once: true });
@@ -128,12 +128,12 @@ export async function talk<T>(
   tls: HttpRequest['tls'],
   withinMs: number,
   signal: AbortSignal,
-  say: (socket: Socket, signal: AbortSignal) => Promise<T>,
+  converse: (socket: Socket, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const over = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
-  const socket = openSocket(placeOf(located, tls), over);
+  const socket = openSocket(toSocketAddress(located, tls), over);
   try {
-    return await say(socket, over);
+    return await converse(socket, over);
   } catch (error) {
     signal.throwIfAborted();
     if (over.aborted) throw Object.assign(new Error(`nothing came within ${withinMs / 1000}s`, { cause: error }), { code: TOO_SLOW });

@@ -9,14 +9,14 @@ import type { AssumeRole } from './aws-roles.ts';
 import { type Locate, talk } from './locate.ts';
 import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server } from '../presets/preset.ts';
 import { TooManyValues } from '../presets/parse-answer.ts';
-import { OVER_BUDGET, type Place } from './budget.ts';
+import { OVER_BUDGET, type Reservation } from './budget.ts';
 
-export type Asking = {
+export type ReadDependencies = {
   readonly kube: Pick<Kube, 'get'>;
   readonly ask: Ask;
   readonly locate: Locate;
   readonly assumeRole: AssumeRole;
-  readonly fits?: Place['fits'];
+  readonly fits?: Reservation['fits'];
 };
 
 const TIMEOUT_MS = 10_000;
@@ -26,9 +26,9 @@ const ANSWER_BYTES = 2 * 1024 * 1024;
 export const NOT_ASKED = refused('Unreadable', 'the server answered that nothing has changed, and was not asked that');
 
 /** Where a server is, and how one logs in there: with the logins of that namespace alone. */
-export async function reach(server: Reached, namespace: string, edge: Omit<Asking, 'ask'>) {
+export async function reach(server: Reached, namespace: string, edge: Omit<ReadDependencies, 'ask'>) {
   const url = new URL(server.address);
-  const credentials = await credentialsOf(server, originOf(url), namespace, edge.kube);
+  const credentials = await readCredentials(server, originOf(url), namespace, edge.kube);
   if ('reason' in credentials) return credentials;
   const located = await edge.locate(url, namespace);
   if (typeof located === 'string') return refused('AddressRefused', located);
@@ -41,7 +41,7 @@ export async function readServer(
   server: Server,
   since: string | null,
   namespace: string,
-  edge: Asking,
+  edge: ReadDependencies,
   signal: AbortSignal,
 ): Promise<Read> {
   const reached = await reach(server, namespace, edge);
@@ -49,13 +49,13 @@ export async function readServer(
   const { url, credentials, located } = reached;
   if ('talk' in server) {
     const withinMs = TIMEOUT_MS + (since === null ? 0 : server.waitMs);
-    const say = (socket: Socket, over: AbortSignal) => {
+    const converse = (socket: Socket, over: AbortSignal) => {
       socket.on('data', () => edge.fits?.(socket.bytesRead) === false && socket.destroy(new Error(OVER_BUDGET)));
       return server.talk(socket, since, credentials.login, over);
     };
-    return talk(located, credentials.tls, withinMs, signal, say).catch((error: unknown) => {
+    return talk(located, credentials.tls, withinMs, signal, converse).catch((error: unknown) => {
       signal.throwIfAborted();
-      return unansweredOf(failureOf(error), url);
+      return refuseUnanswered(failureOf(error), url);
     });
   }
 
@@ -79,13 +79,13 @@ export async function readServer(
     tls: { ...credentials.tls, ...(servername !== '' && { servername }) },
     timeoutMs: TIMEOUT_MS + waitMs,
     maxBytes: ANSWER_BYTES,
-    onHeaders: (its) => (answered = onlyFirst(its)),
+    onHeaders: (received) => (answered = onlyFirst(received)),
     onBody: (bytes) => (isText = isUtf8(bytes)),
     ...(isEnough !== undefined && { isEnough }),
     ...(edge.fits !== undefined && { fits: edge.fits }),
   };
   const answer = await edge.ask(question, signal);
-  const refusal = refusalOf(answer, url, answered);
+  const refusal = refuseAnswer(answer, url, answered);
   if (refusal !== null) return refusal;
   if (answer.kind !== 'answer' || answer.status === 304) return 'if-none-match' in headers ? { kind: 'same' } : NOT_ASKED;
   if (!isText) return refused('Unreadable', `${url.host} answered what is no text in UTF-8, or is compressed`);
@@ -104,14 +104,19 @@ function onlyFirst(headers: IncomingHttpHeaders): IncomingHttpHeaders {
 
 export type Credentials = { readonly login: readonly string[]; readonly tls: HttpRequest['tls'] };
 
-async function credentialsOf(server: Reached, origin: string, namespace: string, kube: Pick<Kube, 'get'>): Promise<Credentials | Refused> {
+async function readCredentials(
+  server: Reached,
+  origin: string,
+  namespace: string,
+  kube: Pick<Kube, 'get'>,
+): Promise<Credentials | Refused> {
   const secret = server.certificate?.secret;
   const pair = secret === undefined ? [] : ['tls.crt', 'tls.key'].map((key) => ({ secret: { ...secret, key } }));
   const sent: string[] = [];
   for (const key of [...pair, ...server.login]) {
     const read = await readSecretFor(origin, kube, namespace, key, SEND_TO);
     if (read === null || typeof read === 'string') return refused('LoginMissing', read ?? '');
-    if (!pair.includes(key) && !/^[\x20-\x7e]+$/.test(read.value)) return refused('LoginMissing', `${whatIs(key)} is no login`);
+    if (!pair.includes(key) && !/^[\x20-\x7e]+$/.test(read.value)) return refused('LoginMissing', `${describeKey(key)} is no login`);
     sent.push(read.value);
   }
   const read = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
@@ -123,29 +128,32 @@ async function credentialsOf(server: Reached, origin: string, namespace: string,
   return { login: sent.slice(pair.length), tls: { ...(ca !== undefined && { ca }), ...(secret !== undefined && { cert, key }) } };
 }
 
-function whatIs({ secret: { name, key } }: KeyIn): string {
+function describeKey({ secret: { name, key } }: KeyIn): string {
   return `the key ${key} of Secret ${name}`;
 }
 
 /** Null where there is something to read, or nothing new. */
-function refusalOf(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders): Refused | null {
-  if (answer.kind !== 'answer') return unansweredOf(answer, url);
+function refuseAnswer(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders): Refused | null {
+  if (answer.kind !== 'answer') return refuseUnanswered(answer, url);
   const { status } = answer;
   const says = `${url.host} answered ${status}`;
   if (status === 200 || status === 201 || status === 304) return null;
   if (status === 401 || status === 403)
-    return refused('LoginRefused', `${says}: ${skewIn(headers) ?? 'correct the login, or give its user the right to read this'}`);
+    return refused(
+      'LoginRefused',
+      `${says}: ${describeClockSkew(headers) ?? 'correct the login, or give its user the right to read this'}`,
+    );
   if (status === 404) return refused('NotFound', `${says}: there is nothing at this address`);
   if (status >= 300 && status < 400)
     return refused('Redirected', `${says}: redirects are not followed, so write the new address into spec.from`);
   if (status !== 429 && status < 500) return refused('Unreadable', says);
-  const restMs = restIn(headers);
+  const restMs = retryAfterMs(headers);
   // A Retry-After is for this ExternalConfig alone: others must not wait for so long.
   return { ...refused('Unreachable', says), restMs, ...([502, 503, 504].includes(status) && restMs === 0 && { isFailing: true }) };
 }
 
 /** Signatures and tokens are good for minutes, so a wrong clock looks like a wrong login. */
-function skewIn({ date = '' }: IncomingHttpHeaders): string | null {
+function describeClockSkew({ date = '' }: IncomingHttpHeaders): string | null {
   const minutes = Math.round(Math.abs(Date.now() - Date.parse(date)) / 60_000);
   return minutes >= 5 ? `its clock and ours are ${minutes} min apart, so correct that first` : null;
 }
@@ -154,12 +162,12 @@ function skewIn({ date = '' }: IncomingHttpHeaders): string | null {
 const MAX_REST_MS = 60 * 60_000;
 
 /** Retry-After is a number of seconds, or a date. */
-function restIn({ 'retry-after': after = '' }: IncomingHttpHeaders): number {
+function retryAfterMs({ 'retry-after': after = '' }: IncomingHttpHeaders): number {
   const ms = /^[0-9]+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now();
   return Math.min(Math.max(ms || 0, 0), MAX_REST_MS);
 }
 
-function unansweredOf(answer: Unanswered, { host }: URL): Refused {
+function refuseUnanswered(answer: Unanswered, { host }: URL): Refused {
   switch (answer.kind) {
     case 'no answer':
       return {

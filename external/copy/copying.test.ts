@@ -53,11 +53,11 @@ test('the status says so where the address is none, such as with a port that can
 test('a server that names a time in Retry-After is left alone for so long, also where a message says that there is news', async (t) => {
   const server = await aSource(t);
   server.answers((_, to) => to.writeHead(429, { 'retry-after': '4' }).end());
-  const { apply, lookNow } = aProgram(t);
+  const { apply, pollNow } = aProgram(t);
   apply(aConfig({ http: { address: server.address, file: 'a' } }));
   await server.next();
   const first = performance.now();
-  const hinting = setInterval(() => lookNow('shop/app'), 100);
+  const hinting = setInterval(() => pollNow('shop/app'), 100);
   t.after(() => clearInterval(hinting));
   await server.next();
   assert.ok(performance.now() - first >= 3_900);
@@ -80,7 +80,7 @@ test('requests that wait for a change leave workers free: the 101st ExternalConf
   server.answers((from, to) => {
     if (!from.url?.includes('index')) to.writeHead(200, { 'x-consul-index': '7' }).end(`[{"Key":"a","Value":"${value}"}]`);
   });
-  const { apply, shop, lookNow } = aProgram(t);
+  const { apply, shop, pollNow } = aProgram(t);
   const applyNamed = (name: string) => {
     const config = aConfig({ consul: { address: server.address, key: name } }, { to: { configMap: { name } }, refresh: '1h' });
     apply({ ...config, metadata: { ...config.metadata, name } });
@@ -91,7 +91,7 @@ test('requests that wait for a change leave workers free: the 101st ExternalConf
   applyNamed('late');
   await until('the late one is copied', () => shop.writes.includes('create late'));
   value = 'Mg==';
-  lookNow('shop/late');
+  pollNow('shop/late');
   await until('the change is copied', () => shop.read('configmaps', 'late')?.data?.['a'] === '2');
   assert.equal(waiting(), 80);
 });

@@ -7,10 +7,10 @@ import { backoffMs } from '../../lib/kube/errors.ts';
 import { createQueue } from '../../lib/kube/queue.ts';
 import { slotsByKey } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { type Copied, type Edge, look, type Seen } from './poll.ts';
-import { createWebhookReceiver } from './circuit-breaker.ts';
+import { type Copied, type PollDependencies, poll, type LastPoll } from './poll.ts';
+import { createCircuitBreaker } from './circuit-breaker.ts';
 import { originOf, type Refused, refused } from '../presets/preset.ts';
-import { isWatched, serverOf } from '../presets/table.ts';
+import { isWatched, openServer } from '../presets/table.ts';
 import { createBudget } from '../client/budget.ts';
 import { configAt, targetOf } from './target.ts';
 import { MESSAGE_MAX } from '../../crds/message.ts';
@@ -20,13 +20,13 @@ import { timeOf } from '../../crds/time.ts';
 export type Copying = {
   readonly onChange: (change: Change<ExternalConfig>) => void;
   /** Somebody says that there is news. */
-  readonly lookNow: (key: string) => void;
+  readonly pollNow: (key: string) => void;
   /** Resolves when no look is under way. */
   readonly stop: () => Promise<void>;
 };
 
-type Options = Edge & {
-  readonly kube: Edge['kube'] & Pick<Kube, 'patch'>;
+type Options = PollDependencies & {
+  readonly kube: PollDependencies['kube'] & Pick<Kube, 'patch'>;
   readonly configs: (key: string) => ExternalConfig | undefined;
   readonly log: Log;
 };
@@ -47,9 +47,9 @@ const WRITES_IN_A_NAMESPACE = 4;
 
 /** Looks at each ExternalConfig again and again. */
 export function createCopying({ configs, log, ...edge }: Options): Copying {
-  const memories = new Map<string, { readonly seen: Seen | null; readonly failures: number; readonly quietUntil: number }>();
+  const states = new Map<string, { readonly seen: LastPoll | null; readonly failures: number; readonly quietUntil: number }>();
   const underWay = new Map<string, AbortController>();
-  const receiver = createWebhookReceiver();
+  const breaker = createCircuitBreaker();
   const budget = createBudget();
   const writes = slotsByKey(WRITES_IN_A_NAMESPACE);
   const begun = new Map<string, number>();
@@ -68,13 +68,13 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
       const { kind, key, object } = change;
       // Our own status is no news.
       if (kind === 'changed' && object.metadata.generation === change.before.metadata.generation) return;
-      memories.delete(key);
-      receiver.leave(key);
+      states.delete(key);
+      breaker.leave(key);
       underWay.get(key)?.abort();
       if (kind === 'removed') begun.delete(key);
       else queue.add(key);
     },
-    lookNow: queue.add,
+    pollNow: queue.add,
     stop: () => {
       const stopped = queue.stop();
       for (const ending of underWay.values()) ending.abort();
@@ -86,60 +86,60 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
     const config = configs(key);
     // One that is being deleted would make the ConfigMap again that goes with it.
     if (config === undefined || config.metadata.deletionTimestamp !== undefined) return;
-    const { seen, failures, quietUntil } = memories.get(key) ?? { seen: null, failures: 0, quietUntil: 0 };
+    const { seen, failures, quietUntil } = states.get(key) ?? { seen: null, failures: 0, quietUntil: 0 };
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
     const ending = new AbortController();
-    const place = budget(config.metadata.namespace);
-    const mayWait = isWatched(config.spec.from) && hasRoomToWait(config.metadata.namespace);
+    const reservation = budget(config.metadata.namespace);
+    const mayWait = isWatched(config.spec.from) && hasWaitSlot(config.metadata.namespace);
     if (mayWait && (seen?.since ?? null) !== null) waiting.set(key, config.metadata.namespace);
     // Without `since`, a server that can be watched answers at once.
     const known = seen !== null && isWatched(config.spec.from) && !mayWait ? { ...seen, since: null } : seen;
     underWay.set(key, ending);
     begun.set(key, performance.now());
     try {
-      const server = serverIn(config);
-      const heard = server === null ? NO_ADDRESS : receiver.heard(server, key);
+      const server = breakerKey(config);
+      const lastFailure = server === null ? NO_ADDRESS : breaker.lastFailure(server, key);
       const result =
-        heard ??
-        (await look(
+        lastFailure ??
+        (await poll(
           config,
           known,
-          { ...edge, fits: place.fits, inWriteSlot: (write) => writes(config.metadata.namespace, write) },
+          { ...edge, fits: reservation.fits, inWriteSlot: (write) => writes(config.metadata.namespace, write) },
           ending.signal,
         ));
       if (ending.signal.aborted) return;
-      if (server !== null && heard === null)
-        for (const other of receiver.tell(server, key, result)) queue.addAfter(other, Math.random() * RETURN_MS);
+      if (server !== null && lastFailure === null)
+        for (const other of breaker.record(server, key, result)) queue.addAfter(other, Math.random() * RETURN_MS);
       if (result.kind === 'again') {
-        memories.set(key, { seen: result.seen, failures, quietUntil: 0 });
+        states.set(key, { seen: result.seen, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
       }
       const quiet = performance.now() + (result.restMs ?? 0);
       if (result.kind === 'copied') {
-        memories.set(key, { seen: result.seen, failures: 0, quietUntil: quiet });
+        states.set(key, { seen: result.seen, failures: 0, quietUntil: quiet });
         queue.addAfter(key, mayWait ? 0 : refreshMs(config));
       } else {
         // What the server said before may be worth nothing now: the whole content is asked for.
-        memories.set(key, { seen: null, failures: failures + 1, quietUntil: quiet });
+        states.set(key, { seen: null, failures: failures + 1, quietUntil: quiet });
         queue.addAfter(key, backoffMs(failures + 1, BACKOFF));
       }
-      tell(config, result, failures);
+      logResult(config, result, failures);
       await writeStatus(config, result);
     } catch (error) {
       if (!ending.signal.aborted) throw error;
     } finally {
       underWay.delete(key);
       waiting.delete(key);
-      place.leave();
+      reservation.leave();
     }
   }
 
-  function hasRoomToWait(namespace: string): boolean {
+  function hasWaitSlot(namespace: string): boolean {
     if (waiting.size >= AT_ONCE * WAITING_SHARE) return false;
     return [...waiting.values()].filter((each) => each === namespace).length < AT_ONCE_IN_A_NAMESPACE * WAITING_SHARE;
   }
 
-  function tell(config: ExternalConfig, result: Copied | Refused, failures: number): void {
+  function logResult(config: ExternalConfig, result: Copied | Refused, failures: number): void {
     const { namespace, name } = config.metadata;
     const fields = { namespace, externalConfig: name, target: targetOf(config).what };
     if (result.kind === 'refused') {
@@ -162,9 +162,9 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
 const NO_ADDRESS = refused('AddressRefused', 'the address in spec.from leads nowhere: correct its host and port');
 
 /** Null where the address is none, such as `http://consul:85000`: the API server checks its characters only. */
-function serverIn({ metadata: { namespace }, spec: { from } }: ExternalConfig): string | null {
+function breakerKey({ metadata: { namespace }, spec: { from } }: ExternalConfig): string | null {
   try {
-    return `${namespace} ${originOf(new URL(serverOf(from).address))}`;
+    return `${namespace} ${originOf(new URL(openServer(from).address))}`;
   } catch {
     return null;
   }
@@ -188,12 +188,12 @@ export function statusAfter(config: ExternalConfig, result: Copied | Refused, no
     reason: result.kind === 'copied' ? 'Copied' : result.reason,
     message: cut(result.kind === 'copied' ? `${targetOf(config).what} has what the server has` : result.message, MESSAGE_MAX),
   };
-  const patch = { conditions: [ready], ...(result.kind === 'copied' && contentOf(result, now)) };
+  const patch = { conditions: [ready], ...(result.kind === 'copied' && contentStatus(result, now)) };
   const isNews = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));
   return isNews ? patch : null;
 }
 
-function contentOf({ content, isWritten }: Copied, now: number) {
+function contentStatus({ content, isWritten }: Copied, now: number) {
   if (content === null) return {};
   return { version: content.version, changedBy: content.changedBy, ...(isWritten && { changedAt: timeOf(now) }) };
 }

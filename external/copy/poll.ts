@@ -4,19 +4,19 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { slots } from '../../lib/limits/limiters.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
-import { type Asking, NOT_ASKED, readServer } from '../client/read-server.ts';
+import { type ReadDependencies, NOT_ASKED, readServer } from '../client/read-server.ts';
 import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
-import { serverOf } from '../presets/table.ts';
-import { isOwned, type Target, targetOf, write } from './target.ts';
+import { openServer } from '../presets/table.ts';
+import { isOwned, type Target, targetOf, writeTarget } from './target.ts';
 
-export type Edge = Asking & {
+export type PollDependencies = ReadDependencies & {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'>;
   /** A write keeps the whole old object in memory, so few may run at once. Default: no limit. */
   readonly inWriteSlot?: ReturnType<typeof slots>;
 };
 
 /** What is remembered of a good look. The next one asks only for news, unless somebody changed the ConfigMap or the spec meanwhile. */
-export type Seen = {
+export type LastPoll = {
   /** Undefined: there is no ConfigMap yet. */
   readonly resourceVersion: string | undefined;
   readonly generation: number | undefined;
@@ -26,7 +26,7 @@ export type Seen = {
 /** `content`: null where the server has no news. */
 export type Copied = {
   readonly kind: 'copied';
-  readonly seen: Seen;
+  readonly seen: LastPoll;
   readonly content: Content | null;
   readonly isWritten: boolean;
   /** The server wants to be left alone for so long. */
@@ -34,18 +34,23 @@ export type Copied = {
 };
 
 /** Nothing is known yet, or somebody else was faster to write: the next look follows at once. */
-export type Again = { readonly kind: 'again'; readonly seen: Seen };
+export type Again = { readonly kind: 'again'; readonly seen: LastPoll };
 
 /** Asks the server once, and writes the ConfigMap or Secret where there is news. */
-export async function look(config: ExternalConfig, seen: Seen | null, edge: Edge, signal: AbortSignal): Promise<Copied | Again | Refused> {
+export async function poll(
+  config: ExternalConfig,
+  seen: LastPoll | null,
+  edge: PollDependencies,
+  signal: AbortSignal,
+): Promise<Copied | Again | Refused> {
   const { what, path } = targetOf(config);
   const { name, namespace, generation } = config.metadata;
   try {
-    const target = await glanceAt(path, config, edge.kube);
+    const target = await readTargetVersion(path, config, edge.kube);
     if (target?.isOwned === false)
       return refused('TargetTaken', `${what} is there already, and ${name} did not make it: delete it, or name another one in spec.to`);
     const last = seen?.resourceVersion === target?.resourceVersion && seen?.generation === generation ? seen : null;
-    const read = await readServer(serverOf(config.spec.from), last?.since ?? null, namespace, edge, signal);
+    const read = await readServer(openServer(config.spec.from), last?.since ?? null, namespace, edge, signal);
     if (read.kind === 'refused') return read;
     const next = { resourceVersion: target?.resourceVersion, generation };
     if (read.kind === 'news') return { kind: 'again', seen: { ...next, since: read.since } };
@@ -55,25 +60,25 @@ export async function look(config: ExternalConfig, seen: Seen | null, edge: Edge
       if (since === null || target === null) return NOT_ASKED;
       return { kind: 'copied', seen: { ...next, since }, content: null, isWritten: false, restMs };
     }
-    const fault = faultIn(read.content.data);
+    const fault = refuseInvalidData(read.content.data);
     if (fault !== null) return fault;
     const { data, version, changedBy, isEtag = false } = read.content;
     // Anybody who sees the status could try passwords against a digest.
     const isShown = !isEtag || config.spec.to.secret === undefined;
-    const content = { data, version: isShown ? wordsOf(version) : null, changedBy: wordsOf(changedBy) };
+    const content = { data, version: isShown ? sanitize(version) : null, changedBy: sanitize(changedBy) };
     const { inWriteSlot = slots(1) } = edge;
     const written = await inWriteSlot(async () => {
       const before = await edge.kube.get<Target>(path);
       // Somebody wrote it while the server was asked, such as another replica with something newer.
-      return before?.metadata.resourceVersion === target?.resourceVersion ? await write(edge.kube, config, before, content) : null;
+      return before?.metadata.resourceVersion === target?.resourceVersion ? await writeTarget(edge.kube, config, before, content) : null;
     });
-    if (written === null) return againOf(config);
+    if (written === null) return pollAgain(config);
     const { resourceVersion, isWritten } = written;
     return { kind: 'copied', seen: { resourceVersion, generation, since: read.since }, content, isWritten, restMs };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     // Somebody wrote or deleted it in this moment.
-    if (error.status === 409 || error.status === 404) return againOf(config);
+    if (error.status === 409 || error.status === 404) return pollAgain(config);
     // The API server's message may repeat the object.
     if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
       return refused('NotWritten', `there is no right to ${what}: grant it by the chart's value secrets`);
@@ -82,26 +87,26 @@ export async function look(config: ExternalConfig, seen: Seen | null, edge: Edge
 }
 
 /** Null where there is no such object. A thousand looks may wait for a change, so they keep no more of it: its metadata alone may take megabytes. */
-async function glanceAt(path: string, config: ExternalConfig, kube: Edge['kube']) {
+async function readTargetVersion(path: string, config: ExternalConfig, kube: PollDependencies['kube']) {
   const target = await kube.get<Pick<Target, 'metadata'>>(path, { metadataOnly: true });
   return target && { resourceVersion: target.metadata.resourceVersion, isOwned: isOwned(target, config) };
 }
 
 /** The next one reads all. */
-function againOf({ metadata: { generation } }: ExternalConfig): Again {
+function pollAgain({ metadata: { generation } }: ExternalConfig): Again {
   return { kind: 'again', seen: { resourceVersion: undefined, generation, since: null } };
 }
 
-const WORDS_MAX = 120;
+const MAX_LABEL_LENGTH = 120;
 
 /** What a server says of itself reaches terminals and logs. */
-function wordsOf(text: string | null): string | null {
-  return firstLine(text ?? '', WORDS_MAX) || null;
+function sanitize(text: string | null): string | null {
+  return firstLine(text ?? '', MAX_LABEL_LENGTH) || null;
 }
 
 const Key = dataKey('a key');
 
-function faultIn(data: Content['data']): Refused | null {
+function refuseInvalidData(data: Content['data']): Refused | null {
   const keys = Object.keys(data);
   const bytes = keys.reduce((sum, key) => sum + key.length + Buffer.byteLength(data[key] ?? ''), 0);
   const strange = keys.find((key) => !Key.safeParse(key).success);

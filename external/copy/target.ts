@@ -43,7 +43,7 @@ export function isOwned({ metadata }: Pick<Target, 'metadata'>, { metadata: { ui
 }
 
 /** Makes the object, or replaces all its content. Returns its resourceVersion, and whether there was anything to write. */
-export async function write(
+export async function writeTarget(
   kube: Pick<Kube, 'create' | 'replace'>,
   config: ExternalConfig,
   before: Target | null,
@@ -58,7 +58,7 @@ export async function write(
 
   const { [VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = before?.metadata.annotations ?? {};
   const metadata = {
-    ...(before?.metadata ?? { name, ownerReferences: [ownerOf(config)] }),
+    ...(before?.metadata ?? { name, ownerReferences: [ownerReference(config)] }),
     annotations: {
       ...annotations,
       ...(version !== null && { [VERSION]: version }),
@@ -72,7 +72,7 @@ export async function write(
   return { resourceVersion: written.metadata.resourceVersion, isWritten: true };
 }
 
-function ownerOf({ metadata: { name, uid } }: ExternalConfig) {
+function ownerReference({ metadata: { name, uid } }: ExternalConfig) {
   return { apiVersion: API_VERSION, kind: 'ExternalConfig', name, uid, controller: true };
 }
 

@@ -39,7 +39,7 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
     if (request.method !== 'POST' || signature === null || config === undefined) return UNSIGNED;
     const checks: { readonly mac: ReturnType<typeof createHmac>; readonly contains: string; isFound: boolean }[] = [];
     for (const { secret, contains = '' } of (config.spec.refreshOn ?? []).flatMap(({ webhook }) => webhook ?? [])) {
-      const value = await secretOf(config.metadata.namespace, secret.name);
+      const value = await getSecret(config.metadata.namespace, secret.name);
       if (value !== null) checks.push({ mac: createHmac('sha256', value).update(signature.before), contains, isFound: contains === '' });
     }
     const isForm = /^application\/x-www-form-urlencoded\b/i.test(request.headers['content-type'] ?? '');
@@ -59,14 +59,14 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
     return [202, 'the server will be asked'];
   });
 
-  function secretOf(namespace: string, name: string): Promise<Buffer | null> {
-    const place = `${namespace}/${name}`;
-    const known = secrets.get(place);
+  function getSecret(namespace: string, name: string): Promise<Buffer | null> {
+    const id = `${namespace}/${name}`;
+    const known = secrets.get(id);
     if (known !== undefined) return known;
     const value = readSecret(kube, namespace, { secret: { name, key: HINT_KEY } }).then((read) =>
       read === null || typeof read === 'string' ? null : shortKey(read.value),
     );
-    secrets.set(place, value, clock.now() + FRESH_MS);
+    secrets.set(id, value, clock.now() + FRESH_MS);
     return value;
   }
 }

@@ -9,7 +9,7 @@ import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from '../events/broker-worker.ts';
 import { MessageRefused, type Outgoing, type Publisher } from '../events/event.ts';
 import { EVENTS } from '../events/table.ts';
-import { located, placeOf } from '../client/locate.ts';
+import { located, toSocketAddress } from '../client/locate.ts';
 import { type Reply, serve, type Served } from './serve.ts';
 
 /** By the name of the receiver. */
@@ -57,7 +57,7 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
     try {
       await publisher.publish(message, {
         login: login.some(Boolean) ? login : [],
-        placeOf: async (address) => placeOf(located(new URL(address), mayAsk), tls),
+        findAddress: async (address) => toSocketAddress(located(new URL(address), mayAsk), tls),
         post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_MS, maxBytes: MAX_BYTES }, signal),
         runJob,
         signal,

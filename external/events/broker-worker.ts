@@ -9,7 +9,7 @@ import { extname } from 'node:path';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { OVER_BUDGET } from '../client/budget.ts';
-import type { Place } from '../client/locate.ts';
+import type { SocketAddress } from '../client/locate.ts';
 import { type Endpoint, MessageRefused, type Report, type RunJob, type Start, weigh } from './event.ts';
 
 /** A .ts file in a checkout, and an .mjs file in the image. */
@@ -21,7 +21,7 @@ const CHECK_MS = 60_000;
 /** All jobs share one thread, which starts with the first job. If the thread ends, all its jobs throw, and the next job starts a new one. */
 export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
   let thread: Thread | null = null;
-  return async (job, { login, placeOf, said = () => {}, fits = () => true, signal }) => {
+  return async (job, { login, findAddress, onMessage = () => {}, fits = () => true, signal }) => {
     signal.throwIfAborted();
     if (thread === null || thread.isOver) thread = startThread(checkMs);
     const { worker, jobs } = thread;
@@ -32,10 +32,10 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
     port.on('message', (report: Report) => {
       switch (report.kind) {
         case 'locate':
-          return void placeOf(report.address).then(resolveName).then(answer, reject);
+          return void findAddress(report.address).then(resolveName).then(answer, reject);
         case 'message':
           Atomics.sub(unread, 0, weigh(report.text));
-          return said(report.text);
+          return onMessage(report.text);
         case 'buffered':
           return fits(report.bytes) ? undefined : reject(new Error(OVER_BUDGET));
         case 'done':
@@ -87,7 +87,7 @@ function startThread(checkMs: number): Thread {
 }
 
 /** The libraries get an IP address that has passed the rules for addresses, and never a name. */
-async function resolveName({ isPlain, host, port, lookup, ...tls }: Place): Promise<Endpoint> {
+async function resolveName({ isPlain, host, port, lookup, ...tls }: SocketAddress): Promise<Endpoint> {
   const ip = await new Promise<string>((resolve, reject) => {
     if (isIP(host) !== 0) return resolve(host);
     lookup(host, { hints: ADDRCONFIG }, (error, found) => (error === null ? resolve(found as string) : reject(error)));

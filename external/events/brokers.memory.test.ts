@@ -15,7 +15,7 @@ const peakMb = () => process.resourceUsage().maxRSS / 1024;
 async function hearBatch(address: string): Promise<void> {
   const ending = new AbortController();
   let reports = 0;
-  const context = aContext({ said: () => ++reports === 2 && ending.abort(), signal: ending.signal });
+  const context = aContext({ onMessage: () => ++reports === 2 && ending.abort(), signal: ending.signal });
   await assert.rejects(kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(context));
 }
 

@@ -4,14 +4,14 @@ import type { MessagePort } from 'node:worker_threads';
 import type { z } from 'zod';
 import type { HttpAnswer, HttpRequest } from '../../lib/http/ask.ts';
 import type { HttpServer, Read, Reached } from '../presets/preset.ts';
-import type { Place } from '../client/locate.ts';
+import type { SocketAddress } from '../client/locate.ts';
 import type { MECHANISMS } from '../../crds/external/brokers.ts';
 
 /** Who may say that a server should be asked now, such as a topic of Kafka: a file beside this one, and a line in table.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
   readonly open: (spec: z.output<Schema>) => Reached & {
     /** Ends only with the signal, or throws why nobody can be heard. */
-    readonly listen: (context: Context) => Promise<void>;
+    readonly listen: (context: ListenContext) => Promise<void>;
   };
   /** Reads `messages.receivers[].broker.<kind>` of the chart. Messages about rollouts go to the same kinds of brokers. */
   readonly publisher: z.ZodType<Publisher>;
@@ -30,25 +30,25 @@ export class MessageRefused extends Error {}
 /** Runs a job in the thread for brokers. Resolves when a message is confirmed. Throws MessageRefused, the signal's reason, or why the job failed. */
 export type RunJob = (
   job: Job,
-  context: Pick<Context, 'login' | 'placeOf' | 'fits' | 'signal'> & Partial<Pick<Context, 'said'>>,
+  context: Pick<ListenContext, 'login' | 'findAddress' | 'fits' | 'signal'> & Partial<Pick<ListenContext, 'onMessage'>>,
 ) => Promise<void>;
 
 /** The signal ends all connections of one message. */
-export type Publishing = Pick<Context, 'login' | 'placeOf' | 'runJob' | 'signal'> & {
+export type Publishing = Pick<ListenContext, 'login' | 'findAddress' | 'runJob' | 'signal'> & {
   readonly post: (request: Pick<HttpRequest, 'origin' | 'path' | 'headers' | 'body'>) => Promise<HttpAnswer>;
 };
 
-export type Context = {
+export type ListenContext = {
   readonly login: readonly string[];
   /** Where a connection is made. Throws where that address may not be asked. */
-  readonly placeOf: (address: string) => Promise<Place>;
+  readonly findAddress: (address: string) => Promise<SocketAddress>;
   /** Whether the listener may keep so many bytes of unfinished messages, on all its connections together. Default: any number. */
   readonly fits?: (bytes: number) => boolean;
   readonly runJob: RunJob;
   /** One request. */
   readonly read: (server: HttpServer, since: string | null) => Promise<Read>;
   /** Somebody said this. Null: it is not known what, or what was said before anybody listened. */
-  readonly said: (message: string | null) => void;
+  readonly onMessage: (message: string | null) => void;
   readonly signal: AbortSignal;
 };
 

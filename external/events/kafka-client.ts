@@ -143,9 +143,9 @@ async function findLeaders(broker: Broker, { address, topic }: Topic) {
   );
   const partitions = topics[0]?.partitions ?? [];
   const led = partitions.filter(({ leaderId }) => addresses.has(leaderId));
-  const leaders = [...Map.groupBy(led, ({ leaderId }) => leaderId)].map(([id, its]) => ({
+  const leaders = [...Map.groupBy(led, ({ leaderId }) => leaderId)].map(([id, own]) => ({
     address: addresses.get(id) ?? '',
-    partitions: its.map(({ partitionIndex }) => partitionIndex),
+    partitions: own.map(({ partitionIndex }) => partitionIndex),
   }));
   return { leaders, leaderless: partitions.length - led.length };
 }

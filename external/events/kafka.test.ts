@@ -5,12 +5,12 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { until } from '../../test/support/until.ts';
 import { framed, int } from '../presets/zookeeper-client.ts';
-import { located, placeOf } from '../client/locate.ts';
+import { located, toSocketAddress } from '../client/locate.ts';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
 import { aRelay } from '../testing/a-relay.ts';
 import { aContext } from '../testing/a-context.ts';
 import { createBrokerWorker } from './broker-worker.ts';
-import type { Context } from './event.ts';
+import type { ListenContext } from './event.ts';
 import { findEnds, openBroker } from './kafka-client.ts';
 import { kafka } from './kafka.ts';
 
@@ -121,7 +121,7 @@ test('a listener logs in to one broker at a time', async (t) => {
     now -= 1;
     return { isPlain: true, host, port: Number(port), lookup: () => {} };
   };
-  const context = aContext({ placeOf: slowly, signal: t.signal });
+  const context = aContext({ findAddress: slowly, signal: t.signal });
   kafka
     .open({ address, topic: 'config', mechanism: 'PLAIN' })
     .listen(context)
@@ -151,11 +151,11 @@ for (const advertised of ['127.0.0.2', 'localhost'])
   test(`the rules for addresses hold for a broker that the cluster advertises: ${advertised}`, async (t) => {
     const { address, offsets } = await aKafka(t, [], { advertised });
     const onlyFirst = async (url: string) =>
-      placeOf(
+      toSocketAddress(
         located(new URL(url), () => url === address),
         {},
       );
-    const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ placeOf: onlyFirst }));
+    const listening = kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ findAddress: onlyFirst }));
     await assert.rejects(listening, { code: 'ERR_NEVER_ASKED' });
     assert.deepEqual(offsets, []);
   });
@@ -195,6 +195,11 @@ async function hear(address: string, count: number): Promise<readonly (string | 
   return heard;
 }
 
-function listen(address: string, signal: AbortSignal, said: Context['said'] = () => {}, fits: Context['fits'] = () => true): Promise<void> {
-  return kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ said, fits, signal }));
+function listen(
+  address: string,
+  signal: AbortSignal,
+  onMessage: ListenContext['onMessage'] = () => {},
+  fits: ListenContext['fits'] = () => true,
+): Promise<void> {
+  return kafka.open({ address, topic: 'config', mechanism: 'PLAIN' }).listen(aContext({ onMessage, fits, signal }));
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { until } from '../../test/support/until.ts';
-import { createHearing } from './listening.ts';
+import { createMessageFilter } from './listening.ts';
 import { aProgram } from '../testing/a-program.ts';
 import { aConfig, aSource } from '../testing/a-shop.ts';
 
@@ -73,11 +73,11 @@ test('a queue whose address is none is in the log, and the program goes on', asy
 
 test('of 3,000 messages in one read each hearer hears once, and the next read counts again', async () => {
   const asked: string[] = [];
-  const said = createHearing(new Map(['a', 'b'].map((key) => [key, [key]])), (key) => asked.push(key));
-  for (let i = 0; i < 3_000; i++) said('a');
+  const onMessage = createMessageFilter(new Map(['a', 'b'].map((key) => [key, [key]])), (key) => asked.push(key));
+  for (let i = 0; i < 3_000; i++) onMessage('a');
   await new Promise(setImmediate);
-  said('a');
+  onMessage('a');
   assert.deepEqual(asked, ['a', 'a']);
-  for (let i = 0; i < 100; i++) said('x'.repeat(500_000));
+  for (let i = 0; i < 100; i++) onMessage('x'.repeat(500_000));
   assert.deepEqual(asked, ['a', 'a', 'b'], 'there was too much to search');
 });

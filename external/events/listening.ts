@@ -5,46 +5,46 @@ import type { Clock, Log } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from './broker-worker.ts';
 import type { EventKind } from './event.ts';
-import { eventsOf } from './table.ts';
-import { type Asking, reach, readServer } from '../client/read-server.ts';
+import { findBroker } from './table.ts';
+import { type ReadDependencies, reach, readServer } from '../client/read-server.ts';
 import { createBudget } from '../client/budget.ts';
-import { placeOf } from '../client/locate.ts';
+import { toSocketAddress } from '../client/locate.ts';
 
 export type Listening = { readonly onChange: (change: Change<ExternalConfig>) => void; readonly stop: () => void };
 
-type Options = Asking & { readonly log: Log; readonly clock: Clock; readonly lookNow: (key: string) => void };
+type Options = ReadDependencies & { readonly log: Log; readonly clock: Clock; readonly pollNow: (key: string) => void };
 
 /** Of one namespace. A listener has a connection for hours. */
-const MAX = 50;
+const MAX_LISTENERS = 50;
 const BACKOFF = { baseMs: 2_000, maxMs: 60_000, random: Math.random };
 
 type Listener = {
   readonly namespace: string;
   readonly ending: AbortController;
   /** By ExternalConfig: the texts of which a message has to contain one. Undefined where each message counts. */
-  readonly hearers: Map<string, readonly (string | undefined)[]>;
+  readonly subscribers: Map<string, readonly (string | undefined)[]>;
 };
 
 /**
  * Hears what brokers and queues say, and has servers asked. ExternalConfigs with the same queue share a listener: each message of a queue is given to one. Messages that are lost,
  * repeated, forged or out of order change nothing but when a server is asked.
  */
-export function createListening({ log, clock, lookNow, ...edge }: Options): Listening {
+export function createListening({ log, clock, pollNow, ...edge }: Options): Listening {
   const listeners = new Map<string, Listener>();
   const budget = createBudget();
   const runJob = createBrokerWorker();
   return {
     onChange: ({ kind, key, object }) => {
       const wanted = kind === 'removed' ? new Map<string, Wanted>() : wantedBy(object);
-      for (const [id, { hearers, ending }] of listeners) {
-        if (!wanted.has(id)) hearers.delete(key);
-        if (hearers.size > 0) continue;
+      for (const [id, { subscribers, ending }] of listeners) {
+        if (!wanted.has(id)) subscribers.delete(key);
+        if (subscribers.size > 0) continue;
         ending.abort();
         listeners.delete(id);
       }
       for (const [id, { texts, ...what }] of wanted) {
         const listener = listeners.get(id) ?? begin(id, object.metadata.namespace, what);
-        listener?.hearers.set(key, texts);
+        listener?.subscribers.set(key, texts);
       }
     },
     stop: () => {
@@ -54,21 +54,24 @@ export function createListening({ log, clock, lookNow, ...edge }: Options): List
   };
 
   function begin(id: string, namespace: string, what: Pick<Wanted, 'kind' | 'spec'>): Listener | null {
-    if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX) {
-      log.warn({ namespace, most: MAX }, 'there are too many different entries of refreshOn in this namespace: this one is not heard');
+    if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX_LISTENERS) {
+      log.warn(
+        { namespace, most: MAX_LISTENERS },
+        'there are too many different entries of refreshOn in this namespace: this one is not heard',
+      );
       return null;
     }
-    const listener = { namespace, ending: new AbortController(), hearers: new Map() } satisfies Listener;
+    const listener = { namespace, ending: new AbortController(), subscribers: new Map() } satisfies Listener;
     listeners.set(id, listener);
     void listen(listener, what);
     return listener;
   }
 
   async function listen(
-    { namespace, ending: { signal }, hearers }: Listener,
+    { namespace, ending: { signal }, subscribers }: Listener,
     { kind, spec }: Pick<Wanted, 'kind' | 'spec'>,
   ): Promise<void> {
-    const said = createHearing(hearers, lookNow);
+    const onMessage = createMessageFilter(subscribers, pollNow);
     for (let failures = 0; !signal.aborted; failures += 1) {
       const since = clock.now();
       let address: string | null = null;
@@ -82,17 +85,17 @@ export function createListening({ log, clock, lookNow, ...edge }: Options): List
         const { credentials } = reached;
         await hear({
           login: credentials.login,
-          placeOf: async (address) => {
+          findAddress: async (address) => {
             const located = await edge.locate(new URL(address), namespace);
             if (typeof located === 'string') throw new Error(located);
-            return placeOf(located, credentials.tls);
+            return toSocketAddress(located, credentials.tls);
           },
           read: async (asked, last) => {
-            const place = budget(namespace);
-            return readServer(asked, last, namespace, { ...edge, fits: place.fits }, signal).finally(place.leave);
+            const reservation = budget(namespace);
+            return readServer(asked, last, namespace, { ...edge, fits: reservation.fits }, signal).finally(reservation.leave);
           },
           runJob,
-          said,
+          onMessage,
           fits: unfinished.fits,
           signal,
         });
@@ -126,19 +129,22 @@ const SEARCH_CHARACTERS = 64;
  * Has the server of each hearer asked whose text is in a message, at most once in a turn of the event loop: one read of a socket may bring 3,000 messages.
  * If there is too much to search, all servers are asked.
  */
-export function createHearing(hearers: Listener['hearers'], lookNow: (key: string) => void): (message: string | null) => void {
+export function createMessageFilter(
+  subscribers: Listener['subscribers'],
+  pollNow: (key: string) => void,
+): (message: string | null) => void {
   /** The hearers whose servers were not asked in this turn. Null before the first message of a turn. */
-  let unasked: Listener['hearers'] | null = null;
+  let unasked: Listener['subscribers'] | null = null;
   let searched = 0;
   return (message) => {
     if (unasked === null) {
-      [unasked, searched] = [new Map(hearers), 0];
+      [unasked, searched] = [new Map(subscribers), 0];
       setImmediate(() => (unasked = null));
     }
     for (const [key, texts] of unasked) {
       searched += texts.length * ((message?.length ?? 0) + SEARCH_CHARACTERS);
       const isMeant = message === null || searched > MAX_SEARCHED || texts.some((text) => text === undefined || message.includes(text));
-      if (isMeant && unasked.delete(key)) lookNow(key);
+      if (isMeant && unasked.delete(key)) pollNow(key);
     }
   };
 }
@@ -149,7 +155,7 @@ type Wanted = { readonly kind: EventKind; readonly spec: object; readonly texts:
 function wantedBy({ metadata: { namespace }, spec: { refreshOn = [] } }: ExternalConfig): ReadonlyMap<string, Wanted> {
   const wanted = new Map<string, Wanted>();
   for (const entry of refreshOn) {
-    const events = eventsOf(entry);
+    const events = findBroker(entry);
     if (events === null) continue;
     const { contains, ...spec } = events.spec;
     const id = JSON.stringify([namespace, Object.keys(entry), spec]);

@@ -4,7 +4,7 @@ import { SIGNING_KEYS } from '../../crds/access.ts';
 import { region } from '../../crds/external/fields.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
 import { type HttpServer, refused } from '../presets/preset.ts';
-import { jsonOf } from '../presets/parse-answer.ts';
+import { parseJson } from '../presets/parse-answer.ts';
 import { eventKind, MessageRefused, pause, type Publisher } from './event.ts';
 
 /** AWS' most. */
@@ -31,7 +31,7 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
       },
       read: ({ body }, since) => {
         if (since !== null) return { kind: 'same' };
-        const answer = jsonOf(Answer, body);
+        const answer = parseJson(Answer, body);
         if (answer === null) return refused('Unreadable', 'the answer has no messages: is this SQS?');
         const messages = answer.Messages ?? [];
         if (messages.length === 0) return { kind: 'same' };
@@ -44,11 +44,11 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
       address,
       ...login,
       ca: spec.ca,
-      listen: async ({ read, said, signal }) => {
+      listen: async ({ read, onMessage, signal }) => {
         for (let since: string | null = null; !signal.aborted; ) {
           const answer = await read(server, since);
           if (answer.kind === 'refused') throw new Error(answer.message);
-          if (answer.kind === 'content') for (const message of Object.values(answer.content.data)) said(message);
+          if (answer.kind === 'content') for (const message of Object.values(answer.content.data)) onMessage(message);
           if (since !== null || answer.kind !== 'content') await pause(signal);
           since = answer.kind === 'content' ? answer.since : null;
         }
@@ -70,8 +70,8 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
         };
         const answer = await post({ origin: new URL(spec.queue).origin, ...(await signRequest(spec, login, 'SendMessage', fields)) });
         if (answer.kind !== 'answer') throw new Error(`SQS ${answer.message}`);
-        if (jsonOf(Sent, answer.body) !== null) return;
-        const failure = jsonOf(Failure, answer.body)?.__type ?? 'no MessageId';
+        if (parseJson(Sent, answer.body) !== null) return;
+        const failure = parseJson(Failure, answer.body)?.__type ?? 'no MessageId';
         const message = `SQS answered ${answer.status}: ${failure}`;
         throw MESSAGE_ERRORS.test(failure) ? new MessageRefused(message) : new Error(message);
       },

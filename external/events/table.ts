@@ -11,7 +11,7 @@ export const EVENTS = { kafka, rabbitmq, sqs } as const satisfies Record<keyof t
 type Entry = { readonly [Name in keyof typeof EVENTS]?: z.output<(typeof BROKERS)[Name]['schema']> | undefined };
 
 /** Null for a webhook, which comes by itself. */
-export function eventsOf(entry: Entry): { readonly kind: EventKind; readonly spec: { readonly contains?: string | undefined } } | null {
+export function findBroker(entry: Entry): { readonly kind: EventKind; readonly spec: { readonly contains?: string | undefined } } | null {
   for (const [name, kind] of Object.entries(EVENTS)) {
     const spec = entry[name as keyof Entry];
     if (spec !== undefined) return { kind: kind as unknown as EventKind, spec };

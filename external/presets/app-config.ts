@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { awsLogin, sign } from './aws.ts';
 import { preset, refused } from './preset.ts';
-import { jsonOf } from './parse-answer.ts';
+import { parseJson } from './parse-answer.ts';
 
 const Session = z.object({ InitialConfigurationToken: z.string().min(1) });
 /** AWS' least. It says how long it really wants. */
@@ -38,7 +38,7 @@ export const appConfig = preset<typeof SERVERS.appConfig.schema>({
     read: ({ headers, body }) => {
       const token = headers['next-poll-configuration-token'];
       if (typeof token !== 'string') {
-        const session = jsonOf(Session, body);
+        const session = parseJson(Session, body);
         return session === null
           ? refused('Unreadable', 'the answer has no token for the next request: is this the data API of AWS AppConfig?')
           : { kind: 'news', since: `${Date.now()} ${session.InitialConfigurationToken}` };

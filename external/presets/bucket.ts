@@ -33,7 +33,7 @@ export function objectServer(spec: Spec): Server {
     },
     read: (answer) => {
       const { etag = null } = answer.headers;
-      const text = model === undefined ? answer.body : manifestOf(answer, model, url);
+      const text = model === undefined ? answer.body : createManifest(answer, model, url);
       if (typeof text !== 'string') return text;
       if (text === '') return refused('Empty', 'the object is empty');
       const kept = versionIn(answer);
@@ -53,7 +53,7 @@ function versionIn({ headers }: Answered): { readonly field: string; readonly id
 }
 
 /** The model's version has the day for people, and the digest: equal bytes that are uploaded twice on a day are one version. */
-function manifestOf(answer: Answered, { name, path }: z.output<typeof Model>, { href }: URL): string | Refused {
+function createManifest(answer: Answered, { name, path }: z.output<typeof Model>, { href }: URL): string | Refused {
   const { headers } = answer;
   const sha256 = headers['x-amz-meta-sha256'] ?? headers['x-goog-meta-sha256'];
   if (typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256))

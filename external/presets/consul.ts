@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { preset, refused } from './preset.ts';
-import { jsonOf, valuesIn } from './parse-answer.ts';
+import { parseJson, valuesIn } from './parse-answer.ts';
 
 /** Consul adds up to a sixteenth, so that not all clients come back at once. */
 const WAIT_S = 55;
@@ -34,7 +34,7 @@ export const consul = preset<typeof SERVERS.consul.schema>({
           'the token may not read all keys there, and Consul leaves the others out: let it, or name a narrower prefix',
         );
       if (index === since) return { kind: 'same' };
-      const pairs = jsonOf(Pairs, body);
+      const pairs = parseJson(Pairs, body);
       if (pairs === null) return refused('Unreadable', 'the answer is no list of keys: is this Consul?');
       const values = valuesIn(
         spec,

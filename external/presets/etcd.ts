@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
 import { preset, type Read, refused } from './preset.ts';
-import { jsonOf, valuesIn } from './parse-answer.ts';
+import { parseJson, valuesIn } from './parse-answer.ts';
 
 const WAIT_MS = 50_000;
 /** The gateway writes numbers of 64 bits as texts. */
@@ -29,7 +29,7 @@ export const etcd = preset<typeof SERVERS.etcd.schema>({
     },
     read: ({ body }, since) => {
       if (since !== null) return readWatch(body, since);
-      const range = jsonOf(Range, body);
+      const range = parseJson(Range, body);
       if (range === null) return refused('Unreadable', 'the answer has no revision: is this etcd, with its JSON gateway?');
       const values = valuesIn(
         spec,

@@ -5,19 +5,19 @@ import { authorization } from '../../lib/http/auth-headers.ts';
 import { atPath } from '../../lib/http/expect.ts';
 import type { auth } from '../../crds/external/fields.ts';
 import { type Answered, preset, refused } from './preset.ts';
-import { jsonOf } from './parse-answer.ts';
+import { parseJson } from './parse-answer.ts';
 
 /** One file from a web server. */
 export const http = preset<typeof SERVERS.http.schema>({
   open: (spec) => ({
     address: new URL(spec.address).origin,
     ca: spec.ca,
-    login: loginOf(spec.auth),
+    login: authKeys(spec.auth),
     request: (since, login) => {
       const { pathname, search } = new URL(spec.address);
       return {
         path: `${pathname}${search}`,
-        headers: { ...headersOf(spec.auth, login), ...(since !== null && { 'if-none-match': since }) },
+        headers: { ...authHeaders(spec.auth, login), ...(since !== null && { 'if-none-match': since }) },
       };
     },
     read: (answer) => {
@@ -32,8 +32,8 @@ export const http = preset<typeof SERVERS.http.schema>({
       const named =
         spec.version === undefined
           ? ({ version: etag?.replace(/^W\//, '').replaceAll('"', '') ?? null, isEtag: true } as const)
-          : { version: found(answer, spec.version) };
-      const changedBy = spec.changedBy === undefined ? null : found(answer, spec.changedBy);
+          : { version: findValue(answer, spec.version) };
+      const changedBy = spec.changedBy === undefined ? null : findValue(answer, spec.changedBy);
       return { kind: 'content', content: { data: { [spec.file]: body }, ...named, changedBy }, since: etag };
     },
   }),
@@ -42,22 +42,22 @@ export const http = preset<typeof SERVERS.http.schema>({
 type Auth = z.output<ReturnType<typeof auth>>;
 
 /** The Secret's keys for a login, and the headers that they make. */
-export function loginOf(given: Auth) {
+export function authKeys(given: Auth) {
   if (given === undefined) return [];
   const { name } = given.secret;
   return loginKeys({ type: given.type, secret: name }).map(({ key }) => ({ secret: { name, key } }));
 }
 
-export function headersOf(given: Auth, login: readonly string[]): Readonly<Record<string, string>> {
+export function authHeaders(given: Auth, login: readonly string[]): Readonly<Record<string, string>> {
   return given === undefined ? {} : { authorization: authorization(given.type, login) };
 }
 
 /** The answer is the user's own document, and no schema looks at its values. */
 const DOCUMENT_WEIGHT = 12 << 20;
 
-function found({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {
+function findValue({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {
   if (header !== undefined) return String(headers[header.toLowerCase()] ?? '') || null;
-  const value = atPath(jsonOf(z.unknown(), body, DOCUMENT_WEIGHT), path);
+  const value = atPath(parseJson(z.unknown(), body, DOCUMENT_WEIGHT), path);
   return typeof value === 'string' ? value : null;
 }
 

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { headersOf, loginOf } from './http.ts';
+import { authHeaders, authKeys } from './http.ts';
 import { preset, refused } from './preset.ts';
-import { jsonOf } from './parse-answer.ts';
+import { parseJson } from './parse-answer.ts';
 
 const Answer = z.object({
   model_version: z.object({ name: z.string(), version: z.string(), source: z.string().optional(), user_id: z.string().optional() }),
@@ -13,13 +13,13 @@ export const mlflow = preset<typeof SERVERS.mlflow.schema>({
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,
-    login: loginOf(spec.auth),
+    login: authKeys(spec.auth),
     request: (_since, login) => ({
       path: `/api/2.0/mlflow/registered-models/alias?${new URLSearchParams({ name: spec.model, alias: spec.alias }).toString()}`,
-      headers: headersOf(spec.auth, login),
+      headers: authHeaders(spec.auth, login),
     }),
     read: ({ body }) => {
-      const answer = jsonOf(Answer, body);
+      const answer = parseJson(Answer, body);
       if (answer === null) return refused('Unreadable', 'the answer has no model_version: is this MLflow?');
       const { name: model, version, source, user_id: changedBy } = answer.model_version;
       const file = `${JSON.stringify({ name: model, version, ...(source !== undefined && { uri: source }) })}\n`;

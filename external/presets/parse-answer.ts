@@ -39,7 +39,7 @@ export class TooManyValues extends Error {}
  * What the schema makes of JSON; null where it is none, or of another shape. Numbers reach the schema as the text that the server wrote: a double would change
  * 1234567890123456789 and 1.10. Throws TooManyValues.
  */
-export function jsonOf<Schema extends z.ZodType>(schema: Schema, body: string, maxWeight = MAX_WEIGHT): z.output<Schema> | null {
+export function parseJson<Schema extends z.ZodType>(schema: Schema, body: string, maxWeight = MAX_WEIGHT): z.output<Schema> | null {
   const bytes = Buffer.from(body);
   if (weighJson(bytes) - bytes.length > maxWeight) throw new TooManyValues('answered JSON with too many values');
   try {

@@ -1,22 +1,22 @@
 import { z } from 'zod';
 import type { SERVERS } from '../../crds/external/servers.ts';
-import { headersOf, loginOf } from './http.ts';
+import { authHeaders, authKeys } from './http.ts';
 import { preset, refused, refuseIfTooLarge } from './preset.ts';
-import { jsonOf } from './parse-answer.ts';
+import { parseJson } from './parse-answer.ts';
 
 export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>({
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,
-    login: loginOf(spec.auth),
+    login: authKeys(spec.auth),
     request: (_since, login) => {
       // The server reads (_) as the / of a branch such as release/1.
       const parts = [spec.application, spec.profile, ...(spec.label === undefined ? [] : [spec.label])];
       const path = parts.map((text) => encodeURIComponent(text.replaceAll('/', '(_)'))).join('/');
-      return { path: `/${path}`, headers: { accept: 'application/json', ...headersOf(spec.auth, login) } };
+      return { path: `/${path}`, headers: { accept: 'application/json', ...authHeaders(spec.auth, login) } };
     },
     read: ({ body }) => {
-      const environment = jsonOf(Environment, body);
+      const environment = parseJson(Environment, body);
       if (environment === null) return refused('Unreadable', 'the answer has no propertySources: is this a Spring Cloud Config Server?');
       const properties = merged(environment.propertySources);
       if (properties.size === 0)

@@ -26,7 +26,7 @@ export const PRESETS = {
 
 type From = { readonly [Name in keyof typeof PRESETS]?: z.output<(typeof SERVERS)[Name]['schema']> | undefined };
 
-export function serverOf(from: From): Server {
+export function openServer(from: From): Server {
   const [name, preset] = presetIn(from);
   return preset.open(from[name]);
 }

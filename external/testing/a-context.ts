@@ -1,22 +1,22 @@
 import { createBrokerWorker } from '../events/broker-worker.ts';
-import type { Context } from '../events/event.ts';
-import { located, placeOf } from '../client/locate.ts';
+import type { ListenContext } from '../events/event.ts';
+import { located, toSocketAddress } from '../client/locate.ts';
 
 /** One thread for all tests, as the program has one for all listeners. */
 const runJob = createBrokerWorker();
 
 /** What a listener gets. It may connect to any address. */
-export function aContext(traits: Partial<Context> = {}): Context {
+export function aContext(traits: Partial<ListenContext> = {}): ListenContext {
   return {
     login: [],
-    placeOf: async (address) =>
-      placeOf(
+    findAddress: async (address) =>
+      toSocketAddress(
         located(new URL(address), () => true),
         {},
       ),
     runJob,
     read: () => Promise.reject(new Error('not asked for')),
-    said: () => {},
+    onMessage: () => {},
     signal: new AbortController().signal,
     ...traits,
   };

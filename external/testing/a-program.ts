@@ -26,7 +26,7 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
     log: { debug: silent, info: silent, warn: (fields: object, says: string) => warnings.push({ ...fields, says }), error: silent },
   };
   const copying = createCopying({ ...edge, configs: (key) => applied.get(key) });
-  const listening = createListening({ ...edge, clock: machineClock, lookNow: copying.lookNow });
+  const listening = createListening({ ...edge, clock: machineClock, pollNow: copying.pollNow });
   t.after(() => {
     listening.stop();
     return copying.stop();
@@ -39,5 +39,5 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
     copying.onChange(change);
     listening.onChange(change);
   };
-  return { apply, statuses, warnings, shop, lookNow: copying.lookNow, configs: (key: string) => applied.get(key) };
+  return { apply, statuses, warnings, shop, pollNow: copying.pollNow, configs: (key: string) => applied.get(key) };
 }

@@ -67,7 +67,7 @@ export async function heardOf(t: TestContext, more: Readonly<Record<string, Buff
   const heard: (string | null)[] = [];
   const spec = { address: `tcp://127.0.0.1:${port}`, vhost: '/', exchange: 'config', routingKey: '#' };
   const context = aContext({
-    said: (words) => {
+    onMessage: (words) => {
       heard.push(words);
       onSaid();
     },

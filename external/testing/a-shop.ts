@@ -6,7 +6,7 @@ import { aServer } from '../../lib/gates/testing/a-bake.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
-import { type Edge, look, type Seen } from '../copy/poll.ts';
+import { type PollDependencies, poll, type LastPoll } from '../copy/poll.ts';
 
 type Plural = 'configmaps' | 'secrets' | 'serviceaccounts';
 type Stored = {
@@ -65,16 +65,21 @@ export function aConfig(from: object, spec: object = {}): ExternalConfig {
   });
 }
 
-const here: Edge['locate'] = async (url) => ({ origin: originOf(url), headers: { host: url.host }, servername: '', mayAsk: () => true });
+const here: PollDependencies['locate'] = async (url) => ({
+  origin: originOf(url),
+  headers: { host: url.host },
+  servername: '',
+  mayAsk: () => true,
+});
 
-export const noRoles: Edge['assumeRole'] = () => Promise.reject(new Error('not asked for'));
+export const noRoles: PollDependencies['assumeRole'] = () => Promise.reject(new Error('not asked for'));
 
 /** Looks again and again, as the program does, with servers on the loopback. */
-export function aLooker(kube: Edge['kube'], locate = here, clock = machineClock, assumeRole = noRoles) {
+export function aLooker(kube: PollDependencies['kube'], locate = here, clock = machineClock, assumeRole = noRoles) {
   const ask = createAsk(clock, () => true);
-  let seen: Seen | null = null;
+  let seen: LastPoll | null = null;
   return async (config: ExternalConfig) => {
-    const result = await look(config, seen, { kube, ask, locate, assumeRole }, new AbortController().signal);
+    const result = await poll(config, seen, { kube, ask, locate, assumeRole }, new AbortController().signal);
     if (result.kind !== 'refused') ({ seen } = result);
     return result;
   };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PLAIN } from '../../sidecar/handles/access.ts';
+import { PLAIN_HTTP } from '../../sidecar/handles/access.ts';
 import type { GateQuestion } from '../../lib/protocol/protocol.ts';
 import { aLink } from './testing/a-link.ts';
 
-const question = { port: 9090, path: '/health', access: PLAIN, timeoutMs: 5_000 };
+const question = { port: 9090, path: '/health', access: PLAIN_HTTP, timeoutMs: 5_000 };
 
 test('a sidecar asks its app for us, and nobody answers for another pod', async () => {
   const { link, join } = await leading();

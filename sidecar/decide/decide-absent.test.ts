@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
 import { finishUntil, outcomes } from '../testing/ending.ts';
-import type { Result } from '../state/work.ts';
+import type { WorkResult } from '../state/work.ts';
 
 describe('an app that is not there', () => {
-  const nobody: Result = { kind: 'failed', because: 'no process named app runs', told: false, absent: true };
+  const nobody: WorkResult = { kind: 'failed', because: 'no process named app runs', appReached: false, absent: true };
 
   test('and that the operator knows not to run, gets its files, and starts on them', () => {
     const fleet = aRunningPod();

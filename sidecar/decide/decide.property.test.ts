@@ -19,7 +19,10 @@ const named = (name: string, happening: Happening): fc.Arbitrary<[string, Happen
 const happening = fc.oneof(
   { arbitrary: assign, weight: 4 },
   { arbitrary: named('finish', (fleet) => fleet.finish()), weight: 10 },
-  { arbitrary: named('fail', (fleet) => fleet.finish({ kind: 'failed', because: 'no', told: fleet.pending() === 'verify' })), weight: 1 },
+  {
+    arbitrary: named('fail', (fleet) => fleet.finish({ kind: 'failed', because: 'no', appReached: fleet.pending() === 'verify' })),
+    weight: 1,
+  },
   { arbitrary: named('finish, unwritten', (fleet) => fleet.finishUnwritten()), weight: 1 },
   { arbitrary: named('crash before', (fleet) => fleet.crash('before')), weight: 1 },
   { arbitrary: named('crash after', (fleet) => fleet.crash('after')), weight: 1 },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Result } from '../state/work.ts';
+import type { WorkResult } from '../state/work.ts';
 import { hello } from '../link/hello.ts';
 import { aRunningPod, assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
@@ -127,7 +127,7 @@ describe('a refusal', () => {
     ['fire', refuse('POST answered 500', true), 'POST answered 500; back on r1', ['r1 after bad 2.1']],
     ['verify', refuse('kept its workers', true), 'kept its workers; back on r1', ['bad 2.1', 'r1 after bad 2.1']],
   ] as const) {
-    test(`at ${at} (${result.kind === 'failed' && result.told ? 'told' : 'untold'}) leaves the last good in place${fires.length > 0 ? ', and tells the app once' : ''}`, () => {
+    test(`at ${at} (${result.kind === 'failed' && result.appReached ? 'told' : 'untold'}) leaves the last good in place${fires.length > 0 ? ', and tells the app once' : ''}`, () => {
       const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
       fleet.post(assigned('bad', '2.1'));
       finishUntil(fleet, at);
@@ -366,7 +366,7 @@ test('killed on its way back before the app was told, it does not say that the a
   assert.deepEqual([fleet.inPlace(), fleet.acks.at(-1)?.running], ['r1', null]);
 });
 
-function finishAll(fleet: FleetOfOne, content: string, attempt: string, verified: Result): void {
+function finishAll(fleet: FleetOfOne, content: string, attempt: string, verified: WorkResult): void {
   fleet.post(assigned(content, attempt));
   finishUntil(fleet, 'verify');
   fleet.finish(verified);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { replaced, servingIn } from './advance.ts';
+import { markDraining, separateDraining } from './advance.ts';
 import { findTarget } from '../handles/signal/signal.ts';
-import { lookAtWorkers } from '../handles/verify.ts';
+import { checkWorkers } from '../handles/verify.ts';
 import { EMPTY_JOURNAL, type Seen } from '../state/journal.ts';
 import { addProcess, aProc } from '../testing/proc.ts';
-import type { TargetPod } from '../state/work.ts';
+import type { SidecarState } from '../state/work.ts';
 
 for (const [who, title] of [
   ['nginx, which renames its workers', 'nginx: worker process is shutting down'],
@@ -14,13 +14,13 @@ for (const [who, title] of [
   test(`the third reload is proved as the first was, though each left workers that drain: ${who}`, (t) => {
     const proc = aProc(t, [{ pid: 7, comm: 'app' }]);
     const worker = (pid: number, cmdline = 'worker') => addProcess(proc, { pid, comm: 'app', parent: 7, cmdline });
-    const verdict = (before: Seen) => lookAtWorkers(before, 'SIGHUP', 3000, proc).kind;
-    let pod: TargetPod = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
+    const verdict = (before: Seen) => checkWorkers(before, 'SIGHUP', 3000, proc).kind;
+    let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
     let serving = [10, 11, 12];
     serving.forEach((pid) => worker(pid));
     for (const next of [[20, 21], [30], [40, 41]]) {
       const found = findTarget({ signal: 'SIGHUP', process: 'app', container: null }, null, proc, 1);
-      const before = servingIn(pod.journal, found.kind === 'seen' ? found.before : null);
+      const before = separateDraining(pod.journal, found.kind === 'seen' ? found.before : null);
       assert.ok(before);
       assert.deepEqual(
         before.workers.map(({ pid }) => pid),
@@ -31,7 +31,7 @@ for (const [who, title] of [
       for (const pid of serving) worker(pid, title);
       next.forEach((pid) => worker(pid));
       assert.equal(verdict(before), 'proved');
-      pod = replaced(pod, before);
+      pod = markDraining(pod, before);
       serving = next;
     }
   });

@@ -1,10 +1,10 @@
 import type { Ack, Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
-import { type Effect, enter, type Next, stay, type TargetPod } from '../state/work.ts';
+import { type Effect, enter, type Decision, stay, type SidecarState } from '../state/work.ts';
 import type { Journal, Placed } from '../state/journal.ts';
 import { kindOf } from '../handles/index.ts';
 
 /** What an idle pod does about an assignment: repeat its answer, adopt what runs, or try. */
-export function begin(pod: TargetPod, assign: Assign, now: number): Next {
+export function beginTry(pod: SidecarState, assign: Assign, now: number): Decision {
   const { journal } = pod;
   const { good, refused, unsure } = journal;
   if (refused !== null && isSameTry(refused, assign)) {
@@ -20,11 +20,11 @@ export function begin(pod: TargetPod, assign: Assign, now: number): Next {
 }
 
 /** The files are these already: nothing is fired. Those of the bootstrap volume get their name. */
-function adopt(pod: TargetPod, assign: Assign, now: number): Next {
+function adopt(pod: SidecarState, assign: Assign, now: number): Decision {
   const { good } = pod.journal;
   if (good === null) return stay(pod);
   const { handle: _before, ...bare } = good;
-  const kept = { ...bare, ...toKeep(assign) };
+  const kept = { ...bare, ...handleToKeep(assign) };
   const named = good.revision === null ? { ...kept, revision: assign.revision, proof: 'Adopted' as const } : kept;
   const journal = { ...pod.journal, good: named };
   const { firedAt, tookMs } = named.attempt === assign.attempt ? named : { firedAt: null, tookMs: null };
@@ -41,13 +41,20 @@ export function isSameTry(a: Tried, b: Tried): boolean {
 type Applying = { readonly assign: Assign; readonly placed: Placed };
 
 /** The try has ended well: its files are the last good from now on. */
-export function appliedNow(pod: TargetPod, t: Applying, proof: Proof, firedAt: number | null, tookMs: number | null, now: number): Next {
+export function endAsApplied(
+  pod: SidecarState,
+  t: Applying,
+  proof: Proof,
+  firedAt: number | null,
+  tookMs: number | null,
+  now: number,
+): Decision {
   const { assign, placed } = t;
   const { good, previous } = pod.journal;
   const journal: Journal = {
     ...pod.journal,
-    good: { ...placed, proof, at: now, attempt: assign.attempt, firedAt, tookMs, ...toKeep(assign) },
-    previous: good === null || good.content === placed.content ? previous : placedOf(good),
+    good: { ...placed, proof, at: now, attempt: assign.attempt, firedAt, tookMs, ...handleToKeep(assign) },
+    previous: good === null || good.content === placed.content ? previous : toPlaced(good),
     unsure: false,
     try: null,
     refused: null,
@@ -58,7 +65,7 @@ export function appliedNow(pod: TargetPod, t: Applying, proof: Proof, firedAt: n
 type Refusing = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
 
 /** The try has ended in a refusal. `after`: what became of the files and the app, null where nothing was touched. */
-export function refusedNow(pod: TargetPod, t: Refusing, after: string | null, unsure: boolean, now: number): Next {
+export function endAsRefused(pod: SidecarState, t: Refusing, after: string | null, unsure: boolean, now: number): Decision {
   const { assign, firedAt } = t;
   const because = after === null ? t.because : `${t.because}; ${after}`;
   const { content, revision, attempt } = assign;
@@ -80,12 +87,12 @@ export function ack(
   return { do: 'ack', ack: message };
 }
 
-function end(pod: TargetPod, journal: Journal, answer: Effect): Next {
+function end(pod: SidecarState, journal: Journal, answer: Effect): Decision {
   const keep = [journal.good, journal.previous].filter((placed) => placed !== null);
   return { pod: { ...pod, journal }, effects: [answer, { do: 'collect', keep }] };
 }
 
-function placedOf({ content, revision, files, folders }: Placed): Placed {
+function toPlaced({ content, revision, files, folders }: Placed): Placed {
   return { content, revision, files, folders };
 }
 
@@ -93,11 +100,11 @@ function placedOf({ content, revision, files, folders }: Placed): Placed {
  * An app that watches its files is told by the swap itself, once it may run: to swap is to it what to fire is to another.
  * So the intent is written before the swap, and whoever swaps back tells it again.
  */
-export function swapTells({ booted }: Journal, { handle }: Assign): boolean {
+export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
   return booted && kindOf(handle).swapTells === true;
 }
 
 /** For the journal: how an app is told that forgets it when it starts again. */
-export function toKeep({ handle }: Assign): { readonly handle?: Handle } {
+export function handleToKeep({ handle }: Assign): { readonly handle?: Handle } {
   return kindOf(handle).keep === undefined ? {} : { handle };
 }

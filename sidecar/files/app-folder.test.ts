@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { test, type TestContext } from 'node:test';
 import { recover } from '../runtime/boot.ts';
-import { collect, deleteOld } from './placed-files.ts';
+import { collectGarbage, deleteOld } from './placed-files.ts';
 import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
 import { areInPlace, swap } from './swap.ts';
 import { aVolume } from '../testing/volume.ts';
@@ -26,7 +26,7 @@ test('a program that walks the app’s folder finds each file once, though the l
   const walk = spawnSync('find', ['-L', at('configmaps/web'), '-name', 'a', '-not', '-path', '*/..*'], { encoding: 'utf8' });
   assert.deepEqual(walk.stdout.trim().split('\n'), [at('configmaps/web', 'a')]);
   assert.equal(fs.readdirSync(at('configmaps/web')).filter((name) => /^\.\.\d/.test(name)).length, 1);
-  collect(folders, [one, two]);
+  collectGarbage(folders, [one, two]);
   assert.equal(kept('configmaps/web').length, 2);
 });
 

@@ -17,11 +17,11 @@ import { volumesByHand } from './read-volumes.ts';
  */
 export function bootstrap(folders: Folders, root: string, now: Date): Placed {
   const volumes = [...folders.values()];
-  const sources = sourcesOf(folders, root);
-  const mounts = sources.flatMap((source) => mountOf(source, root, isRequired(volumes, source)));
+  const sources = listSources(folders, root);
+  const mounts = sources.flatMap((source) => findMount(source, root, isRequired(volumes, source)));
   const open = new Map(mounts.map(({ source, at }) => [source, openFolder(at)]));
   try {
-    const files = mounts.flatMap(({ source, keys }) => keys.map((key) => entryOf(source, folderFor(open, source), key)));
+    const files = mounts.flatMap(({ source, keys }) => keys.map((key) => readEntry(source, folderFor(open, source), key)));
     return layOut(folders, open, { content: contentOf(files), revision: null, files, sources }, now);
   } finally {
     for (const { fd } of open.values()) fs.closeSync(fd);
@@ -29,7 +29,7 @@ export function bootstrap(folders: Folders, root: string, now: Date): Placed {
 }
 
 /** Those of the volumes. An injected pod has those of the policy that no volume shows as well: they are part of the content. */
-function sourcesOf(folders: Folders, root: string): SourcePath[] {
+function listSources(folders: Folders, root: string): SourcePath[] {
   const volumes = [...folders.values()];
   const shown = volumes.flatMap(({ sources }) => sources.map(({ source }) => source));
   const mounted = volumes.every(isByHand)
@@ -41,7 +41,7 @@ function sourcesOf(folders: Folders, root: string): SourcePath[] {
 type Mount = { readonly source: SourcePath; readonly at: string; readonly keys: readonly string[] };
 type Open = ReadonlyMap<SourcePath, Folder>;
 
-function mountOf(source: SourcePath, root: string, required: boolean): Mount[] {
+function findMount(source: SourcePath, root: string, required: boolean): Mount[] {
   const mounted = path.join(root, source);
   const data = path.join(mounted, '..data');
   // The kubelet may swap while we read: its folder is opened once.
@@ -73,7 +73,7 @@ function folderFor(open: Open, source: SourcePath): Folder {
   return folder;
 }
 
-function entryOf(source: SourcePath, folder: Folder, key: string): FileEntry {
+function readEntry(source: SourcePath, folder: Folder, key: string): FileEntry {
   const hash = createHash('sha256');
   let bytes = 0;
   eachPiece(folder, key, (piece) => {

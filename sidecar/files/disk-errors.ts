@@ -30,6 +30,6 @@ export function inVolume<T>(volume: string, work: () => T): T {
 }
 
 /** It would refuse any other file, too. */
-export function isOfTheDisk(error: unknown): boolean {
+export function isDiskFailure(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT', 'EROFS', 'EIO'].some((code) => isCode(error, code));
 }

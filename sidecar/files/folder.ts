@@ -11,7 +11,7 @@ const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY
 export type Folder = { readonly fd: number };
 
 /** No path of a file goes through more; what others nest deeper in a folder of ours stays there. */
-export const DEEPEST = 64;
+export const MAX_DEPTH = 64;
 
 export function openFolder(path: string): Folder {
   return { fd: fs.openSync(path, O_RDONLY | O_DIRECTORY) };
@@ -86,7 +86,7 @@ export function removeAll(folder: Folder, name: string, depth = 0): void {
     const isOfFolders = isCode(error, 'EISDIR') || isCode(error, 'EPERM');
     if (!isOfFolders || !isFolder(folder, name)) throw error;
   }
-  if (depth > DEEPEST) throw new Error(`${name} lies deeper than ${DEEPEST} folders`);
+  if (depth > MAX_DEPTH) throw new Error(`${name} lies deeper than ${MAX_DEPTH} folders`);
   within(folder, name, (inner) => eachName(inner, (each) => removeAll(inner, each, depth + 1)));
   fs.rmdirSync(pathIn(folder, name));
 }
@@ -105,7 +105,7 @@ export function writePiece(fd: number, piece: Uint8Array): void {
 }
 
 /** Readable now that it is whole. Its owner always reads it: that is us, and we digest it again. */
-export function finish(fd: number, mode: number): void {
+export function finishFile(fd: number, mode: number): void {
   fs.fchmodSync(fd, (mode & 0o777) | 0o400);
   fs.fsyncSync(fd);
 }
@@ -115,7 +115,7 @@ export function writeWhole(folder: Folder, name: string, mode: number, fill: (wr
   const fd = createFile(folder, name);
   try {
     fill((piece) => writePiece(fd, piece));
-    finish(fd, mode);
+    finishFile(fd, mode);
   } finally {
     fs.closeSync(fd);
   }
@@ -123,7 +123,7 @@ export function writeWhole(folder: Folder, name: string, mode: number, fill: (wr
 
 /** A plain file's bytes, piece by piece. One that is longer than all files of a revision is none of ours, and may have no end that anybody would reach. */
 export function eachPiece(folder: Folder, name: string, take: (piece: Buffer) => void): void {
-  opened(folder, name, (fd, size) => {
+  withFile(folder, name, (fd, size) => {
     const piece = Buffer.allocUnsafe(Math.min(size + 1, 64 * 1024));
     let rest = MAX_REVISION_BYTES;
     for (let length = fs.readSync(fd, piece); length > 0; length = fs.readSync(fd, piece)) {
@@ -135,11 +135,11 @@ export function eachPiece(folder: Folder, name: string, take: (piece: Buffer) =>
 }
 
 export function sizeOf(folder: Folder, name: string): number {
-  return opened(folder, name, (_, size) => size);
+  return withFile(folder, name, (_, size) => size);
 }
 
 /** For reading. Not a symlink, and neither a FIFO nor a device, which could keep us waiting. */
-function opened<T>(folder: Folder, name: string, work: (fd: number, size: number) => T): T {
+function withFile<T>(folder: Folder, name: string, work: (fd: number, size: number) => T): T {
   const fd = fs.openSync(pathIn(folder, name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
     const stats = fs.fstatSync(fd);
@@ -150,7 +150,7 @@ function opened<T>(folder: Folder, name: string, work: (fd: number, size: number
   }
 }
 
-export function bytesOf(folder: Folder, name: string): Buffer {
+export function readBytes(folder: Folder, name: string): Buffer {
   const pieces: Buffer[] = [];
   eachPiece(folder, name, (piece) => pieces.push(Buffer.from(piece)));
   return Buffer.concat(pieces);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, test } from 'node:test';
-import { collect, damageOf, readText } from './placed-files.ts';
+import { collectGarbage, findDamage, readText } from './placed-files.ts';
 import type { Placed } from '../state/journal.ts';
 import { receive } from './receive.ts';
 import { stage } from './staging.ts';
@@ -34,7 +34,7 @@ describe('a volume shows', () => {
     );
     const modes = ['sites/deep/a.conf', 'sites/b.conf', 'sites/', 'sites/deep/'].map((path) => fs.lstatSync(at('conf', path)).mode & 0o777);
     assert.deepEqual(modes, [0o400, 0o644, 0o755, 0o755]);
-    assert.deepEqual([damageOf(folders, placed), areInPlace(folders, placed)], [null, true]);
+    assert.deepEqual([findDamage(folders, placed), areInPlace(folders, placed)], [null, true]);
     assert.equal(readText(folders, placed, 'configmaps/web', 'a'), 'A');
   });
 
@@ -62,7 +62,7 @@ describe('a volume shows', () => {
     ] as const) {
       const placed = put('r1', { 'configmaps/web': texts });
       swap(folders, placed);
-      collect(folders, [placed]);
+      collectGarbage(folders, [placed]);
       assert.deepEqual(visible('conf'), names);
     }
   });
@@ -84,7 +84,7 @@ describe('of what several volumes show', () => {
       [false, false, true],
     );
     swap(folders, placed);
-    assert.deepEqual([read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), damageOf(folders, placed)], ['AA', 'AA', 'AA', null]);
+    assert.deepEqual([read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), findDamage(folders, placed)], ['AA', 'AA', 'AA', null]);
   });
 
   test('nothing is fetched that is on the disk: linked in its volume, and copied where that was lost', (t) => {
@@ -97,7 +97,7 @@ describe('of what several volumes show', () => {
     fs.writeFileSync(kept(one, 'other', 'y'), 'X');
     const { placed, lacking } = stage(folders, wantedOf('r2', { 'configmaps/web': { a: 'A', b: 'B', empty: '' } }), [one], NOW);
     assert.deepEqual(lacking, []);
-    assert.match(damageOf(folders, one) ?? '', /^volume "other": "x\/a" is missing$/);
+    assert.match(findDamage(folders, one) ?? '', /^volume "other": "x\/a" is missing$/);
     assert.equal(fs.statSync(kept(placed, 'conf', 'a')).ino, fs.statSync(kept(one, 'conf', 'a')).ino, 'linked');
     swap(folders, placed);
     assert.deepEqual([read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), read('conf', 'empty')], ['A', 'A', 'A', '']);

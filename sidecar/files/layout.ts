@@ -1,10 +1,10 @@
 import type { FileEntry, Handle, SourcePath } from '../../lib/protocol/protocol.ts';
-import { DEEPEST } from './folder.ts';
+import { MAX_DEPTH } from './folder.ts';
 
 /** A volume of the app that we fill. Its folder is `/fleet/volumes/<name>`. */
 export type Volume = {
   readonly name: string;
-  readonly sources: readonly Shown[];
+  readonly sources: readonly VolumeSource[];
   /** Folders for what the pod mounts inside it. */
   readonly mountPoints?: readonly string[];
   /** Paths that a container mounts alone, by subPath. */
@@ -12,7 +12,7 @@ export type Volume = {
 };
 
 /** What a volume shows of a source. */
-export type Shown = {
+export type VolumeSource = {
   readonly source: SourcePath;
   readonly optional: boolean;
   /** Null: each file's own. */
@@ -24,7 +24,7 @@ export type Shown = {
 export type Item = { readonly key: string; readonly path: string; readonly mode: number | null };
 
 /** Where a file is shown: `path` is below the volume, such as `sites/default.conf`. */
-export type Place = { readonly volume: string; readonly path: string; readonly mode: number; readonly file: FileEntry };
+export type FileLocation = { readonly volume: string; readonly path: string; readonly mode: number; readonly file: FileEntry };
 
 /** In manifests written by hand a volume is named for its one source, and shows all of it. In injected pods it has the name that the pod's spec gives it. */
 export function isByHand({ name }: Volume): boolean {
@@ -32,17 +32,18 @@ export function isByHand({ name }: Volume): boolean {
 }
 
 /** All places of these files. Of two sources of one volume with the same path the later one wins, as the kubelet has it. */
-export function placesOf(volumes: readonly Volume[], files: readonly FileEntry[]): Place[] {
+export function locateFiles(volumes: readonly Volume[], files: readonly FileEntry[]): FileLocation[] {
   const bySource = Map.groupBy(files, ({ source }) => source);
   return volumes.flatMap(({ name, sources }) => {
-    const places = new Map<string, Place>();
+    const locations = new Map<string, FileLocation>();
     for (const shown of sources)
-      for (const place of shownOf(shown, bySource.get(shown.source) ?? [])) places.set(place.path, { volume: name, ...place });
-    return [...places.values()];
+      for (const location of locateSourceFiles(shown, bySource.get(shown.source) ?? []))
+        locations.set(location.path, { volume: name, ...location });
+    return [...locations.values()];
   });
 }
 
-function shownOf({ mode, items }: Shown, files: readonly FileEntry[]): Omit<Place, 'volume'>[] {
+function locateSourceFiles({ mode, items }: VolumeSource, files: readonly FileEntry[]): Omit<FileLocation, 'volume'>[] {
   if (items === null) return files.map((file) => ({ path: file.key, mode: mode ?? file.mode, file }));
   const byKey = new Map(files.map((file) => [file.key, file]));
   return items.flatMap((item) => {
@@ -52,13 +53,13 @@ function shownOf({ mode, items }: Shown, files: readonly FileEntry[]): Omit<Plac
 }
 
 /** The first names of the paths: what a volume's folder shows by a symlink each. */
-export function topOf(paths: readonly string[]): Set<string> {
+export function topLevelNames(paths: readonly string[]): Set<string> {
   return new Set(paths.map((path) => path.split('/', 1)[0] ?? path));
 }
 
 /** The folders that these paths go through, each after the one that it is in: `a`, `a/b`. */
-export function foldersOf(places: readonly Place[]): string[] {
-  const folders = places.flatMap(({ path }) => {
+export function parentFolders(locations: readonly FileLocation[]): string[] {
+  const folders = locations.flatMap(({ path }) => {
     const names = path.split('/').slice(0, -1);
     return names.map((_, i) => names.slice(0, i + 1).join('/'));
   });
@@ -72,33 +73,35 @@ export function isRequired(volumes: readonly Volume[], source: SourcePath): bool
 
 /** In the kubelet's words: `configmap "web" not found`. */
 export function notFound(source: SourcePath): string {
-  return `${objectOf(source)} not found`;
+  return `${describeSource(source)} not found`;
 }
 
 /** In the kubelet's words, and of which object: `configmap "web" references non-existent config key: a.conf`. */
 export function noKey(source: SourcePath, key: string): string {
-  return `${objectOf(source)} references non-existent ${source.startsWith('secrets/') ? 'secret' : 'config'} key: ${key}`;
+  return `${describeSource(source)} references non-existent ${source.startsWith('secrets/') ? 'secret' : 'config'} key: ${key}`;
 }
 
-function objectOf(source: SourcePath): string {
+function describeSource(source: SourcePath): string {
   const [kind, name] = source.split('/');
   return `${kind === 'secrets' ? 'secret' : 'configmap'} "${name}"`;
 }
 
 /** A revision's files, and how the app proves that it runs them. */
-export type Wanted = {
+export type RevisionFiles = {
   readonly files: readonly FileEntry[];
   readonly sources: readonly SourcePath[];
   readonly handle?: Handle;
 };
 
 /** What keeps this pod's volumes from showing these files, in the kubelet's words where it has some. `concerned`: those that are to change. Null: nothing. */
-export function unfit(volumes: readonly Volume[], concerned: readonly Volume[], wanted: Wanted): string | null {
-  const places = placesOf(volumes, wanted.files);
-  return wrongFile(volumes, wanted) ?? lacking(concerned, wanted) ?? crossed(places) ?? unseen(places, wanted);
+export function findMismatch(volumes: readonly Volume[], concerned: readonly Volume[], wanted: RevisionFiles): string | null {
+  const locations = locateFiles(volumes, wanted.files);
+  return (
+    wrongFile(volumes, wanted) ?? findMissing(concerned, wanted) ?? findPathConflict(locations) ?? findUnmountedProof(locations, wanted)
+  );
 }
 
-function wrongFile(volumes: readonly Volume[], { files, sources }: Wanted): string | null {
+function wrongFile(volumes: readonly Volume[], { files, sources }: RevisionFiles): string | null {
   const seen = new Set<string>();
   for (const { source, key } of files) {
     const wrong = wrongKey(key);
@@ -113,7 +116,7 @@ function wrongFile(volumes: readonly Volume[], { files, sources }: Wanted): stri
   return null;
 }
 
-function lacking(volumes: readonly Volume[], { files, sources }: Wanted): string | null {
+function findMissing(volumes: readonly Volume[], { files, sources }: RevisionFiles): string | null {
   const keys = new Set(files.map(({ source, key }) => `${source}/${key}`));
   for (const volume of volumes.filter((each) => !isByHand(each))) {
     const at = `volume ${JSON.stringify(volume.name)}:`;
@@ -127,21 +130,21 @@ function lacking(volumes: readonly Volume[], { files, sources }: Wanted): string
 }
 
 /** One path cannot be a file and a folder. */
-function crossed(places: readonly Place[]): string | null {
-  const folders = new Set(places.flatMap((place) => foldersOf([place]).map((folder) => `${place.volume}/${folder}`)));
-  const both = places.find(({ volume, path }) => folders.has(`${volume}/${path}`));
+function findPathConflict(locations: readonly FileLocation[]): string | null {
+  const folders = new Set(locations.flatMap((location) => parentFolders([location]).map((folder) => `${location.volume}/${folder}`)));
+  const both = locations.find(({ volume, path }) => folders.has(`${volume}/${path}`));
   return both === undefined
     ? null
     : `volume ${JSON.stringify(both.volume)}: ${JSON.stringify(both.path)} is a file, and a folder of another one`;
 }
 
 /** What no volume shows is not kept, and the app cannot know it. */
-function unseen(places: readonly Place[], { files, handle }: Wanted): string | null {
+function findUnmountedProof(locations: readonly FileLocation[], { files, handle }: RevisionFiles): string | null {
   const verify = handle?.verify;
   if (verify?.kind !== 'http' || verify.equals === 'Revision' || verify.equals === null) return null;
   const { source, key } = verify.equals;
   const isIt = (file: FileEntry) => file.source === source && file.key === key;
-  if (!files.some(isIt) || places.some(({ file }) => isIt(file))) return null;
+  if (!files.some(isIt) || locations.some(({ file }) => isIt(file))) return null;
   return `verify compares with ${source}/${key}, which no volume of this pod shows: name the key in a volume's items`;
 }
 
@@ -157,7 +160,7 @@ export function wrongKey(key: string): string | null {
 /** The kubelet's rules for an item's path below its volume. Null if it is fine, else what is wrong. */
 export function wrongPath(path: string): string | null {
   const quoted = JSON.stringify(path.slice(0, 80));
-  const names = namesOf(path);
+  const names = splitPath(path);
   if (path.startsWith('/')) return `path ${quoted} must be relative`;
   if (names.includes('..')) return `path ${quoted} must not contain '..'`;
   if (names[0] === undefined) return `path ${quoted} must name a file`;
@@ -165,16 +168,16 @@ export function wrongPath(path: string): string | null {
   if (path.includes('\0')) return `path ${quoted} must not have a NUL`;
   if (names.some((name) => Buffer.byteLength(name) > 255)) return `path ${quoted} must have names of at most 255 bytes`;
   if (Buffer.byteLength(path) > 4096) return `path ${quoted} must have at most 4096 bytes`;
-  if (names.length > DEEPEST) return `path ${quoted} must go through fewer than ${DEEPEST} folders`;
+  if (names.length > MAX_DEPTH) return `path ${quoted} must go through fewer than ${MAX_DEPTH} folders`;
   return null;
 }
 
 /** `./a//b/` is `a/b`, as for the kubelet. */
 export function cleanPath(path: string): string {
-  return namesOf(path).join('/');
+  return splitPath(path).join('/');
 }
 
-function namesOf(path: string): string[] {
+function splitPath(path: string): string[] {
   return path.split('/').filter((name) => name !== '' && name !== '.');
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import { collect, damageOf, readText } from './placed-files.ts';
+import { collectGarbage, findDamage, readText } from './placed-files.ts';
 import { receive } from './receive.ts';
 import { stage } from './staging.ts';
 import { areInPlace, swap } from './swap.ts';
@@ -101,7 +101,7 @@ describe('what is on the disk already', () => {
     const { put, folders, volume } = aVolume(t);
     const one = put('r1', web({ a: 'A', b: 'B', c: 'C' }));
     const [folder = ''] = one.folders.map(({ name }) => name);
-    assert.equal(damageOf(folders, one), null);
+    assert.equal(findDamage(folders, one), null);
     fs.writeFileSync(volume('configmaps/web', `${folder}/a`), 'X');
     fs.rmSync(volume('configmaps/web', `${folder}/b`));
     fs.symlinkSync('/etc/hostname', volume('configmaps/web', `${folder}/b`));
@@ -110,7 +110,7 @@ describe('what is on the disk already', () => {
       lacking.map(({ key }) => key),
       ['a', 'b'],
     );
-    assert.match(damageOf(folders, one) ?? '', /"a" has other bytes/);
+    assert.match(findDamage(folders, one) ?? '', /"a" has other bytes/);
   });
 
   test('is asked for, and not read to its end, where somebody gave it one that nobody would reach', (t) => {
@@ -120,7 +120,7 @@ describe('what is on the disk already', () => {
     fs.truncateSync(volume('secrets/db', `${one.folders[0]?.name}/password`), 2 ** 43);
     const { lacking } = stage(folders, wantedOf('r2', { 'secrets/db': { password: 'hunter2' } }), [one], NOW);
     assert.equal(lacking.length, 1);
-    assert.match(damageOf(folders, one) ?? '', /"password" has 8796093022208 bytes, and had 7$/);
+    assert.match(findDamage(folders, one) ?? '', /"password" has 8796093022208 bytes, and had 7$/);
     assert.throws(() => readText(folders, one, 'secrets/db', 'password'), /^Error: password is longer than a revision may be$/);
   });
 
@@ -129,7 +129,7 @@ describe('what is on the disk already', () => {
     const [one, two, three] = ['1', '2', '3'].map((text) => put(`r${text}`, web({ a: text })));
     assert.ok(one && two && three);
     swap(folders, three);
-    collect(folders, [two]);
+    collectGarbage(folders, [two]);
     assert.deepEqual(kept('configmaps/web').toSorted(), [two, three].flatMap(({ folders: [folder] }) => folder?.name ?? []).toSorted());
   });
 });
@@ -193,7 +193,7 @@ describe('nothing leads out of the folder', () => {
     fs.symlinkSync(outside, volume('configmaps/web', folder));
     const receiver = receive(folders, placed, lacking);
     assert.throws(() => receiver.write(Buffer.from('A')), /ENOTDIR|ELOOP/);
-    collect(folders, []);
+    collectGarbage(folders, []);
     assert.deepEqual(fs.readdirSync(outside), ['precious']);
   });
 

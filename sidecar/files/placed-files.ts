@@ -1,16 +1,16 @@
-import { bytesOf, digestOf, eachName, type Folder, isCode, linkTarget, removeAll, sizeOf } from './folder.ts';
-import { asSeen, atPlace, DATA, DATA_TMP, type Folders, isTimestamped, placesIn } from './volume-folders.ts';
+import { readBytes, digestOf, eachName, type Folder, isCode, linkTarget, removeAll, sizeOf } from './folder.ts';
+import { asAppSees, atLocation, DATA, DATA_TMP, type Folders, isTimestamped, locatePlaced } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
-import type { Place } from './layout.ts';
+import type { FileLocation } from './layout.ts';
 
 /** Does any volume show files, whoever put them there? */
 export function hasFiles(folders: Folders): boolean {
-  return [...asSeen(folders).values()].some((folder) => linkTarget(folder, DATA) !== null);
+  return [...asAppSees(folders).values()].some((folder) => linkTarget(folder, DATA) !== null);
 }
 
 /** Removes timestamped folders of ours that are neither kept nor in place, and what a swap that was cut off left. */
-export function collect(folders: Folders, keep: readonly Placed[]): void {
+export function collectGarbage(folders: Folders, keep: readonly Placed[]): void {
   for (const [volume, folder] of folders) {
     const kept = keep.flatMap((placed) => placed.folders).filter((each) => each.volume === volume);
     const names = new Set([...kept.map(({ name }) => name), linkTarget(folder.app, DATA)]);
@@ -32,10 +32,10 @@ function isHalfDone(name: string): boolean {
   return name === DATA_TMP || /^\.\.key\d+_tmp$/.test(name);
 }
 
-function clear(folder: Folder, isOver: (name: string) => boolean): void {
+function clear(folder: Folder, isGarbage: (name: string) => boolean): void {
   eachName(folder, (name) => {
     try {
-      if (isOver(name)) removeAll(folder, name);
+      if (isGarbage(name)) removeAll(folder, name);
     } catch {
       // Somebody else put something there. It costs space, and harms nobody.
     }
@@ -43,28 +43,28 @@ function clear(folder: Folder, isOver: (name: string) => boolean): void {
 }
 
 export function readText(folders: Folders, placed: Placed, source: SourcePath, key: string): string {
-  const place = placesIn(folders, placed).find(({ file }) => file.source === source && file.key === key);
-  if (place === undefined) throw new Error(`${source}/${key} is shown by no volume of this pod`);
-  return atPlace(folders, placed, place, bytesOf).toString('utf8');
+  const location = locatePlaced(folders, placed).find(({ file }) => file.source === source && file.key === key);
+  if (location === undefined) throw new Error(`${source}/${key} is shown by no volume of this pod`);
+  return atLocation(folders, placed, location, readBytes).toString('utf8');
 }
 
 /** What became of these files on the disk: the first that is not what it was. Null: all are there, with the bytes that they had. */
-export function damageOf(folders: Folders, placed: Placed): string | null {
+export function findDamage(folders: Folders, placed: Placed): string | null {
   const lost = placed.folders.find(({ volume }) => !folders.has(volume));
   if (lost !== undefined) return `volume ${JSON.stringify(lost.volume)} is not in this pod any more`;
-  for (const place of placesIn(folders, placed)) {
-    const damage = damageAt(folders, placed, place);
-    if (damage !== null) return `volume ${JSON.stringify(place.volume)}: ${JSON.stringify(place.path)} ${damage}`;
+  for (const location of locatePlaced(folders, placed)) {
+    const damage = damageAt(folders, placed, location);
+    if (damage !== null) return `volume ${JSON.stringify(location.volume)}: ${JSON.stringify(location.path)} ${damage}`;
   }
   return null;
 }
 
-function damageAt(folders: Folders, placed: Placed, place: Place): string | null {
-  const { bytes, sha256 } = place.file;
+function damageAt(folders: Folders, placed: Placed, location: FileLocation): string | null {
+  const { bytes, sha256 } = location.file;
   try {
-    const size = atPlace(folders, placed, place, sizeOf);
+    const size = atLocation(folders, placed, location, sizeOf);
     if (size !== bytes) return `has ${size} bytes, and had ${bytes}`;
-    return atPlace(folders, placed, place, digestOf) === sha256 ? null : 'has other bytes than it had';
+    return atLocation(folders, placed, location, digestOf) === sha256 ? null : 'has other bytes than it had';
   } catch (error) {
     if (isCode(error, 'ENOENT')) return 'is missing';
     if (isCode(error, 'ELOOP') || isCode(error, 'ENOTDIR')) return 'is a symlink now, or below one';

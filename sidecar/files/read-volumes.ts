@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { cleanPath, isSourcePath, type Item, type Shown, type Volume, wrongKey, wrongPath } from './layout.ts';
+import { cleanPath, isSourcePath, type Item, type VolumeSource, type Volume, wrongKey, wrongPath } from './layout.ts';
 
 /** Of a manifest written by hand: each folder `configmaps/NAME` and `secrets/NAME` below `root` is a volume that shows the whole source. */
 export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {
@@ -53,7 +53,7 @@ function pathFrom(value: unknown, at: string): string {
   return cleanPath(value);
 }
 
-function sourceFrom(value: unknown, volume: string): Shown {
+function sourceFrom(value: unknown, volume: string): VolumeSource {
   const { source, optional = false, mode, items } = fields(value, `a source of volume ${volume}`);
   const at = `volume ${volume}: source ${shown(source)}`;
   if (typeof source !== 'string' || !isSourcePath(source)) throw wrong(`${at} is no configmaps/NAME or secrets/NAME`);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { collect, deleteOld } from './placed-files.ts';
+import { collectGarbage, deleteOld } from './placed-files.ts';
 import { swap } from './swap.ts';
 import { POLLS, type Polled, STOP, TIMES } from '../testing/reader.ts';
 import { aVolume, IN_MEMORY } from '../testing/volume.ts';
@@ -35,7 +35,7 @@ test('a reader who polls as fast as it can through 1,000 swaps sees each source 
     const placed = put(`${++swaps}`, texts(swaps), [last]);
     swap(folders, placed);
     last = placed;
-    collect(folders, [placed]);
+    collectGarbage(folders, [placed]);
     if (swaps % 20 !== 0) continue;
     // The sidecar waits some time before it deletes what the app saw; here, until the reader has read to its end.
     for (const since = polls(); polls() < since + 2; ) await setImmediate(null, { signal: t.signal });

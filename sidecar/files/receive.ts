@@ -1,12 +1,12 @@
 import { createHash, type Hash } from 'node:crypto';
 import fs from 'node:fs';
-import { createFile, finish, writePiece } from './folder.ts';
-import { atPlace, type Folders, placesIn } from './volume-folders.ts';
+import { createFile, finishFile, writePiece } from './folder.ts';
+import { atLocation, type Folders, locatePlaced } from './volume-folders.ts';
 import { inVolume } from './disk-errors.ts';
 import type { Placed } from '../state/journal.ts';
-import type { Place } from './layout.ts';
+import type { FileLocation } from './layout.ts';
 import type { FileEntry } from '../../lib/protocol/protocol.ts';
-import { seal, take } from './staging.ts';
+import { syncFolders, reuseFile } from './staging.ts';
 
 export type Receiver = {
   /** The next bytes, of one file only. True once all files are whole, checked and on the disk. What is wrong with them throws. */
@@ -16,12 +16,12 @@ export type Receiver = {
   close(): void;
 };
 
-type Open = { readonly file: FileEntry; readonly place: Place; readonly fd: number; readonly hash: Hash; rest: number };
+type Open = { readonly file: FileEntry; readonly location: FileLocation; readonly fd: number; readonly hash: Hash; rest: number };
 
 /** Writes pieces straight to the disk, in the order of `lacking`, and digests them on the way. What several places show is copied there. */
 export function receive(folders: Folders, placed: Placed, lacking: readonly FileEntry[]): Receiver {
   const waiting = [...lacking];
-  const places = Map.groupBy(placesIn(folders, placed), ({ file }) => nameOf(file));
+  const locations = Map.groupBy(locatePlaced(folders, placed), ({ file }) => nameOf(file));
   let open: Open | null = null;
   const close = () => {
     if (open !== null) fs.closeSync(open.fd);
@@ -30,14 +30,14 @@ export function receive(folders: Folders, placed: Placed, lacking: readonly File
   const next = (): Open => {
     const file = waiting.shift();
     if (file === undefined) throw new Error('more bytes came than were asked for');
-    const place = places.get(nameOf(file))?.[0];
-    if (place === undefined) throw new Error(`${nameOf(file)} is shown by no volume of this pod`);
-    const fd = atPlace(folders, placed, place, createFile);
-    return { file, place, fd, hash: createHash('sha256'), rest: file.bytes };
+    const location = locations.get(nameOf(file))?.[0];
+    if (location === undefined) throw new Error(`${nameOf(file)} is shown by no volume of this pod`);
+    const fd = atLocation(folders, placed, location, createFile);
+    return { file, location, fd, hash: createHash('sha256'), rest: file.bytes };
   };
-  const copy = ({ file, place }: Open): void => {
-    for (const to of places.get(nameOf(file)) ?? []) {
-      if (to !== place && !take(folders, { placed, place }, { placed, place: to }))
+  const copy = ({ file, location }: Open): void => {
+    for (const to of locations.get(nameOf(file)) ?? []) {
+      if (to !== location && !reuseFile(folders, { placed, location }, { placed, location: to }))
         throw new Error(`${nameOf(file)} was changed on the disk while it was copied to ${to.volume}`);
     }
   };
@@ -45,12 +45,12 @@ export function receive(folders: Folders, placed: Placed, lacking: readonly File
     if (piece.length === 0) return false;
     open ??= next();
     const now = open;
-    inVolume(now.place.volume, () => add(now, piece));
+    inVolume(now.location.volume, () => add(now, piece));
     if (now.rest > 0) return false;
     close();
     copy(now);
     if (waiting.length > 0) return false;
-    seal(folders, placed);
+    syncFolders(folders, placed);
     return true;
   };
   const writeShared = (piece: Uint8Array): boolean => {
@@ -66,14 +66,14 @@ export function receive(folders: Folders, placed: Placed, lacking: readonly File
 }
 
 function add(open: Open, piece: Uint8Array): void {
-  const { file, place, fd, hash } = open;
+  const { file, location, fd, hash } = open;
   open.rest -= piece.length;
   if (open.rest < 0) throw new Error(`${nameOf(file)} came with more than its ${file.bytes} bytes`);
   hash.update(piece);
   writePiece(fd, piece);
   if (open.rest > 0) return;
   if (hash.digest('hex') !== file.sha256) throw new Error(`${nameOf(file)} came with other bytes than were announced`);
-  finish(fd, place.mode);
+  finishFile(fd, location.mode);
 }
 
 function nameOf({ source, key }: FileEntry): string {

@@ -1,9 +1,9 @@
 import fs from 'node:fs';
 import { alongPath, digestOf, eachPiece, type Folder, isCode, pathIn, writePiece, writeWhole } from './folder.ts';
 import { inVolume } from './disk-errors.ts';
-import { atPlace, type Folders, folderOf, placesIn } from './volume-folders.ts';
+import { atLocation, type Folders, getVolume, locatePlaced } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
-import type { Place } from './layout.ts';
+import type { FileLocation } from './layout.ts';
 
 /*
  * A container that mounts one path of a volume by subPath holds the file itself, whatever takes its name later. So these files have a folder of their
@@ -14,31 +14,33 @@ import type { Place } from './layout.ts';
 const ALONE = 'alone';
 
 /** Writes what differs. A file that is no more stays as it was: it cannot be taken out of a container that runs. */
-export function writeAlone(folders: Folders, placed: Placed): void {
-  for (const place of mountedAlone(folders, placed)) {
-    const volume = folderOf(folders, place.volume);
-    inVolume(place.volume, () =>
-      alongNewPath(volume, `${ALONE}/${place.path}`, (into, name) => {
-        if (digestAt(into, name) === place.file.sha256) return;
-        atPlace(folders, placed, place, (from, kept) => writeInPlace(into, name, place.mode, (write) => eachPiece(from, kept, write)));
+export function writeSubPathFiles(folders: Folders, placed: Placed): void {
+  for (const location of subPathLocations(folders, placed)) {
+    const volume = getVolume(folders, location.volume);
+    inVolume(location.volume, () =>
+      alongNewPath(volume, `${ALONE}/${location.path}`, (into, name) => {
+        if (digestAt(into, name) === location.file.sha256) return;
+        atLocation(folders, placed, location, (from, kept) =>
+          writeInPlace(into, name, location.mode, (write) => eachPiece(from, kept, write)),
+        );
       }),
     );
   }
 }
 
-export function isAloneShown(folders: Folders, placed: Placed): boolean {
-  return mountedAlone(folders, placed).every(({ volume, path, file }) => {
+export function areSubPathFilesCurrent(folders: Folders, placed: Placed): boolean {
+  return subPathLocations(folders, placed).every(({ volume, path, file }) => {
     try {
-      return alongPath(folderOf(folders, volume), `${ALONE}/${path}`, digestAt) === file.sha256;
+      return alongPath(getVolume(folders, volume), `${ALONE}/${path}`, digestAt) === file.sha256;
     } catch {
       return false;
     }
   });
 }
 
-function mountedAlone(folders: Folders, placed: Placed): Place[] {
+function subPathLocations(folders: Folders, placed: Placed): FileLocation[] {
   const isIn = (path: string, mounted: string) => path === mounted || path.startsWith(`${mounted}/`);
-  return placesIn(folders, placed).filter(({ volume, path }) => folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)));
+  return locatePlaced(folders, placed).filter(({ volume, path }) => folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)));
 }
 
 function alongNewPath<T>(folder: Folder, path: string, work: (into: Folder, name: string) => T): T {

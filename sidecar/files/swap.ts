@@ -1,11 +1,11 @@
 import fs from 'node:fs';
-import { isAloneShown, writeAlone } from './subpath-files.ts';
-import { damageOf } from './placed-files.ts';
+import { areSubPathFilesCurrent, writeSubPathFiles } from './subpath-files.ts';
+import { findDamage } from './placed-files.ts';
 import { inVolume } from './disk-errors.ts';
 import { eachName, eachPiece, type Folder, isCode, isFolder, linkTarget, pathIn, remove, removeAll, within, writeWhole } from './folder.ts';
-import { asSeen, DATA, DATA_TMP, type Filled, folderOf, type Folders, placesIn } from './volume-folders.ts';
+import { asAppSees, DATA, DATA_TMP, type OpenVolume, getVolume, type Folders, locatePlaced } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
-import { topOf, type Volume } from './layout.ts';
+import { topLevelNames, type Volume } from './layout.ts';
 import { REVISION_FILE } from './staging.ts';
 
 /** A link that is about to take its name. */
@@ -17,12 +17,12 @@ type Link = { readonly folder: Volume & Folder; readonly temporary: string; read
  * is left alone: whoever watches it would be told a second time.
  */
 export function swap(folders: Folders, placed: Placed): void {
-  const seen = asSeen(folders);
+  const seen = asAppSees(folders);
   const volumes = placed.folders.map((each) => ({
     name: each.name,
-    kept: folderOf(folders, each.volume),
-    folder: folderOf(seen, each.volume),
-    tops: topsOf(folders, placed, each.volume),
+    kept: getVolume(folders, each.volume),
+    folder: getVolume(seen, each.volume),
+    tops: namesToLink(folders, placed, each.volume),
     isShown: isShown(seen, placed, each),
   }));
   const copied = volumes.filter(({ isShown }) => !isShown);
@@ -32,35 +32,35 @@ export function swap(folders: Folders, placed: Placed): void {
   const keys = volumes.flatMap(({ folder, tops }) => inVolume(folder.name, () => keyLinks(folder, tops)));
   // All that may fail for want of space comes before the first rename.
   for (const { kept, name } of copied) inVolume(kept.name, () => copyForApp(kept, name));
-  prepare([...data, ...keys]);
-  for (const { kept, name } of copied) inVolume(kept.name, () => handOver(kept, name));
+  createLinks([...data, ...keys]);
+  for (const { kept, name } of copied) inVolume(kept.name, () => moveCopyToApp(kept, name));
   // Keys come last, so that none is seen before what it points at.
-  for (const link of [...data, ...keys]) inVolume(link.folder.name, () => put(link));
+  for (const link of [...data, ...keys]) inVolume(link.folder.name, () => renameLink(link));
   for (const { folder, tops } of volumes) {
     inVolume(folder.name, () => {
       removeOld(folder, tops);
       fs.fsyncSync(folder.fd);
     });
   }
-  writeAlone(folders, placed);
+  writeSubPathFiles(folders, placed);
 }
 
 /** Is it these files that every volume shows? */
 export function areInPlace(folders: Folders, placed: Placed): boolean {
-  const seen = asSeen(folders);
-  return placed.folders.every((each) => isShown(seen, placed, each)) && isAloneShown(folders, placed);
+  const seen = asAppSees(folders);
+  return placed.folders.every((each) => isShown(seen, placed, each)) && areSubPathFilesCurrent(folders, placed);
 }
 
 function isShown(seen: Folders, placed: Placed, each: Placed['folders'][number]): boolean {
   const folder = seen.get(each.volume);
   if (folder === undefined) return false;
-  return inVolume(each.volume, () => linkTarget(folder, DATA) === each.name && damageOf(seen, { ...placed, folders: [each] }) === null);
+  return inVolume(each.volume, () => linkTarget(folder, DATA) === each.name && findDamage(seen, { ...placed, folders: [each] }) === null);
 }
 
-function topsOf(folders: Folders, placed: Placed, volume: string): ReadonlySet<string> {
-  const shown = topOf(placesIn(folders, placed, volume).map(({ path }) => path));
+function namesToLink(folders: Folders, placed: Placed, volume: string): ReadonlySet<string> {
+  const shown = topLevelNames(locatePlaced(folders, placed, volume).map(({ path }) => path));
   // What is mounted at such a name hides what is shown there, as with the kubelet.
-  const tops = shown.difference(topOf(folderOf(folders, volume).mountPoints ?? []));
+  const tops = shown.difference(topLevelNames(getVolume(folders, volume).mountPoints ?? []));
   return placed.revision === null ? tops : tops.add(REVISION_FILE);
 }
 
@@ -73,11 +73,11 @@ function keyLinks(folder: Volume & Folder, tops: ReadonlySet<string>): Link[] {
     .map((link, i) => ({ ...link, temporary: `..key${i}_tmp` }));
 }
 
-function prepare(links: readonly Link[]): void {
+function createLinks(links: readonly Link[]): void {
   const made: Link[] = [];
   try {
     for (const link of links) {
-      inVolume(link.folder.name, () => make(link));
+      inVolume(link.folder.name, () => createLink(link));
       made.push(link);
     }
   } catch (error) {
@@ -86,7 +86,7 @@ function prepare(links: readonly Link[]): void {
   }
 }
 
-function make(link: Link): void {
+function createLink(link: Link): void {
   const { folder, temporary, target } = link;
   clearFolder(link);
   const at = pathIn(folder, temporary);
@@ -99,7 +99,7 @@ function make(link: Link): void {
   }
 }
 
-function put({ folder, temporary, name }: Link): void {
+function renameLink({ folder, temporary, name }: Link): void {
   fs.renameSync(pathIn(folder, temporary), pathIn(folder, name));
 }
 
@@ -126,7 +126,7 @@ function removeOld(folder: Folder, tops: ReadonlySet<string>): void {
 const COPY = '_copy';
 
 /** A copy, and no links: of a file that has another name left, a watcher does not hear that it was deleted. */
-export function copyForApp(volume: Filled, name: string): void {
+export function copyForApp(volume: OpenVolume, name: string): void {
   const copy = name + COPY;
   removeAll(volume, copy);
   try {
@@ -150,7 +150,7 @@ function copyAll(from: Folder, to: Folder): void {
 }
 
 /** The copy gets into the app's folder, where nothing points at it yet, unless it takes the place of one that was harmed. */
-export function handOver(volume: Filled, name: string): void {
+export function moveCopyToApp(volume: OpenVolume, name: string): void {
   removeAll(volume.app, name);
   fs.renameSync(pathIn(volume, name + COPY), pathIn(volume.app, name));
 }

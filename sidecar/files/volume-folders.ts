@@ -3,14 +3,14 @@ import path from 'node:path';
 import { inVolume } from './disk-errors.ts';
 import { alongPath, type Folder, isCode, openBelow, openFolder, pathIn, within } from './folder.ts';
 import type { Placed } from '../state/journal.ts';
-import { type Place, placesOf, type Volume } from './layout.ts';
+import { type FileLocation, locateFiles, type Volume } from './layout.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 
 /** The folders of this pod's volumes, by the volume's name. */
-export type Folders = ReadonlyMap<string, Filled>;
+export type Folders = ReadonlyMap<string, OpenVolume>;
 
 /** A volume, open where the sidecar keeps its revisions. */
-export type Filled = Volume &
+export type OpenVolume = Volume &
   Folder & {
     /** What the app mounts. */
     readonly app: Folder;
@@ -54,20 +54,20 @@ function appFolder(volume: Folder): Folder {
 }
 
 /** The same volumes as the app sees them. */
-export function asSeen(folders: Folders): Folders {
+export function asAppSees(folders: Folders): Folders {
   return new Map([...folders].map(([name, folder]) => [name, { ...folder, fd: folder.app.fd }]));
 }
 
-export function folderOf(folders: Folders, volume: string): Filled {
+export function getVolume(folders: Folders, volume: string): OpenVolume {
   const folder = folders.get(volume);
   if (folder === undefined) throw new Error(`${volume} has no folder in this pod`);
   return folder;
 }
 
 /** Where the volumes that were laid out, or one of them, show these files. */
-export function placesIn(folders: Folders, placed: Placed, volume?: string): Place[] {
+export function locatePlaced(folders: Folders, placed: Placed, volume?: string): FileLocation[] {
   const names = new Set(volume === undefined ? placed.folders.map((each) => each.volume) : [volume]);
-  return placesOf(
+  return locateFiles(
     [...folders.values()].filter(({ name }) => names.has(name)),
     placed.files,
   );
@@ -77,11 +77,16 @@ export function placesIn(folders: Folders, placed: Placed, volume?: string): Pla
 export function inFolder<T>(folders: Folders, placed: Placed, volume: string, work: (inner: Folder) => T): T {
   const name = placed.folders.find((each) => each.volume === volume)?.name;
   if (name === undefined) throw new Error(`${volume} has no folder for ${placed.revision ?? 'these files'}`);
-  return inVolume(volume, () => within(folderOf(folders, volume), name, work));
+  return inVolume(volume, () => within(getVolume(folders, volume), name, work));
 }
 
 /** Works where a file is shown: with the folder that it is in, and its name there. */
-export function atPlace<T>(folders: Folders, placed: Placed, { volume, path: to }: Place, work: (inner: Folder, name: string) => T): T {
+export function atLocation<T>(
+  folders: Folders,
+  placed: Placed,
+  { volume, path: to }: FileLocation,
+  work: (inner: Folder, name: string) => T,
+): T {
   return inFolder(folders, placed, volume, (inner) => alongPath(inner, to, work));
 }
 
@@ -89,13 +94,13 @@ export function atPlace<T>(folders: Folders, placed: Placed, { volume, path: to 
  * Makes the folders for what the pod mounts inside its volumes, as the kubelet does in its own: read-only as they are there, nobody else can.
  * What cannot be made is said, and is no reason to hold the pod: a container that mounts it says the rest.
  */
-export function makeMountPoints(folders: Folders, say: (because: string) => void): void {
-  for (const folder of asSeen(folders).values()) {
+export function makeMountPoints(folders: Folders, warn: (because: string) => void): void {
+  for (const folder of asAppSees(folders).values()) {
     for (const path of folder.mountPoints ?? []) {
       try {
         inVolume(folder.name, () => makeFolders(folder, path));
       } catch (error) {
-        say(`nothing can be mounted at ${JSON.stringify(path)}: ${errorSummary(error)}`);
+        warn(`nothing can be mounted at ${JSON.stringify(path)}: ${errorSummary(error)}`);
       }
     }
   }

@@ -7,7 +7,7 @@ import type { Access, MountedKey } from '../../lib/protocol/protocol.ts';
 import { type Expect, LOGINS, SCHEMES } from '../../crds/access.ts';
 import { ANY_2XX } from '../../lib/http/expect.ts';
 
-export const PLAIN: Access = { scheme: 'HTTP', ca: null, auth: null, expect: ANY_2XX };
+export const PLAIN_HTTP: Access = { scheme: 'HTTP', ca: null, auth: null, expect: ANY_2XX };
 
 /** In a frame. Without it the app is asked by plain HTTP, and nobody logs in. */
 export function readAccess(frame: Fields): { readonly access?: Access } {
@@ -32,7 +32,7 @@ function readExpect({ status, jsonPath, matches }: Fields): Expect {
 }
 
 /** A login or a certificate as it is now, so that a new one counts from the next request. A sentence where there is none. */
-export function readKeys(root: string, keys: readonly MountedKey[]): { readonly values: readonly string[] } | string {
+export function readMountedKeys(root: string, keys: readonly MountedKey[]): { readonly values: readonly string[] } | string {
   const values: string[] = [];
   for (const { source, key } of keys) {
     const value = readText(path.join(root, source, key))?.trim();

@@ -7,7 +7,7 @@ import type { HandleRunner } from './kind.ts';
 import { model } from './model/model.ts';
 import { signal } from './signal/signal.ts';
 
-export type { Context } from './kind.ts';
+export type { HandleContext } from './kind.ts';
 
 /** A runner for each kind of handle. CONTRIBUTING.md shows how to add one. */
 const RUNNERS = {
@@ -43,5 +43,5 @@ const UNKNOWN: Acting = {
 };
 
 function tooOld() {
-  return { kind: 'failed', because: TOO_OLD, told: false } as const;
+  return { kind: 'failed', because: TOO_OLD, appReached: false } as const;
 }

@@ -4,8 +4,8 @@ import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import type { Verify } from '../../lib/protocol/protocol.ts';
-import { ask, type Request } from './loopback.ts';
-import { lookOverHttp } from './verify.ts';
+import { ask, type AppRequest } from './loopback.ts';
+import { checkOverHttp } from './verify.ts';
 
 const WORLD = { quote: (text: string) => text, logins: '/nowhere' };
 
@@ -27,7 +27,12 @@ for (const [title, answer, because] of [
     const late = because.endsWith('within 0.2s');
     // Who answers has all the time that a busy machine needs.
     const result = await ask(post(port), late ? 200 : 30_000, new AbortController().signal, WORLD);
-    assert.deepEqual(result, { kind: 'failed', because: `POST 127.0.0.1:${port}/-/reload ${because}`, told: true, ...(late && { late }) });
+    assert.deepEqual(result, {
+      kind: 'failed',
+      because: `POST 127.0.0.1:${port}/-/reload ${because}`,
+      appReached: true,
+      ...(late && { late }),
+    });
   });
 }
 
@@ -41,7 +46,7 @@ test('a port that nobody listens on was not told', async () => {
   assert.deepEqual(result, {
     kind: 'failed',
     because: `POST 127.0.0.1:${port}/-/reload could not be connected: connect ECONNREFUSED 127.0.0.1:${port}`,
-    told: false,
+    appReached: false,
     absent: true,
   });
 });
@@ -65,7 +70,7 @@ test('2xx is an answer; method, path, headers arrive as given', async (t) => {
 test('a header that HTTP does not allow is refused before anybody is told', async (t) => {
   const port = await serve(t, () => undefined);
   const result = await ask({ ...post(port), headers: [{ name: 'X', value: 'a\r\nb' }] }, 1000, new AbortController().signal, WORLD);
-  assert.equal(result.kind === 'failed' && !result.told && /cannot be asked/.test(result.because), true);
+  assert.equal(result.kind === 'failed' && !result.appReached && /cannot be asked/.test(result.because), true);
 });
 
 test('a question that is left ends at once', async (t) => {
@@ -95,7 +100,7 @@ for (const [title, body, more, expected, because] of [
 ] as const) {
   test(`verify over http: ${title}`, async (t) => {
     const port = await serve(t, (_, response) => response.end(body));
-    const look = await lookOverHttp(verify(port, more), expected, 100, 1000, new AbortController().signal, WORLD);
+    const look = await checkOverHttp(verify(port, more), expected, 100, 1000, new AbortController().signal, WORLD);
     if (because === null) return assert.deepEqual(look, { kind: 'proved' });
     assert.ok(look.kind === 'not yet' && look.because.startsWith(`GET 127.0.0.1:${port}/version ${because}`), JSON.stringify(look));
     assert.doesNotMatch(look.because, /hunter/);
@@ -108,7 +113,7 @@ for (const [title, jsonPath, body, because] of [
 ] as const) {
   test(`verify over http: ${title} is not quoted where the app has a Secret`, async (t) => {
     const port = await serve(t, (_, response) => response.end(body));
-    const look = await lookOverHttp(verify(port, { jsonPath }), 'r2', 100, 1000, new AbortController().signal, {
+    const look = await checkOverHttp(verify(port, { jsonPath }), 'r2', 100, 1000, new AbortController().signal, {
       ...WORLD,
       quote: () => null,
     });
@@ -116,7 +121,7 @@ for (const [title, jsonPath, body, because] of [
   });
 }
 
-function post(port: number): Request {
+function post(port: number): AppRequest {
   return { port, path: '/-/reload', method: 'POST', headers: [] };
 }
 

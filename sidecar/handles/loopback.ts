@@ -6,13 +6,13 @@ import type { Quote } from '../log/json-log.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization, tlsFor } from '../../lib/http/auth-headers.ts';
-import { PLAIN, readKeys } from './access.ts';
+import { PLAIN_HTTP, readMountedKeys } from './access.ts';
 import { type JudgeOptions, matchExpression, wrongWith } from '../../lib/http/expect.ts';
 
 /** An answer is read up to here; one that is larger is none that we ask for. */
-const BODY_BYTES = 64 * 1024;
+const MAX_BODY_BYTES = 64 * 1024;
 
-export type Request = {
+export type AppRequest = {
   readonly port: number;
   readonly path: string;
   readonly method: string;
@@ -21,41 +21,42 @@ export type Request = {
   readonly access?: Access | undefined;
 };
 /** What a question needs of the pod. */
-export type Asking = {
+export type AskContext = {
   readonly quote: Quote;
   /** Where logins and certificates are mounted. */
   readonly logins: string;
 };
-export type Answer =
+export type AppAnswer =
   /** `asked`: such as `GET 127.0.0.1:8080/version`. */
   | { readonly kind: 'answer'; readonly asked: string; readonly body: Buffer; readonly encoding: string | undefined }
   /** `told`: the app may have read the request. `absent`: nobody listens. `late`: the time was over before it answered. */
-  | { readonly kind: 'failed'; readonly because: string; readonly told: boolean; readonly absent?: boolean; readonly late?: boolean };
+  | { readonly kind: 'failed'; readonly because: string; readonly appReached: boolean; readonly absent?: boolean; readonly late?: boolean };
 
 /**
  * Asks the pod's own loopback, and nobody else: no proxy, no redirect, a connection of its own, an answer that is bounded in size and time. What is not
  * expected is a failure, with the app's words where `quote` lets them.
  */
-export async function ask(request: Request, timeoutMs: number, signal: AbortSignal, { quote, logins }: Asking): Promise<Answer> {
+export async function ask(request: AppRequest, timeoutMs: number, signal: AbortSignal, { quote, logins }: AskContext): Promise<AppAnswer> {
   const since = performance.now();
-  const { access = PLAIN } = request;
+  const { access = PLAIN_HTTP } = request;
   const dial = dialFor(access, logins);
-  if (typeof dial === 'string') return { kind: 'failed', because: `${askedAt('127.0.0.1', request)} was not sent: ${dial}`, told: false };
+  if (typeof dial === 'string')
+    return { kind: 'failed', because: `${describeRequest('127.0.0.1', request)} was not sent: ${dial}`, appReached: false };
   // An app may repeat the login that it was sent.
   const judge: JudgeOptions = {
     quote: quotingFor(access, quote),
     login: access.auth?.secret ?? null,
-    match: lookingFor(access.expect.matches),
+    match: createMatcher(access.expect.matches),
   };
   const answer = await askAt('127.0.0.1', request, timeoutMs, signal, dial, judge);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
   // Nobody was told. It may be one that listens on IPv6 alone.
-  const six = await askAt('::1', request, timeoutMs - (performance.now() - since), signal, dial, judge);
-  return six.kind === 'failed' && !six.told ? answer : six;
+  const overIpv6 = await askAt('::1', request, timeoutMs - (performance.now() - since), signal, dial, judge);
+  return overIpv6.kind === 'failed' && !overIpv6.appReached ? answer : overIpv6;
 }
 
 /** Nothing is repeated of an app that is sent a login. */
-export function quotingFor({ auth }: Access = PLAIN, quote: Quote): Quote {
+export function quotingFor({ auth }: Access = PLAIN_HTTP, quote: Quote): Quote {
   return auth === null ? quote : () => null;
 }
 
@@ -64,9 +65,9 @@ type Dial = { readonly tls: https.RequestOptions | null; readonly login: readonl
 
 /** A sentence where the login or the certificate is not there. */
 function dialFor({ scheme, ca, auth }: Access, logins: string): Dial | string {
-  const certificates = ca === null ? null : readKeys(logins, [ca]);
+  const certificates = ca === null ? null : readMountedKeys(logins, [ca]);
   if (typeof certificates === 'string') return certificates;
-  const login = auth === null ? null : readKeys(logins, loginKeys(auth));
+  const login = auth === null ? null : readMountedKeys(logins, loginKeys(auth));
   if (typeof login === 'string') return login;
   return {
     tls: scheme === 'HTTP' ? null : tlsFor(certificates?.values[0]),
@@ -75,7 +76,7 @@ function dialFor({ scheme, ca, auth }: Access, logins: string): Dial | string {
 }
 
 /** RE2 takes memory: it is loaded only where a policy has an expression. */
-function lookingFor(matches: string | null): JudgeOptions['match'] {
+function createMatcher(matches: string | null): JudgeOptions['match'] {
   return async (value) => {
     const { RE2JS } = await import('re2js');
     return matchExpression(RE2JS.compile(matches ?? ''), value);
@@ -83,44 +84,44 @@ function lookingFor(matches: string | null): JudgeOptions['match'] {
 }
 
 /** Such as `GET 127.0.0.1:8080/version`. */
-function askedAt(host: string, { port, path, method }: Request): string {
-  return `${method} ${authorityOf(host, port)}${summaryLine(path, 80)}`;
+function describeRequest(host: string, { port, path, method }: AppRequest): string {
+  return `${method} ${hostAndPort(host, port)}${summaryLine(path, 80)}`;
 }
 
-function authorityOf(host: string, port: number): string {
+function hostAndPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 function askAt(
   host: string,
-  request: Request,
+  request: AppRequest,
   timeoutMs: number,
   signal: AbortSignal,
   { tls, login }: Dial,
   judge: JudgeOptions,
-): Promise<Answer> {
-  const { port, path, method, headers, body = '', access = PLAIN } = request;
-  const authority = authorityOf(host, port);
-  const asked = askedAt(host, request);
+): Promise<AppAnswer> {
+  const { port, path, method, headers, body = '', access = PLAIN_HTTP } = request;
+  const authority = hostAndPort(host, port);
+  const asked = describeRequest(host, request);
   return new Promise((resolve) => {
-    const fail = (what: string, told: boolean, absent = false) =>
-      end({ kind: 'failed', because: `${asked} ${what}`, told, ...(absent && { absent }) });
+    const fail = (what: string, appReached: boolean, absent = false) =>
+      end({ kind: 'failed', because: `${asked} ${what}`, appReached, ...(absent && { absent }) });
     const options = {
       host,
       port,
       path,
       method,
       agent: false,
-      headers: [...headers.flatMap((each) => [each.name, each.value]), ...login, ...lengthOf(method, authority, body)],
+      headers: [...headers.flatMap((each) => [each.name, each.value]), ...login, ...standardHeaders(method, authority, body)],
     };
     let connected = false;
     const late = () => {
       const what = connected ? 'did not answer' : 'could not be connected';
-      end({ kind: 'failed', because: `${asked} ${what} within ${seconds(timeoutMs)}`, told: connected, late: true });
+      end({ kind: 'failed', because: `${asked} ${what} within ${seconds(timeoutMs)}`, appReached: connected, late: true });
     };
     const deadline = setTimeout(late, Math.max(0, timeoutMs));
     const abort = () => fail('was left', connected);
-    const end = (answer: Answer) => {
+    const end = (answer: AppAnswer) => {
       clearTimeout(deadline);
       signal.removeEventListener('abort', abort);
       sent?.destroy();
@@ -136,7 +137,9 @@ function askAt(
     // Before TLS is agreed on, the app has read nothing of the request.
     sent.on('socket', (socket) => socket.on(tls === null ? 'connect' : 'secureConnect', () => (connected = true)));
     sent.on('error', (error) =>
-      connected ? fail(endOf(error), true) : fail(`could not be connected: ${causeOf(error)}`, false, isCode(error, 'ECONNREFUSED')),
+      connected
+        ? fail(explainResponseError(error), true)
+        : fail(`could not be connected: ${explainConnectError(error)}`, false, isCode(error, 'ECONNREFUSED')),
     );
     sent.on('upgrade', (_, socket) => {
       socket.destroy();
@@ -147,10 +150,10 @@ function askAt(
       let bytes = 0;
       response.on('data', (piece: Buffer) => {
         bytes += piece.length;
-        if (bytes > BODY_BYTES) return fail(`answered ${response.statusCode} with more than ${BODY_BYTES / 1024} KiB`, true);
+        if (bytes > MAX_BODY_BYTES) return fail(`answered ${response.statusCode} with more than ${MAX_BODY_BYTES / 1024} KiB`, true);
         pieces.push(piece);
       });
-      response.on('error', (error) => fail(endOf(error), true));
+      response.on('error', (error) => fail(explainResponseError(error), true));
       response.on('end', () => {
         const body = Buffer.concat(pieces);
         const answered = { status: response.statusCode ?? 0, body: body.toString('utf8') };
@@ -168,19 +171,19 @@ function askAt(
 }
 
 /** Headers given as a list are sent as they are, so what node would add is said here. */
-function lengthOf(method: string, authority: string, body: string): string[] {
+function standardHeaders(method: string, authority: string, body: string): string[] {
   return ['Host', authority, 'Connection', 'close', ...(method === 'GET' ? [] : ['Content-Length', String(Buffer.byteLength(body))])];
 }
 
 /** Of TLS, a person mends most: what is said names the field. */
-function causeOf(error: Error): string {
+function explainConnectError(error: Error): string {
   if (isCode(error, 'EPROTO')) return 'the port speaks no TLS, see scheme';
   const isCertificate = 'code' in error && /^(UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO|CERT_|ERR_TLS|INVALID_CA)/.test(String(error.code));
   return isCertificate ? `ca did not sign the certificate (${errorSummary(error)})` : errorSummary(error);
 }
 
 /** Node's parser says what it did not expect; TLS and other protocols on the port end here, too. */
-function endOf(error: Error): string {
+function explainResponseError(error: Error): string {
   const isParsing = 'code' in error && String(error.code).startsWith('HPE_');
   return isParsing ? `answered no HTTP: ${errorSummary(error)}` : `broke off: ${errorSummary(error)}`;
 }
@@ -206,16 +209,16 @@ export async function callGrpc(port: number, path: string, message: Buffer, time
       session.on('error', () => {});
       const call = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
       let status: unknown;
-      let said = '';
+      let grpcMessage = '';
       const read = (headers: Readonly<Record<string, unknown>>) => {
         status = headers['grpc-status'] ?? status;
-        said = typeof headers['grpc-message'] === 'string' ? headers['grpc-message'] : said;
+        grpcMessage = typeof headers['grpc-message'] === 'string' ? headers['grpc-message'] : grpcMessage;
       };
       call.on('response', read).on('trailers', read);
       call.on('error', (error: Error) =>
         fail(isConnected ? `broke off: ${errorSummary(error)}` : `could not be called: ${errorSummary(error.cause ?? error)}`),
       );
-      call.on('end', () => (status === '0' ? resolve() : fail(`answered status ${String(status)}: ${summaryLine(said, 200)}`)));
+      call.on('end', () => (status === '0' ? resolve() : fail(`answered status ${String(status)}: ${summaryLine(grpcMessage, 200)}`)));
       call.resume();
       const length = Buffer.alloc(5);
       length.writeUInt32BE(message.length, 1);

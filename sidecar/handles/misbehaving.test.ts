@@ -8,7 +8,7 @@ import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { testCa } from '../testing/certificate.ts';
 import { ask } from './loopback.ts';
-import { lookOverHttp } from './verify.ts';
+import { checkOverHttp } from './verify.ts';
 
 const WORLD = { quote: (text: string) => text.replaceAll('hunter2', '…'), logins: '/nowhere' };
 
@@ -110,7 +110,7 @@ for (const [title, behaves, because] of REFUSED) {
     const { port, sent } = await listen(t, behaves);
     const hangs = because === 'did not answer within 0.3s';
     const answer = await ask(post(port), hangs ? 300 : 30_000, new AbortController().signal, WORLD);
-    assert.ok(answer.kind === 'failed' && answer.told, JSON.stringify(answer));
+    assert.ok(answer.kind === 'failed' && answer.appReached, JSON.stringify(answer));
     const said = answer.because.replace(`POST 127.0.0.1:${port}/-/reload `, '');
     if (typeof because === 'string') assert.equal(said, because);
     else assert.match(said, because);
@@ -174,7 +174,7 @@ test('an app that listens on IPv6 alone is asked there', async (t) => {
 
 function lookAt(port: number) {
   const verify = { kind: 'http', port, path: '/version', jsonPath: '$.version', equals: 'Revision' } as const;
-  return lookOverHttp(verify, 'r2', 100, 30_000, new AbortController().signal, WORLD);
+  return checkOverHttp(verify, 'r2', 100, 30_000, new AbortController().signal, WORLD);
 }
 
 function post(port: number) {

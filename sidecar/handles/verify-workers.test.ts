@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seen } from '../state/journal.ts';
 import { aProc, type MadeUp } from '../testing/proc.ts';
-import { lookAtWorkers, type Look } from './verify.ts';
+import { checkWorkers, type Check } from './verify.ts';
 
 const master: MadeUp = { pid: 7, comm: 'nginx' };
 const worker = (pid: number, more: Partial<MadeUp> = {}): MadeUp => ({ pid, comm: 'nginx', parent: 7, ...more });
@@ -15,7 +15,7 @@ const before: Seen = {
   sameName: true,
 };
 
-type Case = readonly [title: string, processes: readonly MadeUp[], kind: Look['kind'], because: string | null, tookMs?: number];
+type Case = readonly [title: string, processes: readonly MadeUp[], kind: Check['kind'], because: string | null, tookMs?: number];
 
 for (const [title, processes, kind, because, tookMs = 3000] of [
   [
@@ -64,7 +64,7 @@ for (const [title, processes, kind, because, tookMs = 3000] of [
   ['of another master at its pid will never be', [{ ...master, start: 99 }, worker(20)], 'never', 'nginx 7 was gone 3s after SIGHUP'],
 ] as readonly Case[]) {
   test(`new workers ${title}`, (t) => {
-    const look = lookAtWorkers(before, 'SIGHUP', tookMs, aProc(t, [...processes]));
+    const look = checkWorkers(before, 'SIGHUP', tookMs, aProc(t, [...processes]));
     assert.deepEqual([look.kind, look.kind === 'proved' ? null : look.because], [kind, because]);
   });
 }

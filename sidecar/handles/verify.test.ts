@@ -17,7 +17,7 @@ for (const [title, first, second, because] of [
       http.createServer((_, response) => void (asked++ === 0 && response.end('r1'))),
     );
     const result = await verifyAt(port, [first, second]);
-    assert.deepEqual(result, { kind: 'failed', because: `GET 127.0.0.1:${port}/ ${because}`, told: true });
+    assert.deepEqual(result, { kind: 'failed', because: `GET 127.0.0.1:${port}/ ${because}`, appReached: true });
   });
 
 test('an app that has begun to listen, and hangs, is not one that is not there', async (t) => {
@@ -25,7 +25,7 @@ test('an app that has begun to listen, and hangs, is not one that is not there',
   const { port } = await listen(t, app);
   await new Promise((closed) => app.close(closed));
   const result = await verifyAt(port, [4500, 4900], () => void app.listen(port, '127.0.0.1'));
-  assert.deepEqual(result, { kind: 'failed', because: `GET 127.0.0.1:${port}/ did not answer within 0.1s`, told: true });
+  assert.deepEqual(result, { kind: 'failed', because: `GET 127.0.0.1:${port}/ did not answer within 0.1s`, appReached: true });
 });
 
 /** `between`: happens after the first look. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromOperator } from './operator-frames.ts';
-import { kindOf, type Context } from '../handles/index.ts';
+import { kindOf, type HandleContext } from '../handles/index.ts';
 import { anAssignment } from '../testing/operator-double.ts';
 
 const good = anAssignment({ 'configmaps/web': { 'a.conf': 'A', '../evil': 'B' }, 'secrets/tls': {} });
@@ -30,10 +30,10 @@ for (const handle of [
     const frame = fromOperator(JSON.stringify({ ...good, handle }));
     assert.ok(frame?.type === 'assign');
     const because = 'this sidecar is too old for the handle of its policy: restart the pod';
-    assert.deepEqual(kindOf(frame.handle).look({ verify: null }, null, {} as Context, 0, new AbortController().signal), {
+    assert.deepEqual(kindOf(frame.handle).look({ verify: null }, null, {} as HandleContext, 0, new AbortController().signal), {
       kind: 'failed',
       because,
-      told: false,
+      appReached: false,
     });
   });
 

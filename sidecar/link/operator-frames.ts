@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { type Fields, integer, list, object, path, sourcePath, string } from '../handles/frame-fields.ts';
-import { PLAIN, readAccess } from '../handles/access.ts';
+import { PLAIN_HTTP, readAccess } from '../handles/access.ts';
 import { readHandle } from '../handles/index.ts';
 import {
   type Assign,
@@ -47,7 +47,7 @@ function json(text: string): unknown {
 
 function assign(frame: Fields): Assign {
   const content = string(frame['content'], 'content', 128);
-  const files = frame['list'] === undefined ? filesOf(frame['files'], content) : [];
+  const files = frame['list'] === undefined ? readFiles(frame['files'], content) : [];
   return {
     type: 'assign',
     epoch: epoch(frame['epoch']),
@@ -67,10 +67,10 @@ function assign(frame: Fields): Assign {
 
 /** The list that an assignment named, as it came. */
 export function filesIn(text: string, content: string): readonly FileEntry[] {
-  return filesOf(json(text), content);
+  return readFiles(json(text), content);
 }
 
-function filesOf(value: unknown, content: string): readonly FileEntry[] {
+function readFiles(value: unknown, content: string): readonly FileEntry[] {
   const files = list(value, 'files', MAX_REVISION_FILES).map(file);
   if (contentOf(files) !== content) throw new Error('content is not that of the files');
   return files;
@@ -92,7 +92,7 @@ function question(frame: Fields): GateQuestion {
     id: integer(frame['id'], 'id', 0, Number.MAX_SAFE_INTEGER),
     port: integer(frame['port'], 'port', 1, 65535),
     path: path(frame['path']),
-    access: readAccess(frame).access ?? PLAIN,
+    access: readAccess(frame).access ?? PLAIN_HTTP,
     timeoutMs: integer(frame['timeoutMs'], 'timeoutMs', 1, 60_000),
   };
 }
@@ -115,11 +115,11 @@ function enclosed(fields: Fields): Assign['enclosed'] {
 
 /** One that this version does not know is no malformed frame: the stream stays, and the assignment is refused with what to do. */
 function handle(fields: Fields): Handle {
-  const verify = fields['verify'] === null ? null : verifyOf(object(fields['verify'], 'verify'));
+  const verify = fields['verify'] === null ? null : readVerify(object(fields['verify'], 'verify'));
   return verify === 'unknown' ? { kind: verify, verify: null } : readHandle(fields, verify);
 }
 
-function verifyOf(fields: Fields): Verify | 'unknown' {
+function readVerify(fields: Fields): Verify | 'unknown' {
   switch (fields['kind']) {
     case 'workers':
       return { kind: 'workers' };

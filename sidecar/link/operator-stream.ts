@@ -56,8 +56,8 @@ const LASTED_MS = 15_000;
 export function session(link: Link): Session {
   let socket: WebSocket | null = null;
   let waiting: NodeJS.Timeout | null = null;
-  let triesInVain = 0;
-  let said = '';
+  let failedTries = 0;
+  let lastLogged = '';
   let closed = false;
 
   const dial = (): void => {
@@ -65,61 +65,62 @@ export function session(link: Link): Session {
     try {
       socket = connect(link);
     } catch (error) {
-      return later(errorSummary(error), pauseBefore(triesInVain++, link.random()));
+      return redialAfter(errorSummary(error), pauseBefore(failedTries++, link.random()));
     }
     follow(socket);
   };
-  const follow = (mine: WebSocket): void => {
-    let trouble = '';
+  const follow = (current: WebSocket): void => {
+    let problem = '';
     let connected = false;
-    let isAstray = false;
+    let isNotLeader = false;
     const silenceMs = link.silenceMs ?? SILENCE_MS;
     const since = performance.now();
     let silence: NodeJS.Timeout | undefined;
     const alive = () => {
       silence?.refresh();
-      said = '';
+      lastLogged = '';
       if (!connected) link.log('info', 'connected to the operator', { event: 'Connected', operator: link.operator });
       connected = true;
     };
-    mine.on('open', () => {
+    current.on('open', () => {
       silence = setTimeout(() => {
-        trouble = `the operator was silent for ${seconds(silenceMs)}`;
-        mine.terminate();
+        problem = `the operator was silent for ${seconds(silenceMs)}`;
+        current.terminate();
       }, silenceMs);
-      mine.send(JSON.stringify(link.hello()));
+      current.send(JSON.stringify(link.hello()));
     });
-    mine.on('ping', alive);
-    mine.on('error', (error) => (trouble ||= summaryLine(error.message)));
-    mine.on('unexpected-response', (_, response) => {
+    current.on('ping', alive);
+    current.on('error', (error) => (problem ||= summaryLine(error.message)));
+    current.on('unexpected-response', (_, response) => {
       response.once(
         'data',
-        (body: Buffer) => (trouble = `the operator answered ${response.statusCode}: ${summaryLine(body.toString('utf8'))}`),
+        (body: Buffer) => (problem = `the operator answered ${response.statusCode}: ${summaryLine(body.toString('utf8'))}`),
       );
-      response.once('close', () => mine.terminate());
-      response.once('end', () => mine.terminate());
-      trouble = `the operator answered ${response.statusCode}`;
-      isAstray = response.statusMessage === NOT_LEADER;
+      response.once('close', () => current.terminate());
+      response.once('end', () => current.terminate());
+      problem = `the operator answered ${response.statusCode}`;
+      isNotLeader = response.statusMessage === NOT_LEADER;
     });
-    mine.on('message', (data: Buffer, isBinary) => {
+    current.on('message', (data: Buffer, isBinary) => {
       alive();
-      receive(link, mine, data, isBinary);
+      receive(link, current, data, isBinary);
     });
-    mine.on('close', (code, reason) => {
+    current.on('close', (code, reason) => {
       clearTimeout(silence);
       socket = null;
       link.onLost();
-      if (performance.now() - since > LASTED_MS) triesInVain = 0;
-      const because = summaryLine(reason.toString()) || trouble || `closed with code ${code}`;
-      if (isAstray) return later(because, pauseForLeader(link.random()));
-      later(because, pauseBefore(triesInVain++, link.random()));
+      if (performance.now() - since > LASTED_MS) failedTries = 0;
+      const because = summaryLine(reason.toString()) || problem || `closed with code ${code}`;
+      if (isNotLeader) return redialAfter(because, pauseForLeader(link.random()));
+      redialAfter(because, pauseBefore(failedTries++, link.random()));
     });
   };
-  const later = (because: string, ms: number): void => {
+  const redialAfter = (because: string, ms: number): void => {
     if (closed) return;
     // Once for each reason, not once for each try.
-    if (because !== said) link.log('warn', `not connected to the operator: ${because}`, { event: 'Disconnected', operator: link.operator });
-    said = because;
+    if (because !== lastLogged)
+      link.log('warn', `not connected to the operator: ${because}`, { event: 'Disconnected', operator: link.operator });
+    lastLogged = because;
     waiting = setTimeout(dial, ms);
   };
 
@@ -188,8 +189,8 @@ const EARLY_TRIES = 4;
 const SOON_MS = 400;
 
 /** Full jitter: anywhere up to a bound that doubles with each later try in vain, so that a fleet does not come back as one. `random` is in [0, 1). */
-export function pauseBefore(triesInVain: number, random: number): number {
-  return random * Math.min(LAST_MS, FIRST_MS * 2 ** Math.max(0, triesInVain - EARLY_TRIES));
+export function pauseBefore(failedTries: number, random: number): number {
+  return random * Math.min(LAST_MS, FIRST_MS * 2 ** Math.max(0, failedTries - EARLY_TRIES));
 }
 
 /** The dial reached a replica that does not lead. */

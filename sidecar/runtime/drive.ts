@@ -1,10 +1,10 @@
 import { durable, type Journal } from '../state/journal.ts';
 import { withoutLists } from '../state/journal-file.ts';
-import { type Event, step } from '../decide/decide.ts';
+import { type SidecarEvent, step } from '../decide/decide.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
-import type { Effect, TargetPod, Next } from '../state/work.ts';
+import type { Effect, SidecarState, Decision } from '../state/work.ts';
 
-export type Driver = { post(event: Event): void; pod(): TargetPod };
+export type Driver = { post(event: SidecarEvent): void; pod(): SidecarState };
 
 export type Machine = {
   /** Monotonic ms. */
@@ -15,24 +15,24 @@ export type Machine = {
 };
 
 /** Feeds events to the pod one at a time: decide, record, and only then act. */
-export function drive(start: Next, machine: Machine): Driver {
+export function drive(start: Decision, machine: Machine): Driver {
   let pod = start.pod;
   let written = '';
   let busy = false;
-  const queue: Event[] = [];
+  const queue: SidecarEvent[] = [];
 
-  const record = ({ journal }: TargetPod): void => {
+  const record = ({ journal }: SidecarState): void => {
     const kept = durable(journal);
     const text = withoutLists(kept);
     if (text === written) return;
     machine.write(kept);
     written = text;
   };
-  const act = (next: Next): void => {
+  const act = (next: Decision): void => {
     pod = next.pod;
     for (const effect of next.effects) machine.run(effect);
   };
-  const happen = (event: Event): void => {
+  const happen = (event: SidecarEvent): void => {
     const next = step(pod, event, machine.now());
     try {
       record(next.pod);
@@ -48,7 +48,7 @@ export function drive(start: Next, machine: Machine): Driver {
     }
     act(next);
   };
-  const post = (event: Event): void => {
+  const post = (event: SidecarEvent): void => {
     queue.push(event);
     if (busy) return;
     busy = true;

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { collect, damageOf, deleteOld } from '../files/placed-files.ts';
+import { collectGarbage, findDamage, deleteOld } from '../files/placed-files.ts';
 import type { Folders } from '../files/volume-folders.ts';
-import { kindOf, type Context } from '../handles/index.ts';
+import { kindOf, type HandleContext } from '../handles/index.ts';
 import { verify } from '../handles/verify.ts';
 import type { Placed } from '../state/journal.ts';
 import { type Ack, type Assign, type FileEntry, inOrder, type AttemptStep, type StepsMs, type Want } from '../../lib/protocol/protocol.ts';
@@ -10,7 +10,7 @@ import { receive, type Receiver } from '../files/receive.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { discard, stage } from '../files/staging.ts';
 import { areInPlace, swap } from '../files/swap.ts';
-import type { Effect, Result, Work } from '../state/work.ts';
+import type { Effect, WorkResult, Work } from '../state/work.ts';
 import { isSameTry } from '../decide/tries.ts';
 
 /** Whoever has just opened a file of the revision before reads it to its end. */
@@ -18,15 +18,15 @@ const LAST_READ_MS = 50;
 /** A transfer that brings nothing for so long is given up. */
 const SILENCE_MS = 30_000;
 
-export type Edge = {
+export type EffectDependencies = {
   readonly folders: Folders;
-  readonly context: Omit<Context, 'quote' | 'placed' | 'isBack'>;
+  readonly context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'>;
   /** False where nobody is connected: the next hello says it. */
   readonly send: (frame: Want | Ack) => boolean;
-  readonly ended: (ticket: number, result: Result) => void;
+  readonly ended: (ticket: number, result: WorkResult) => void;
 };
 
-type Around = { readonly assign: Assign; readonly placed: Placed; readonly isBack?: boolean };
+type ContextInput = { readonly assign: Assign; readonly placed: Placed; readonly isBack?: boolean };
 type Enclosed = NonNullable<Assign['enclosed']>;
 
 export type Effects = {
@@ -38,23 +38,23 @@ export type Effects = {
 };
 
 /** Does what the pod decided. What goes wrong with a file or the app is a result, never an exception. */
-export function effects(edge: Edge): Effects {
+export function effects(edge: EffectDependencies): Effects {
   const { folders, context } = edge;
   let staged: Placed | null = null;
   let enclosed: Enclosed = {};
   let receiving: { readonly receiver: Receiver; readonly isShared: boolean; readonly ticket: number; silence: NodeJS.Timeout } | null =
     null;
-  let leaving = new AbortController();
+  let aborter = new AbortController();
 
   const shown = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
   /** What its app has, or had before. */
-  const around = ({ assign, placed, isBack = false }: Around): Context => ({
+  const contextFor = ({ assign, placed, isBack = false }: ContextInput): HandleContext => ({
     ...context,
     placed,
     isBack,
     quote: quoting([...shown, ...assign.sources]),
   });
-  const unpack = (placed: Placed, lacking: readonly FileEntry[]): Result => {
+  const unpack = (placed: Placed, lacking: readonly FileEntry[]): WorkResult => {
     const receiver = receive(folders, placed, lacking);
     try {
       let isWhole = false;
@@ -67,7 +67,7 @@ export function effects(edge: Edge): Effects {
   };
   const silence = (ticket: number) =>
     setTimeout(() => stopReceiving(ticket, failed(`its files did not come within ${seconds(SILENCE_MS)}`)), SILENCE_MS);
-  const stopReceiving = (ticket: number | null, result: Result | null): void => {
+  const stopReceiving = (ticket: number | null, result: WorkResult | null): void => {
     if (receiving === null) return;
     clearTimeout(receiving.silence);
     receiving.receiver.close();
@@ -75,7 +75,7 @@ export function effects(edge: Edge): Effects {
     if (ticket !== null && result !== null) edge.ended(ticket, result);
   };
 
-  const work = (ticket: number, each: Work): Result | Promise<Result> | null => {
+  const work = (ticket: number, each: Work): WorkResult | Promise<WorkResult> | null => {
     switch (each.kind) {
       case 'stage': {
         const { placed, lacking } = stage(folders, each.assign, each.reuse, new Date(context.wallClock()));
@@ -95,9 +95,15 @@ export function effects(edge: Edge): Effects {
         return null;
       }
       case 'look':
-        return kindOf(each.assign.handle).look(each.assign.handle, each.assign.containerId, around(each), each.timeoutMs, leaving.signal);
+        return kindOf(each.assign.handle).look(
+          each.assign.handle,
+          each.assign.containerId,
+          contextFor(each),
+          each.timeoutMs,
+          aborter.signal,
+        );
       case 'swap': {
-        const damage = each.checked ? null : damageOf(folders, each.to);
+        const damage = each.checked ? null : findDamage(folders, each.to);
         if (damage !== null) return failed(`its files were changed on the disk: ${damage}`);
         swap(folders, each.to);
         staged = null;
@@ -107,15 +113,15 @@ export function effects(edge: Edge): Effects {
         });
       }
       case 'fire':
-        return kindOf(each.assign.handle).fire(each.assign.handle, each.before, each.timeoutMs, leaving.signal, around(each));
+        return kindOf(each.assign.handle).fire(each.assign.handle, each.before, each.timeoutMs, aborter.signal, contextFor(each));
       case 'verify':
         if (each.resumed && !areInPlace(folders, each.placed)) return failed('its files are not in place');
-        return verify(each, around(each), leaving.signal);
+        return verify(each, contextFor(each), aborter.signal);
     }
   };
 
   const begin = async (ticket: number, each: Work): Promise<void> => {
-    let result: Result | null;
+    let result: WorkResult | null;
     try {
       result = await work(ticket, each);
     } catch (error) {
@@ -130,8 +136,8 @@ export function effects(edge: Edge): Effects {
         case 'work':
           return void begin(effect.ticket, effect.work);
         case 'abandon':
-          leaving.abort();
-          leaving = new AbortController();
+          aborter.abort();
+          aborter = new AbortController();
           stopReceiving(null, null);
           if (staged !== null) discard(folders, staged);
           staged = null;
@@ -162,21 +168,21 @@ export function effects(edge: Edge): Effects {
 
 function wanted({ list, files }: Assign, lacking: readonly FileEntry[]): Want['files'] {
   if (list === undefined) return lacking.map(({ source, key }) => ({ source, key }));
-  const places = new Map(inOrder(files).map((file, i) => [file, i]));
-  return lacking.flatMap((file) => places.get(file) ?? []);
+  const indexes = new Map(inOrder(files).map((file, i) => [file, i]));
+  return lacking.flatMap((file) => indexes.get(file) ?? []);
 }
 
 /** Folders that stay a while longer cost space, and harm nobody. */
 function tidy(folders: Folders, keep: readonly Placed[]): void {
   try {
-    collect(folders, keep);
+    collectGarbage(folders, keep);
   } catch {
     // It is done again after the next try.
   }
 }
 
-function failed(because: string, told = false): Result {
-  return { kind: 'failed', because: summaryLine(because, 400), told };
+function failed(because: string, appReached = false): WorkResult {
+  return { kind: 'failed', because: summaryLine(because, 400), appReached };
 }
 
 /** `ENOSPC: no space left on device, write` without what follows: a path below /proc/self/fd says nothing to anybody. */
@@ -197,8 +203,8 @@ export function createStopwatch(now: () => number): (effect: Effect) => Effect {
   const start = (work: Work): Timed | null => {
     const since = now();
     if (work.kind === 'stage') return { assign: work.assign, step: 'assign', since, ended: {} };
-    if (timed === null || timed.step === 'back' || timed.step === stepOf(work)) return timed;
-    return { ...timed, step: stepOf(work), since, ended: stepsUntil(since, timed) };
+    if (timed === null || timed.step === 'back' || timed.step === tracedStep(work)) return timed;
+    return { ...timed, step: tracedStep(work), since, ended: stepsUntil(since, timed) };
   };
   return (effect) => {
     if (effect.do === 'work') timed = start(effect.work);
@@ -213,7 +219,7 @@ export function createStopwatch(now: () => number): (effect: Effect) => Effect {
   };
 }
 
-function stepOf(work: Work): AttemptStep {
+function tracedStep(work: Work): AttemptStep {
   switch (work.kind) {
     case 'stage':
     case 'receive':

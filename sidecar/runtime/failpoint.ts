@@ -1,16 +1,16 @@
 import { type Driver, drive, type Machine } from './drive.ts';
-import type { Effect, Next } from '../state/work.ts';
+import type { Effect, Decision } from '../state/work.ts';
 
 /**
  * For tests, and in no release (hack/images/bundle.ts leaves it out): a sidecar that dies as of a kill -9 at a place such as `before swap of 2.1`,
  * `in verify of 2.1`, `after fireBack of 2.1` or `before ack of 2.1`: a step of an attempt, and where in it. `after`: it was done, and nobody
  * wrote it down.
  */
-export function dyingAt(place: string): typeof drive {
+export function dyingAt(failpoint: string): typeof drive {
   const die = (here: string): void => {
-    if (here === place) process.kill(process.pid, 'SIGKILL');
+    if (here === failpoint) process.kill(process.pid, 'SIGKILL');
   };
-  return (start: Next, machine: Machine): Driver => {
+  return (start: Decision, machine: Machine): Driver => {
     let driver: Driver | null = null;
     const step = (): string => {
       const t = (driver?.pod() ?? start.pod).journal.try;

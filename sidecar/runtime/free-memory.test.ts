@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { giveBackLater } from './idle-tasks.ts';
+import { freeMemoryWhenIdle } from './idle-tasks.ts';
 
 test('memory is given back once for a burst of acks, when it has been quiet for long enough, and again after the next one', (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   let times = 0;
-  const ended = giveBackLater(() => times++, 100);
+  const ended = freeMemoryWhenIdle(() => times++, 100);
   for (let ack = 0; ack < 5; ack++) {
     ended();
     t.mock.timers.tick(99);
@@ -20,4 +20,4 @@ test('memory is given back once for a burst of acks, when it has been quiet for 
   assert.equal(times, 2);
 });
 
-test('a sidecar that cannot collect goes on without', () => assert.doesNotThrow(giveBackLater(undefined)));
+test('a sidecar that cannot collect goes on without', () => assert.doesNotThrow(freeMemoryWhenIdle(undefined)));

@@ -1,13 +1,13 @@
-import { kindOf, type Context } from '../handles/index.ts';
+import { kindOf, type HandleContext } from '../handles/index.ts';
 import { type Log, quoting } from '../log/json-log.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
-import type { TargetPod } from '../state/work.ts';
+import type { SidecarState } from '../state/work.ts';
 
 const EVERY_MS = 2000;
 
 export type Keeping = {
-  readonly pod: () => TargetPod;
-  readonly context: Omit<Context, 'quote' | 'placed' | 'isBack'>;
+  readonly pod: () => SidecarState;
+  readonly context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'>;
   readonly log: Log;
 };
 
@@ -15,12 +15,12 @@ export type Keeping = {
  * Keeps an app at what its files say, where its kind of handle has `keep`: a model server that starts again has no model. It looks while nothing else is under
  * way, and `stop` leaves what it does: whoever looks next does the rest. `start` is for each new last good; other kinds cost no timer.
  */
-export function keep({ pod, context, log }: Keeping): { start(): void; stop(): void } {
+export function createKeeper({ pod, context, log }: Keeping): { start(): void; stop(): void } {
   let timer: NodeJS.Timeout | undefined;
   let doing: AbortController | null = null;
-  let said = '';
+  let lastLogged = '';
 
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     const { good, booted, try: t } = pod().journal;
     if (good?.handle === undefined || !booted || t !== null || doing !== null) return;
     const { signal } = (doing = new AbortController());
@@ -28,19 +28,19 @@ export function keep({ pod, context, log }: Keeping): { start(): void; stop(): v
     try {
       const did = await kindOf(good.handle).keep?.(good.handle, context.now() - good.at, around, signal);
       if (did) log('info', did, { revision: good.revision });
-      said = '';
+      lastLogged = '';
     } catch (error) {
       // A server that starts is asked again and again: the same sentence is said once.
       const because = errorSummary(error);
-      if (because !== said && !signal.aborted) log('warn', because, { revision: good.revision });
-      said = because;
+      if (because !== lastLogged && !signal.aborted) log('warn', because, { revision: good.revision });
+      lastLogged = because;
     }
     doing = null;
   };
   return {
     start: () => {
       clearInterval(timer);
-      if (pod().journal.good?.handle !== undefined) timer = setInterval(() => void look(), EVERY_MS);
+      if (pod().journal.good?.handle !== undefined) timer = setInterval(() => void poll(), EVERY_MS);
     },
     stop: () => doing?.abort(),
   };
@@ -53,7 +53,7 @@ const QUIET_MS = 5_000;
  * To be called when something ended. When it has been quiet for a while, what that took is given back: V8 would keep some megabytes until
  * its heap grows again, in every pod of the fleet. Does nothing where node was not started with `--expose-gc`.
  */
-export function giveBackLater(collect: (() => unknown) | undefined = collector(), quietMs = QUIET_MS): () => void {
+export function freeMemoryWhenIdle(collect: (() => unknown) | undefined = collector(), quietMs = QUIET_MS): () => void {
   let timer: NodeJS.Timeout | undefined;
   return () => {
     if (collect === undefined) return;

@@ -4,7 +4,7 @@ import net from 'node:net';
 export type Startup = () => { readonly ready: boolean; readonly because: string };
 
 const READY = 'ready';
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** The kubelet waits a little longer, and shows what the probe said. Then it asks again. */
 const WAIT_MS = 10_000;
 
@@ -17,28 +17,28 @@ export function answerStartup(path: string, startup: Startup, listening: () => v
   fs.rmSync(path, { force: true });
   const server = net.createServer((socket) => {
     const end = performance.now() + waitMs;
-    const look = () => {
+    const poll = () => {
       const { ready, because } = startup();
       if (ready) socket.end(READY);
       else if (performance.now() >= end) socket.end(because);
-      else timer = setTimeout(look, LOOK_MS);
+      else timer = setTimeout(poll, POLL_MS);
     };
     let timer: NodeJS.Timeout | undefined;
     socket.on('error', () => socket.destroy()).on('close', () => clearTimeout(timer));
-    look();
+    poll();
   });
   return server.listen(path, listening);
 }
 
 /** The probe's side: what it prints, and whether the app may start. */
-export function askStartup(path: string, say: (text: string) => void, exit: (code: 0 | 1) => void): void {
+export function askStartup(path: string, print: (text: string) => void, exit: (code: 0 | 1) => void): void {
   let text = '';
   const socket = net.connect(path);
   socket.setEncoding('utf8');
   socket.on('data', (data) => (text += data));
   socket.on('error', (error) => (text = `the sidecar does not answer yet: ${error.message}`));
   socket.on('close', () => {
-    say(text);
+    print(text);
     exit(text === READY ? 0 : 1);
   });
 }

@@ -1,7 +1,7 @@
 import type { Journal, Placed, Seen, Try } from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
-export type TargetPod = {
+export type SidecarState = {
   readonly journal: Journal;
   /** The newest assignment that came while a step was under way that must end first. */
   readonly next: Assign | null;
@@ -9,7 +9,7 @@ export type TargetPod = {
   readonly ticket: number;
 };
 
-export type Next = { readonly pod: TargetPod; readonly effects: readonly Effect[] };
+export type Decision = { readonly pod: SidecarState; readonly effects: readonly Effect[] };
 
 export type Effect =
   | { readonly do: 'work'; readonly ticket: number; readonly work: Work }
@@ -43,7 +43,7 @@ export type Work =
       readonly resumed: boolean;
     };
 
-export type Result =
+export type WorkResult =
   | { readonly kind: 'staged'; readonly placed: Placed; readonly lacking: readonly FileEntry[] }
   | { readonly kind: 'received' }
   | { readonly kind: 'seen'; readonly before: Seen | null }
@@ -55,7 +55,7 @@ export type Result =
   | {
       readonly kind: 'failed';
       readonly because: string;
-      readonly told: boolean /** Nobody was there to be told. */;
+      readonly appReached: boolean /** Nobody was there to be told. */;
       readonly absent?: boolean;
     };
 
@@ -63,18 +63,18 @@ export type Result =
 const BACK_MS = 1500;
 
 /** Nothing to do. */
-export function stay(pod: TargetPod): Next {
+export function stay(pod: SidecarState): Decision {
   return { pod, effects: [] };
 }
 
 /** The next step of a try. The work follows from the step alone, so that it can be taken up again from the journal. */
-export function enter(pod: TargetPod, t: Try, now: number): Next {
+export function enter(pod: SidecarState, t: Try, now: number): Decision {
   const ticket = pod.ticket + 1;
   const journal = { ...pod.journal, try: t };
-  return { pod: { ...pod, ticket, journal }, effects: [{ do: 'work', ticket, work: workOf(t, journal, now) }] };
+  return { pod: { ...pod, ticket, journal }, effects: [{ do: 'work', ticket, work: workForStep(t, journal, now) }] };
 }
 
-function workOf(t: Try, journal: Journal, now: number): Work {
+function workForStep(t: Try, journal: Journal, now: number): Work {
   const good = journal.good ?? NOTHING;
   const { assign } = t;
   switch (t.step) {

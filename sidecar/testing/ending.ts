@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Result } from '../state/work.ts';
+import type { WorkResult } from '../state/work.ts';
 import type { FleetOfOne } from './fleet-of-one.ts';
 
 /** Ends what is in flight, one work after another, until one of that kind is. */
@@ -15,6 +15,6 @@ export function outcomes(fleet: FleetOfOne): string[] {
   );
 }
 
-export function refuse(because: string, told = false): Result {
-  return { kind: 'failed', because, told };
+export function refuse(because: string, appReached = false): WorkResult {
+  return { kind: 'failed', because, appReached };
 }

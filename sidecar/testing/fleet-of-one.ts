@@ -1,7 +1,7 @@
 import { durable, EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
-import { type Event, mayStart, resume, step } from '../decide/decide.ts';
+import { type SidecarEvent, mayStart, resume, step } from '../decide/decide.ts';
 import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
-import type { Effect, TargetPod, Next, Result, Work } from '../state/work.ts';
+import type { Effect, SidecarState, Decision, WorkResult, Work } from '../state/work.ts';
 
 /** What the app does with a content: takes it, keeps the old one, or is gone. */
 export type Behaviour = 'takes' | 'keeps' | 'gone';
@@ -12,7 +12,7 @@ export type Behaviour = 'takes' | 'keeps' | 'gone';
  * them.
  */
 export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'takes', watches = false) {
-  let pod: TargetPod = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
+  let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
   let disk: Journal = EMPTY_JOURNAL;
   let inPlace: string | null = null;
   let folderInPlace = '';
@@ -41,7 +41,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
         return;
     }
   };
-  const take = (next: Next): void => {
+  const take = (next: Decision): void => {
     pod = next.pod;
     disk = structuredClone(durable(pod.journal));
     for (const effect of next.effects) run(effect);
@@ -69,7 +69,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
   };
   const nameOf = ({ content, attempt }: Assign): string =>
     inPlace === content ? `${content} ${attempt}` : `${inPlace} after ${content} ${attempt}`;
-  const post = (event: Event): void => take(step(pod, event, now++));
+  const post = (event: SidecarEvent): void => take(step(pod, event, now++));
   const swapNameOf = ({ content }: Placed): string | null => {
     const { try: t } = pod.journal;
     if (t === null) return null;
@@ -77,7 +77,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     return t.step === 'swap' ? `${content} ${assign.attempt}` : `${content} after ${assign.content} ${assign.attempt}`;
   };
   /** The effect itself, as far as the world sees it. */
-  const carryOut = (work: Work): Result => {
+  const carryOut = (work: Work): WorkResult => {
     done.push(work.kind);
     switch (work.kind) {
       case 'stage': {
@@ -94,7 +94,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
         return { kind: 'received' };
       case 'look':
         if (watches) return { kind: 'seen', before: null };
-        if (running === null) return { kind: 'failed', because: 'no process', told: false };
+        if (running === null) return { kind: 'failed', because: 'no process', appReached: false };
         return { kind: 'seen', before: { pid: 7, startTime: '1', name: 'app', workers: [], draining: [], sameName: false } };
       case 'swap':
         moveTo(work.to, swapNameOf(work.to));
@@ -104,8 +104,8 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
         return { kind: 'fired', at: now };
       case 'verify':
         if (running === work.placed.content && inPlace === work.placed.content) return { kind: 'proved' };
-        if (watches && running === null) return { kind: 'failed', because: 'nobody listens', told: true, absent: true };
-        return { kind: 'failed', because: running === null ? 'it was gone' : 'it kept its workers', told: true };
+        if (watches && running === null) return { kind: 'failed', because: 'nobody listens', appReached: true, absent: true };
+        return { kind: 'failed', because: running === null ? 'it was gone' : 'it kept its workers', appReached: true };
     }
   };
 
@@ -125,7 +125,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
     running: () => running,
     pending: () => pending?.work.kind ?? null,
     /** Ends the work in flight: carried out, or with that result in place of it. */
-    finish(instead?: Result): void {
+    finish(instead?: WorkResult): void {
       if (pending === null) return;
       const { ticket, work } = pending;
       pending = null;
@@ -178,7 +178,7 @@ const WATCH: Assign['handle'] = {
 };
 
 /** `content` is its revision's name, too. */
-export function assigned(content: string, attempt: string, more: Partial<Assign> = {}): Event {
+export function assigned(content: string, attempt: string, more: Partial<Assign> = {}): SidecarEvent {
   const file = { source: 'configmaps/web', key: 'app.conf', sha256: content, bytes: 3, mode: 0o644 } as const;
   const handle = { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null, verify: { kind: 'workers' } } as const;
   const assign: Assign = {

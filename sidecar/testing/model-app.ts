@@ -1,5 +1,5 @@
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
-import { kindOf, readHandle, type Context } from '../handles/index.ts';
+import { kindOf, readHandle, type HandleContext } from '../handles/index.ts';
 import type { Placed } from '../state/journal.ts';
 
 /** A request in the Open Inference Protocol, V2. */
@@ -30,7 +30,7 @@ export function appAt(
     const file = { source: 'configmaps/fraud', key: 'model.json', sha256: '', bytes: 0, mode: 0o644 } as const;
     return { content: version, revision: version, files: [file], folders: [] };
   };
-  const at = (version: string, text?: string): Context => {
+  const at = (version: string, text?: string): HandleContext => {
     const context = {
       placed: placedAt(version),
       isBack,
@@ -43,7 +43,7 @@ export function appAt(
       proc,
       models,
     };
-    return context as unknown as Context;
+    return context as unknown as HandleContext;
   };
   return {
     look: (version: string, text?: string) => kind.look(told, null, at(version, text), timeoutMs, signal),

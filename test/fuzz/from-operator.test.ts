@@ -8,7 +8,7 @@ import { EMPTY_JOURNAL } from '../../sidecar/state/journal.ts';
 import { step } from '../../sidecar/decide/decide.ts';
 import { type Assign, contentOf, type Epoch } from '../../lib/protocol/protocol.ts';
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';
-import type { TargetPod } from '../../sidecar/state/work.ts';
+import type { SidecarState } from '../../sidecar/state/work.ts';
 import { nearly } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';
 
@@ -62,7 +62,7 @@ const aConversation = fc.array(aFrame, { minLength: 1, maxLength: 20 });
 
 test(`of ${FRAMES} frames none crashes the sidecar, none that is malformed or late has an effect, and memory does not grow`, async (t) => {
   const { frames, grownMb } = await converseOften(aConversation, (said) => {
-    let pod: TargetPod = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
+    let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
     for (const bytes of said) {
       const assign = read(bytes.toString('utf8'));
       if (assign === null) continue;

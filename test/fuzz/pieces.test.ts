@@ -6,11 +6,11 @@ import { test } from 'node:test';
 import { setImmediate as others } from 'node:timers/promises';
 import fc from 'fast-check';
 import { effects } from '../../sidecar/runtime/effects.ts';
-import type { Context } from '../../sidecar/handles/index.ts';
+import type { HandleContext } from '../../sidecar/handles/index.ts';
 import { swap } from '../../sidecar/files/swap.ts';
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';
 import { aVolume } from '../../sidecar/testing/volume.ts';
-import type { Result } from '../../sidecar/state/work.ts';
+import type { WorkResult } from '../../sidecar/state/work.ts';
 import { aSpoiling } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';
 
@@ -47,7 +47,7 @@ test(`of ${ENOUGH} pieces of files none that is not as announced is taken, and n
     async ({ files, wrong }) => {
       const texts = Object.fromEntries(files.map((pieces, i) => [KEYS[i] ?? '', Buffer.concat(pieces)]));
       const assign = anAssignment({ 'configmaps/web': texts });
-      const results: Result[] = [];
+      const results: WorkResult[] = [];
       const does = effects({ folders: volume.folders, context: WORLD, send: () => true, ended: (_, result) => void results.push(result) });
       does.run({ do: 'work', ticket: 1, work: { kind: 'stage', assign, reuse: [] } });
       await others();
@@ -104,7 +104,7 @@ function spoilt(pieces: readonly Buffer[], wrong: Wrong): readonly Buffer[] {
 }
 
 /** Nothing here asks for it but the clock. */
-const WORLD: Omit<Context, 'quote' | 'placed' | 'isBack'> = {
+const WORLD: Omit<HandleContext, 'quote' | 'placed' | 'isBack'> = {
   proc: '/nowhere',
   self: 0,
   now: () => 0,

@@ -36,9 +36,9 @@ test('a push with a webhook is in the ConfigMap within two seconds, with its com
     [...Object.entries(options), ['spring.cloud.config.server.git.default-label', 'main']].map(([name, value]) => `--${name}=${value}`);
   await startServer(t, { name: 'spring-config', args, ready: `${address}/shop/default` });
 
-  const { apply, shop, configs, lookNow } = aProgram(t);
+  const { apply, shop, configs, pollNow } = aProgram(t);
   shop.put('secrets', 'hook', { data: { webhookSecret: Buffer.from('s3cret').toString('base64') } });
-  const hints = await serveHints({ port: 0, kube: shop.kube, configs, onHint: lookNow, clock: machineClock });
+  const hints = await serveHints({ port: 0, kube: shop.kube, configs, onHint: pollNow, clock: machineClock });
   t.after(hints.close);
   const refreshOn = [{ webhook: { secret: { name: 'hook' } } }];
   apply(aConfig({ springCloudConfig: { address, application: 'shop' } }, { refresh: '24h', refreshOn }));

@@ -7,7 +7,7 @@ import { hello } from '../../sidecar/link/hello.ts';
 import { EMPTY_JOURNAL, type Journal } from '../../sidecar/state/journal.ts';
 import { mayStart, resume } from '../../sidecar/decide/decide.ts';
 import type { FromSidecar } from '../../lib/protocol/protocol.ts';
-import type { Result, Work } from '../../sidecar/state/work.ts';
+import type { WorkResult, Work } from '../../sidecar/state/work.ts';
 import { boots, type Pod, startApp, type tell } from './pod.ts';
 import { move, resultOf } from './work.ts';
 import type { Context } from './world.ts';
@@ -106,7 +106,7 @@ function take(context: Context, pod: Pod, piece: Uint8Array): void {
   end(pod, { kind: 'received' });
 }
 
-function end(pod: Pod, result: Result): void {
+function end(pod: Pod, result: WorkResult): void {
   const flight = pod.sidecar?.inFlight;
   if (!pod.sidecar || !flight) return;
   pod.sidecar.inFlight = null;

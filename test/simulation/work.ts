@@ -1,6 +1,6 @@
 import type { Placed } from '../../sidecar/state/journal.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
-import type { Result, Work } from '../../sidecar/state/work.ts';
+import type { WorkResult, Work } from '../../sidecar/state/work.ts';
 import { type Pod, tell } from './pod.ts';
 import type { Sidecar } from './sidecar.ts';
 import type { Context } from './world.ts';
@@ -28,7 +28,7 @@ export function workDue(context: Context, { sidecar, app }: Pod): number | null 
 }
 
 /** Null: not yet. */
-export function resultOf(context: Context, pod: Pod): Result | null {
+export function resultOf(context: Context, pod: Pod): WorkResult | null {
   const flight = pod.sidecar?.inFlight;
   const due = workDue(context, pod);
   if (!flight || due === null || context.time.now() < due) return null;
@@ -43,7 +43,7 @@ export function resultOf(context: Context, pod: Pod): Result | null {
       return { kind: 'staged', placed, lacking: isHere ? [] : files };
     }
     case 'receive':
-      return { kind: 'failed', because: 'its files did not come within 30s', told: false };
+      return { kind: 'failed', because: 'its files did not come within 30s', appReached: false };
     case 'look':
       if (!app.alive && !isWatching(pod)) return NOBODY;
       return { kind: 'seen', before: null };
@@ -55,15 +55,15 @@ export function resultOf(context: Context, pod: Pod): Result | null {
       return fire(context, pod, flight);
     case 'verify': {
       if (each.resumed && disk.inPlace !== each.placed.content)
-        return { kind: 'failed', because: 'its files are not in place', told: false };
+        return { kind: 'failed', because: 'its files are not in place', appReached: false };
       if (isProved(context, app, each)) return { kind: 'proved' };
-      if (!app.alive && isWatching(pod)) return { kind: 'failed', because: 'nobody listens', told: true, absent: true };
-      return { kind: 'failed', because: 'nginx kept its workers', told: true };
+      if (!app.alive && isWatching(pod)) return { kind: 'failed', because: 'nobody listens', appReached: true, absent: true };
+      return { kind: 'failed', because: 'nginx kept its workers', appReached: true };
     }
   }
 }
 
-function fire(context: Context, pod: Pod, flight: NonNullable<Sidecar['inFlight']>): Result | null {
+function fire(context: Context, pod: Pod, flight: NonNullable<Sidecar['inFlight']>): WorkResult | null {
   const { app } = pod;
   if (flight.work.kind !== 'fire') return null;
   const { assign } = flight.work;
@@ -74,7 +74,7 @@ function fire(context: Context, pod: Pod, flight: NonNullable<Sidecar['inFlight'
   }
   if (isChecked || flight.answer === 'takes') return { kind: 'fired', at: context.time.now() };
   if (flight.answer === 'hangs' && app.alive && context.time.now() < flight.since + flight.work.timeoutMs) return null;
-  return { kind: 'failed', because: 'HTTP 500', told: true };
+  return { kind: 'failed', because: 'HTTP 500', appReached: true };
 }
 
 /** The app gets to know what is in place. */
@@ -108,4 +108,4 @@ function isProved(context: Context, app: Pod['app'], { placed }: Extract<Work, {
   return app.alive && app.runs === context.textOf(placed.content);
 }
 
-const NOBODY: Result = { kind: 'failed', because: 'no process nginx', told: false, absent: true };
+const NOBODY: WorkResult = { kind: 'failed', because: 'no process nginx', appReached: false, absent: true };

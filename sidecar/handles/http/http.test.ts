@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Handle, handleToWire } from '../../../crds/handles/handle.ts';
-import { kindOf, readHandle, type Context } from '../index.ts';
+import { kindOf, readHandle, type HandleContext } from '../index.ts';
 
 const { signal } = new AbortController();
 
@@ -14,10 +14,10 @@ function aHandle(port: number) {
 }
 
 /** Each of these sources has the key kong.json. */
-function aContext(...sources: readonly string[]): Context {
+function aContext(...sources: readonly string[]): HandleContext {
   const placed = { files: sources.map((source) => ({ source, key: 'kong.json' })) };
   const read = (_placed: object, source: string, key: string) => `größer: ${source}/${key}`;
-  return { placed, read, wallClock: () => 7, quote: () => null } as unknown as Context;
+  return { placed, read, wallClock: () => 7, quote: () => null } as unknown as HandleContext;
 }
 
 test('an admin API that takes the config itself gets the file as the body', async (t) => {
@@ -40,5 +40,5 @@ for (const [sources, because] of [
   test(`an edit is refused before any file is touched: ${because}`, async () => {
     const handle = aHandle(1);
     const found = await kindOf(handle).look(handle, null, aContext(...sources), 1000, signal);
-    assert.deepEqual(found, { kind: 'failed', because, told: false });
+    assert.deepEqual(found, { kind: 'failed', because, appReached: false });
   });

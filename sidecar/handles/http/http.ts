@@ -2,25 +2,25 @@ import { METHODS } from '../../../crds/handles/enums.ts';
 import { integer, list, object, oneOf, path, string } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
 import { readAccess } from '../access.ts';
-import { type Context, handleRunner, textOfKey } from '../kind.ts';
+import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
 import { ask } from '../loopback.ts';
 
 export const http = handleRunner({
-  read: (told) => ({
-    port: integer(told['port'], 'port', 1, 65535),
-    path: path(told['path']),
-    method: oneOf(told['method'], 'method', METHODS),
-    headers: list(told['headers'], 'headers', 64).map((value) => {
+  read: (fields) => ({
+    port: integer(fields['port'], 'port', 1, 65535),
+    path: path(fields['path']),
+    method: oneOf(fields['method'], 'method', METHODS),
+    headers: list(fields['headers'], 'headers', 64).map((value) => {
       const header = object(value, 'header');
       return { name: string(header['name'], 'name', 256), value: string(header['value'], 'value', 8192) };
     }),
-    ...(told['bodyKey'] !== undefined && { bodyKey: string(told['bodyKey'], 'bodyKey', 253) }),
-    ...readAccess(told),
+    ...(fields['bodyKey'] !== undefined && { bodyKey: string(fields['bodyKey'], 'bodyKey', 253) }),
+    ...readAccess(fields),
   }),
   name: ({ method, path: at }) => `${method} ${at}`,
   look: ({ verify, bodyKey }, _containerId, context) => {
     if (verify?.kind === 'workers')
-      return { kind: 'failed', because: 'verify.workers needs handle.signal, which names the process', told: false };
+      return { kind: 'failed', because: 'verify.workers needs handle.signal, which names the process', appReached: false };
     const body = readBody(bodyKey, context);
     return typeof body === 'string' ? { kind: 'seen', before: null } : body;
   },
@@ -34,10 +34,10 @@ export const http = handleRunner({
   },
 });
 
-function readBody(key: string | undefined, context: Context) {
+function readBody(key: string | undefined, context: HandleContext) {
   try {
-    return key === undefined ? '' : textOfKey(key, context, 'handle.http.body');
+    return key === undefined ? '' : readKeyText(key, context, 'handle.http.body');
   } catch (error) {
-    return { kind: 'failed', because: errorSummary(error), told: false } as const;
+    return { kind: 'failed', because: errorSummary(error), appReached: false } as const;
   }
 }

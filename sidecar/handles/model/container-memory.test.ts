@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { appAt } from '../../testing/model-app.ts';
 import { modelServer } from '../../testing/model-server.ts';
-import { roomAt } from './container-memory.ts';
+import { readContainerMemory } from './container-memory.ts';
 
 const MiB = 2 ** 20;
 const V2 = {
@@ -47,10 +47,10 @@ for (const [what, cgroup, room] of [
   ['a container that nobody may look into', {}, null],
 ] as const)
   test(`the room of ${what} is ${room === null ? 'not known' : 'its limit less what is used'}`, (t) =>
-    assert.deepEqual(roomAt(8000, procWith(t, 8000, cgroup)), room));
+    assert.deepEqual(readContainerMemory(8000, procWith(t, 8000, cgroup)), room));
 
 test('where nobody listens in sight, as in a pod that does not share its processes, nothing is known', (t) =>
-  assert.equal(roomAt(8001, procWith(t, 8000, V2)), null));
+  assert.equal(readContainerMemory(8001, procWith(t, 8000, V2)), null));
 
 test('too little memory for two versions is a refusal before the load, unless the old one goes first', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);
@@ -58,7 +58,7 @@ test('too little memory for two versions is a refusal before the load, unless th
   const appWith = (memory: string, more: object = {}) => appAt(server.port, more, { proc, pointer: { memory } });
   const because =
     'fraud-1 serves on: measure fraud-2: it takes 500 MiB, and of the 1000 MiB of its container 400 MiB are free: raise the limit, or set handle.model.unloadFirst';
-  assert.deepEqual(await appWith('500Mi').look('2'), { kind: 'failed', because, told: false });
+  assert.deepEqual(await appWith('500Mi').look('2'), { kind: 'failed', because, appReached: false });
   assert.ok(!server.asked().includes('load fraud-2'));
   assert.deepEqual(await appWith('400Mi').look('2'), { kind: 'seen', before: null });
   assert.deepEqual(await appWith('500Mi', { unloadFirst: true }).look('2'), { kind: 'seen', before: null });

@@ -1,30 +1,30 @@
 import fs from 'node:fs';
 
 /** What a container may use, and how much of that is free, in bytes. */
-export type Room = { readonly limit: number; readonly free: number };
+export type Memory = { readonly limit: number; readonly free: number };
 
 /**
  * Of the container whose process listens on the port. Null where nobody knows: the pod does not share its processes, the app is another user or has more rights, or there is no limit.
  */
-export function roomAt(port: number, proc: string): Room | null {
+export function readContainerMemory(port: number, proc: string): Memory | null {
   const sockets = [...listening(`${proc}/net/tcp`, port), ...listening(`${proc}/net/tcp6`, port)];
   if (sockets.length === 0) return null;
   for (const pid of namesIn(proc).filter((name) => /^\d+$/.test(name)))
     if (namesIn(`${proc}/${pid}/fd`).some((fd) => sockets.includes(linkAt(`${proc}/${pid}/fd/${fd}`))))
-      return roomIn(`${proc}/${pid}/root/sys/fs/cgroup`);
+      return readCgroupMemory(`${proc}/${pid}/root/sys/fs/cgroup`);
   return null;
 }
 
 /** As the kubelet counts it: files that were read once are given back. The second folder is that of cgroup v1. */
-function roomIn(cgroup: string): Room | null {
+function readCgroupMemory(cgroup: string): Memory | null {
   const files = [
     { folder: cgroup, limit: 'memory.max', use: 'memory.current', idle: 'inactive_file' },
     { folder: `${cgroup}/memory`, limit: 'memory.limit_in_bytes', use: 'memory.usage_in_bytes', idle: 'total_inactive_file' },
   ];
   for (const { folder, limit: max, use, idle } of files) {
     const [limit, used] = [numberIn(textAt(`${folder}/${max}`)), numberIn(textAt(`${folder}/${use}`))];
-    const given = numberIn(new RegExp(`^${idle} (\\d+)$`, 'm').exec(textAt(`${folder}/memory.stat`))?.[1] ?? '');
-    if (limit !== null && used !== null && limit < NO_LIMIT) return { limit, free: Math.max(0, limit - used + (given ?? 0)) };
+    const reclaimable = numberIn(new RegExp(`^${idle} (\\d+)$`, 'm').exec(textAt(`${folder}/memory.stat`))?.[1] ?? '');
+    if (limit !== null && used !== null && limit < NO_LIMIT) return { limit, free: Math.max(0, limit - used + (reclaimable ?? 0)) };
   }
   return null;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { differ } from './run.ts';
+import { findDifference } from './run.ts';
 
 const cases: readonly (readonly [before: unknown, now: unknown, where: string | null])[] = [
   [[{ name: 'y', data: [1, 2] }], [{ name: 'y', data: [1.1, 1.9] }], null],
@@ -13,4 +13,4 @@ const cases: readonly (readonly [before: unknown, now: unknown, where: string | 
 ];
 for (const [before, now, where] of cases)
   test(`${JSON.stringify(before)} and ${JSON.stringify(now)}: ${where ?? 'agree'}`, () =>
-    assert.equal(differ(before, now, 0.15, 'it'), where));
+    assert.equal(findDifference(before, now, 0.15, 'it'), where));

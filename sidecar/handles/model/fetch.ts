@@ -9,7 +9,7 @@ import type { Access } from '../../../lib/protocol/protocol.ts';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { loginKeys, signingKeys } from '../../../crds/access.ts';
 import { authorization, signAwsRequest } from '../../../lib/http/auth-headers.ts';
-import { readKeys } from '../access.ts';
+import { readMountedKeys } from '../access.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 
 /** `handle.model.fetch`, as the sidecar is told. */
@@ -52,7 +52,7 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
 export async function fetchModel(model: Model, fetching: Fetching, context: FetchContext): Promise<number> {
   const { volume, most } = fetching;
   const root = onDisk(volume, () => openFolder(context.models));
-  const store = onDisk(volume, () => madeBelow(root, STORE));
+  const store = onDisk(volume, () => ensureFolder(root, STORE));
   try {
     let rest = most;
     for (const file of model.files) {
@@ -98,22 +98,22 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
   if (!isFolder(root, id)) fs.closeSync(fs.openSync(pathIn(store, id), O_RDWR | O_CREAT | O_NOFOLLOW, 0o600));
   const enter = (folder: Folder, [part = '', ...rest]: readonly string[]): void => {
     if (rest.length > 0) {
-      const inner = madeBelow(folder, part);
+      const inner = ensureFolder(folder, part);
       try {
         return enter(inner, rest);
       } finally {
         fs.closeSync(inner.fd);
       }
     }
-    const its = fs.lstatSync(pathIn(folder, part), { throwIfNoEntry: false });
-    if (its?.ino === fs.lstatSync(pathIn(store, sha256)).ino) return;
-    if (its !== undefined) remove(folder, part);
+    const existing = fs.lstatSync(pathIn(folder, part), { throwIfNoEntry: false });
+    if (existing?.ino === fs.lstatSync(pathIn(store, sha256)).ino) return;
+    if (existing !== undefined) remove(folder, part);
     fs.linkSync(pathIn(store, sha256), pathIn(folder, part));
   };
   enter(root, parts);
 }
 
-function madeBelow(folder: Folder, name: string): Folder {
+function ensureFolder(folder: Folder, name: string): Folder {
   try {
     fs.mkdirSync(pathIn(folder, name), 0o755);
   } catch (error) {
@@ -127,7 +127,7 @@ async function download(file: ModelFile, store: Folder, fetching: Fetching, cont
   const part = `${file.sha256}.part`;
   const fd = onDisk(fetching.volume, () => fs.openSync(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644));
   try {
-    const target = await digested(fd);
+    const target = await resumeDownload(fd);
     for (let failures = 0; !(await receive(file, target, fetching, context)); await sleep(PAUSE_MS)) {
       context.check();
       failures = target.hasCome ? 0 : failures + 1;
@@ -149,10 +149,10 @@ async function download(file: ModelFile, store: Folder, fetching: Fetching, cont
 }
 
 /** What is on the disk of a file, and its digest so far. */
-type Target = { readonly fd: number; hash: Hash; bytes: number; hasCome: boolean; because: string };
+type Download = { readonly fd: number; hash: Hash; bytes: number; hasCome: boolean; because: string };
 
-async function digested(fd: number): Promise<Target> {
-  const target: Target = { fd, hash: createHash('sha256'), bytes: 0, hasCome: false, because: '' };
+async function resumeDownload(fd: number): Promise<Download> {
+  const target: Download = { fd, hash: createHash('sha256'), bytes: 0, hasCome: false, because: '' };
   const piece = Buffer.allocUnsafe(64 * 1024);
   for (let length = read(); length > 0; length = read()) {
     target.hash.update(piece.subarray(0, length));
@@ -167,14 +167,14 @@ async function digested(fd: number): Promise<Target> {
   }
 }
 
-function startAgain(target: Target): void {
+function startAgain(target: Download): void {
   fs.ftruncateSync(target.fd);
   target.hash = createHash('sha256');
   target.bytes = 0;
 }
 
 /** True when all of it has come. False where the connection could not be made, or broke off. */
-async function receive(file: ModelFile, target: Target, fetching: Fetching, context: FetchContext): Promise<boolean> {
+async function receive(file: ModelFile, target: Download, fetching: Fetching, context: FetchContext): Promise<boolean> {
   target.hasCome = false;
   try {
     const response = await open(new URL(file.uri), target.bytes, fetching, context);
@@ -239,18 +239,18 @@ async function open(
   { hosts, ca, auth, bucket }: Fetching,
   { logins, signal }: FetchContext,
 ): Promise<IncomingMessage> {
-  const valuesOf = (keys: Parameters<typeof readKeys>[1]) => {
-    const found = readKeys(logins, keys);
+  const readValues = (keys: Parameters<typeof readMountedKeys>[1]) => {
+    const found = readMountedKeys(logins, keys);
     if (typeof found === 'string') throw new Refused(found);
     return found.values;
   };
-  const certificates = ca === null ? {} : { ca: valuesOf([ca]) as string[] };
-  const login = auth === null ? {} : { Authorization: authorization(auth.type, valuesOf(loginKeys(auth))) };
+  const certificates = ca === null ? {} : { ca: readValues([ca]) as string[] };
+  const login = auth === null ? {} : { Authorization: authorization(auth.type, readValues(loginKeys(auth))) };
   // Signed anew for each request: a link that was signed earlier would end before a long download does.
   const signature =
     bucket === null
       ? {}
-      : signAwsRequest(first, { service: 's3', region: bucket.region, login: valuesOf(signingKeys(bucket.secret)), at: new Date() });
+      : signAwsRequest(first, { service: 's3', region: bucket.region, login: readValues(signingKeys(bucket.secret)), at: new Date() });
   let url = first;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     if (url.protocol !== 'https:')

@@ -37,7 +37,7 @@ test('a version that does not load is a refusal, and the old one serves on', asy
   const app = appAt(server.port);
   await app.fire('1');
   const because = `fraud-1 serves on: load fraud-2: POST 127.0.0.1:${server.port}/v2/repository/models/fraud-2/load answered 400: {"error":"no such model"}`;
-  assert.deepEqual(await app.look('2'), { kind: 'failed', because, told: false });
+  assert.deepEqual(await app.look('2'), { kind: 'failed', because, appReached: false });
   assert.equal(server.answerOf('fraud'), 1);
 });
 
@@ -56,7 +56,7 @@ test('a version that answers otherwise than the one that serves is refused, with
   const app = appAt(server.port, { tolerance: 0.1 });
   await app.fire('1');
   const because = 'fraud-1 serves on: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
-  assert.deepEqual(await app.look('2'), { kind: 'failed', because, told: false });
+  assert.deepEqual(await app.look('2'), { kind: 'failed', because, appReached: false });
   assert.equal(server.answerOf('fraud-2'), null, 'it is unloaded again');
   assert.deepEqual(await app.look('3'), { kind: 'seen', before: null });
 });
@@ -117,5 +117,5 @@ const wrong: readonly (readonly [text: string, because: string])[] = [
 ];
 for (const [text, because] of wrong)
   test(`a model.json that says ${text} is refused before the server is asked`, async () => {
-    assert.deepEqual(await appAt(1).look('2', text), { kind: 'failed', because, told: false });
+    assert.deepEqual(await appAt(1).look('2', text), { kind: 'failed', because, appReached: false });
   });

@@ -1,25 +1,25 @@
 import { boolean, type Fields, integer, list, object, oneOf, path, string } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
-import { PLAIN, readAccess } from '../access.ts';
-import { handleRunner, type Context } from '../kind.ts';
+import { PLAIN_HTTP, readAccess } from '../access.ts';
+import { handleRunner, type HandleContext } from '../kind.ts';
 import type { Fetching } from './fetch.ts';
-import { Failed, runOf, type Told } from './run.ts';
+import { Failed, createRun, type ModelHandle } from './run.ts';
 import { SERVER_NAMES } from '../../../crds/handles/enums.ts';
 import { type HttpStep, type HttpSteps, STEP_NAMES } from './servers/server.ts';
 import { serves, stepsToProve, stepsToSwap, stepsToTidy } from './steps.ts';
 
 export const model = handleRunner({
-  read: (told): Told => ({
-    server: oneOf(told['server'], 'server', SERVER_NAMES),
-    port: integer(told['port'], 'port', 1, 65535),
-    grpcPort: integer(told['grpcPort'] ?? 8500, 'grpcPort', 1, 65535),
-    fetch: told['fetch'] == null ? null : readFetch(object(told['fetch'], 'fetch')),
-    steps: told['steps'] == null ? null : readSteps(object(told['steps'], 'steps')),
-    key: string(told['key'], 'key', 253),
-    samples: list(told['samples'], 'samples', 64).map((sample) => string(sample, 'sample', 65536)),
-    tolerance: typeof told['tolerance'] === 'number' ? told['tolerance'] : null,
-    drainMs: integer(told['drainMs'], 'drainMs', 0, 86_400_000),
-    unloadFirst: boolean(told['unloadFirst'], 'unloadFirst'),
+  read: (fields): ModelHandle => ({
+    server: oneOf(fields['server'], 'server', SERVER_NAMES),
+    port: integer(fields['port'], 'port', 1, 65535),
+    grpcPort: integer(fields['grpcPort'] ?? 8500, 'grpcPort', 1, 65535),
+    fetch: fields['fetch'] == null ? null : readFetch(object(fields['fetch'], 'fetch')),
+    steps: fields['steps'] == null ? null : readSteps(object(fields['steps'], 'steps')),
+    key: string(fields['key'], 'key', 253),
+    samples: list(fields['samples'], 'samples', 64).map((sample) => string(sample, 'sample', 65536)),
+    tolerance: typeof fields['tolerance'] === 'number' ? fields['tolerance'] : null,
+    drainMs: integer(fields['drainMs'], 'drainMs', 0, 86_400_000),
+    unloadFirst: boolean(fields['unloadFirst'], 'unloadFirst'),
   }),
   name: () => 'the swap of its model',
   /** The new version is proved before any file is touched: what is refused here changed nothing for clients. */
@@ -31,23 +31,23 @@ export const model = handleRunner({
       return {
         kind: 'failed',
         because: errorSummary(error),
-        told: false,
+        appReached: false,
         ...(error instanceof Failed && error.absent && { absent: true }),
       };
     }
   },
   fire: async (handle, _before, timeoutMs, signal, context) => {
     try {
-      const run = runOf(handle, timeoutMs, signal, context);
+      const run = createRun(handle, timeoutMs, signal, context);
       await run.take(stepsToSwap(run.id, await run.state()));
       return { kind: 'fired', at: context.wallClock(), proved: true };
     } catch (error) {
-      return { kind: 'failed', because: errorSummary(error), told: true };
+      return { kind: 'failed', because: errorSummary(error), appReached: true };
     }
   },
   /** A server that starts has no model yet, and one that swapped has two. */
   keep: async (handle, sinceMs, context, signal) => {
-    const run = runOf(handle, KEEP_MS, signal, context);
+    const run = createRun(handle, KEEP_MS, signal, context);
     const state = await run.state();
     if (!serves(run.id, state)) {
       await prove(handle, KEEP_MS, signal, context);
@@ -70,8 +70,8 @@ const KEEP_MS = 600_000;
  */
 const UNLOAD_MS = 1_000;
 
-async function prove(handle: Told, timeoutMs: number, signal: AbortSignal, context: Context): Promise<void> {
-  const run = runOf(handle, timeoutMs, signal, context);
+async function prove(handle: ModelHandle, timeoutMs: number, signal: AbortSignal, context: HandleContext): Promise<void> {
+  const run = createRun(handle, timeoutMs, signal, context);
   const before = await run.state();
   try {
     await run.take(stepsToProve(run.id, before, { unloadFirst: handle.unloadFirst, hasFiles: run.hasFiles }));
@@ -80,7 +80,7 @@ async function prove(handle: Told, timeoutMs: number, signal: AbortSignal, conte
     if (others.length === 0 || signal.aborted) throw error;
     // What stays is unloaded later, by `keep`.
     if (!before.loaded.includes(run.id))
-      await runOf(handle, UNLOAD_MS, signal, context)
+      await createRun(handle, UNLOAD_MS, signal, context)
         .take([{ do: 'unload', id: run.id }])
         .catch(() => {});
     // First, since a server's own words may be long, and are cut.
@@ -88,26 +88,26 @@ async function prove(handle: Told, timeoutMs: number, signal: AbortSignal, conte
   }
 }
 
-function readSteps(told: Fields): HttpSteps {
+function readSteps(fields: Fields): HttpSteps {
   const readStep = (name: string): HttpStep | null => {
-    if (told[name] == null) return null;
-    const step = object(told[name], name);
+    if (fields[name] == null) return null;
+    const step = object(fields[name], name);
     const method = oneOf(step['method'], 'method', ['GET', 'POST', 'PUT', 'DELETE']);
     return { method, path: path(step['path']), body: step['body'] == null ? null : string(step['body'], 'body', 65_536) };
   };
   return Object.fromEntries(STEP_NAMES.map((name) => [name, readStep(name)])) as HttpSteps;
 }
 
-function readFetch(told: Fields): Fetching {
-  const access = { scheme: 'HTTPS', ca: told['ca'], auth: told['auth'], expect: PLAIN.expect };
+function readFetch(fields: Fields): Fetching {
+  const access = { scheme: 'HTTPS', ca: fields['ca'], auth: fields['auth'], expect: PLAIN_HTTP.expect };
   const { ca = null, auth = null } = readAccess({ access }).access ?? {};
   return {
-    volume: string(told['volume'], 'volume', 63),
-    hosts: list(told['hosts'], 'hosts', 64).map((host) => string(host, 'host', 253)),
-    most: integer(told['most'], 'most', 1, Number.MAX_SAFE_INTEGER),
+    volume: string(fields['volume'], 'volume', 63),
+    hosts: list(fields['hosts'], 'hosts', 64).map((host) => string(host, 'host', 253)),
+    most: integer(fields['most'], 'most', 1, Number.MAX_SAFE_INTEGER),
     ca,
     auth,
-    bucket: told['bucket'] == null ? null : readBucket(object(told['bucket'], 'bucket')),
+    bucket: fields['bucket'] == null ? null : readBucket(object(fields['bucket'], 'bucket')),
   };
 }
 

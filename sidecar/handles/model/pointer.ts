@@ -33,22 +33,22 @@ export function isVersionOf(name: string, id: string): boolean {
 
 /** Throws a sentence that names the field. */
 export function readPointer(text: string, key: string): Model {
-  const { name, version, uri = null, files = [], memory = null } = fieldsOf(text, key);
-  const said = typeof version === 'number' ? String(version) : version;
+  const { name, version, uri = null, files = [], memory = null } = parseObject(text, key);
+  const value = typeof version === 'number' ? String(version) : version;
   if (typeof name !== 'string' || !NAME.test(name)) throw new Error(`${key}: name must be a model's name, such as "fraud"`);
-  if (typeof said !== 'string' || !VERSION.test(said))
+  if (typeof value !== 'string' || !VERSION.test(value))
     throw new Error(`${key}: version must begin with a digit, and have only letters, digits, . and _, such as "2" or "v1.4"`);
   if (uri !== null && typeof uri !== 'string') throw new Error(`${key}: uri must be a text`);
-  return { name, version: said, uri, files: filesIn(files, key), memory: memoryIn(memory, key) };
+  return { name, version: value, uri, files: parseFiles(files, key), memory: parseMemory(memory, key) };
 }
 
 const MAX_FILES = 256;
 /** Such as `1/model.onnx`: no part begins with a dot. */
 const PATH = /^[\w][\w.+=@-]{0,127}(\/[\w][\w.+=@-]{0,127}){0,7}$/;
 
-function filesIn(said: unknown, key: string): readonly ModelFile[] {
-  if (!Array.isArray(said) || said.length > MAX_FILES) throw new Error(`${key}: files must be a list of at most ${MAX_FILES}`);
-  const files = said.map((each: unknown): ModelFile => {
+function parseFiles(value: unknown, key: string): readonly ModelFile[] {
+  if (!Array.isArray(value) || value.length > MAX_FILES) throw new Error(`${key}: files must be a list of at most ${MAX_FILES}`);
+  const files = value.map((each: unknown): ModelFile => {
     const { path, uri, sha256 } = { ...(each as Readonly<Record<string, unknown>> | null) };
     if (typeof path !== 'string' || !PATH.test(path))
       throw new Error(`${key}: path of a file must be a path below the version's folder, such as "1/model.onnx"`);
@@ -73,15 +73,15 @@ const UNITS: Readonly<Record<string, number>> = {
   T: 1e12,
 };
 
-function memoryIn(said: unknown, key: string): number | null {
-  if (said === null) return null;
+function parseMemory(value: unknown, key: string): number | null {
+  if (value === null) return null;
   const [, number, unit = ''] =
-    /^(\d{1,15})([KMGT]i|[kMGT])?$/.exec(typeof said === 'number' || typeof said === 'string' ? String(said) : '') ?? [];
+    /^(\d{1,15})([KMGT]i|[kMGT])?$/.exec(typeof value === 'number' || typeof value === 'string' ? String(value) : '') ?? [];
   if (number === undefined) throw new Error(`${key}: memory must be a quantity such as "4Gi"`);
   return Number(number) * (UNITS[unit] ?? 1);
 }
 
-function fieldsOf(text: string, key: string): Readonly<Record<string, unknown>> {
+function parseObject(text: string, key: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(text);
     if (typeof value === 'object' && value !== null) return { ...value };

@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
-import { PLAIN } from '../access.ts';
-import { type Context, textOfKey } from '../kind.ts';
+import { PLAIN_HTTP } from '../access.ts';
+import { type HandleContext, readKeyText } from '../kind.ts';
 import { ask, callGrpc } from '../loopback.ts';
 import { type Fetching, fetchModel, forgetModels } from './fetch.ts';
 import { idOf, type Model, readPointer } from './pointer.ts';
-import { roomAt } from './container-memory.ts';
+import { readContainerMemory } from './container-memory.ts';
 import type { ServerName } from '../../../crds/handles/enums.ts';
 import { SERVERS } from './servers/index.ts';
-import type { Call, HttpSteps, Line, Send } from './servers/server.ts';
-import type { State, Step } from './steps.ts';
+import type { Call, HttpSteps, Connection, Send } from './servers/server.ts';
+import type { ServerState, ModelStep } from './steps.ts';
 
 /** `handle.model`, as the sidecar is told. */
-export type Told = {
+export type ModelHandle = {
   readonly server: ServerName;
   readonly port: number;
   readonly key: string;
@@ -45,16 +45,16 @@ const PAUSE_MS = 200;
 export type Run = {
   readonly id: string;
   readonly hasFiles: boolean;
-  readonly state: () => Promise<State>;
-  readonly take: (steps: readonly Step[]) => Promise<void>;
+  readonly state: () => Promise<ServerState>;
+  readonly take: (steps: readonly ModelStep[]) => Promise<void>;
   /** Takes away fetched files of versions that the pod has no more. */
   readonly forget: () => void;
 };
 
 /** Its requests share `timeoutMs`. */
-export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, context: Context): Run {
-  const server = SERVERS[told.server];
-  const model = pointerIn(told.key, context);
+export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortSignal, context: HandleContext): Run {
+  const server = SERVERS[handle.server];
+  const model = pointerIn(handle.key, context);
   const id = idOf(model);
   const until = context.now() + timeoutMs;
   const check = (): void => {
@@ -63,31 +63,31 @@ export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, contex
   };
   const send: Send = async (call) => {
     check();
-    const answer = await ask(requestOf(call, told.port), until - context.now(), signal, context);
-    if (answer.kind === 'answer') return jsonOf(answer.body);
-    if (call.isQuestion && answer.told && !answer.late) return undefined;
+    const answer = await ask(toRequest(call, handle.port), until - context.now(), signal, context);
+    if (answer.kind === 'answer') return parseJson(answer.body);
+    if (call.isQuestion && answer.appReached && !answer.late) return undefined;
     throw new Failed(answer.because, answer.absent);
   };
-  const line: Line = {
+  const line: Connection = {
     send,
-    grpc: (path, message) => callGrpc(told.grpcPort, path, message, until - context.now(), signal),
+    grpc: (path, message) => callGrpc(handle.grpcPort, path, message, until - context.now(), signal),
     pause: async () => {
       await sleep(PAUSE_MS);
       check();
     },
-    known: knownIn(told.key, context),
-    steps: told.steps,
+    known: knownIn(handle.key, context),
+    steps: handle.steps,
   };
-  const take = async (step: Step): Promise<unknown> => {
+  const take = async (step: ModelStep): Promise<unknown> => {
     switch (step.do) {
       case 'fetch':
         return fetchFiles();
       case 'measure':
-        return findRoom();
+        return checkMemory();
       case 'load':
         return server.load(step.id, model, line);
       case 'warm up':
-        for (const sample of told.samples) await send(server.infer(step.id, sample, line));
+        for (const sample of handle.samples) await send(server.infer(step.id, sample, line));
         return;
       case 'compare':
         return compare(step.id, step.to);
@@ -99,21 +99,21 @@ export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, contex
   };
   /** The same questions to both versions. One that served before has been looked at before: it must not be held on the way back. */
   const compare = async (now: string, before: string): Promise<void> => {
-    const { samples, tolerance } = told;
+    const { samples, tolerance } = handle;
     if (tolerance === null || context.isBack) return;
     for (const [i, sample] of samples.entries()) {
       const old = server.answer(await send(server.infer(before, sample, line)));
       const fresh = server.answer(await send(server.infer(now, sample, line)));
-      const where = differ(old, fresh, tolerance);
+      const where = findDifference(old, fresh, tolerance);
       if (where !== null) throw new Failed(`sample ${i + 1}: ${context.quote(where) ?? 'the answers differ'}, which ${before} answers`);
     }
   };
   /** Without a limit, or where nobody says what it takes, the server itself finds out. */
-  const findRoom = (): void => {
+  const checkMemory = (): void => {
     const takes = model.memory ?? fetched;
-    const room = takes === null ? null : roomAt(told.port, context.proc);
-    if (takes === null || room === null || room.free >= takes) return;
-    const [needs, free, limit] = [takes, room.free, room.limit].map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`);
+    const memory = takes === null ? null : readContainerMemory(handle.port, context.proc);
+    if (takes === null || memory === null || memory.free >= takes) return;
+    const [needs, free, limit] = [takes, memory.free, memory.limit].map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`);
     throw new Failed(
       `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
     );
@@ -122,9 +122,9 @@ export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, contex
   /** The bytes of its files. */
   let fetched: number | null = null;
   const fetchFiles = async (): Promise<void> => {
-    if (told.fetch === null) throw new Failed(`${told.key} has files, and the policy has no handle.model.fetch`);
+    if (handle.fetch === null) throw new Failed(`${handle.key} has files, and the policy has no handle.model.fetch`);
     forget();
-    fetched = await fetchModel(model, told.fetch, { ...context, signal, check });
+    fetched = await fetchModel(model, handle.fetch, { ...context, signal, check });
   };
   return {
     id,
@@ -143,12 +143,12 @@ export function runOf(told: Told, timeoutMs: number, signal: AbortSignal, contex
   };
 }
 
-function pointerIn(key: string, context: Pick<Context, 'placed' | 'read'>): Model {
-  return readPointer(textOfKey(key, context, 'handle.model.key'), key);
+function pointerIn(key: string, context: Pick<HandleContext, 'placed' | 'read'>): Model {
+  return readPointer(readKeyText(key, context, 'handle.model.key'), key);
 }
 
 /** The newest first. One that nobody can read any more is none. */
-function knownIn(key: string, context: Context): readonly Model[] {
+function knownIn(key: string, context: HandleContext): readonly Model[] {
   return [context.placed, ...context.known()].flatMap((placed) => {
     try {
       return [pointerIn(key, { placed, read: context.read })];
@@ -158,13 +158,13 @@ function knownIn(key: string, context: Context): readonly Model[] {
   });
 }
 
-function requestOf({ method, path, body, status }: Call, port: number) {
+function toRequest({ method, path, body, status }: Call, port: number) {
   const text = typeof body === 'object' ? JSON.stringify(body) : body;
   const headers = text === undefined ? [] : [{ name: 'Content-Type', value: 'application/json' }];
-  return { port, path, method, headers, body: text, access: { ...PLAIN, expect: { ...PLAIN.expect, status: status ?? null } } };
+  return { port, path, method, headers, body: text, access: { ...PLAIN_HTTP, expect: { ...PLAIN_HTTP.expect, status: status ?? null } } };
 }
 
-function jsonOf(body: Buffer): unknown {
+function parseJson(body: Buffer): unknown {
   try {
     return JSON.parse(body.toString('utf8'));
   } catch {
@@ -175,14 +175,14 @@ function jsonOf(body: Buffer): unknown {
 /**
  * Where two answers differ, such as `outputs[0].data[3] is 5 in place of 1`; null where nowhere. Numbers may be `tolerance` apart; all else has to be equal.
  */
-export function differ(before: unknown, now: unknown, tolerance: number, at = 'the answer'): string | null {
+export function findDifference(before: unknown, now: unknown, tolerance: number, at = 'the answer'): string | null {
   if (typeof before === 'number' && typeof now === 'number' && Math.abs(before - now) <= tolerance) return null;
   if (isObject(before) && isObject(now)) {
     if (Array.isArray(before) && Array.isArray(now) && before.length !== now.length)
       return `${at} has ${now.length} values in place of ${before.length}`;
     for (const key of new Set([...Object.keys(before), ...Object.keys(now)])) {
-      const place = Array.isArray(before) ? `${at}[${key}]` : `${at}.${key}`;
-      const found = differ(before[key], now[key], tolerance, place);
+      const path = Array.isArray(before) ? `${at}[${key}]` : `${at}.${key}`;
+      const found = findDifference(before[key], now[key], tolerance, path);
       if (found !== null) return found;
     }
     return null;

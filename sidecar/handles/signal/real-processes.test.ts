@@ -9,7 +9,7 @@ import path from 'node:path';
 import { before, after, test, type TestContext } from 'node:test';
 import { until } from '../../../test/support/until.ts';
 import type { Seen } from '../../state/journal.ts';
-import { processes, processOf } from '../processes.ts';
+import { listProcesses, readProcess } from '../processes.ts';
 import { findTarget, type Signal, sendSignal } from './signal.ts';
 
 const isRoot = process.getuid?.() === 0;
@@ -21,7 +21,7 @@ after(() => fs.rmSync(folder, { recursive: true }));
 
 test('a process that has not started yet is not there; once it is, it is told', async (t) => {
   const name = aName();
-  assert.deepEqual(look(name), { kind: 'failed', because: `no process named ${name} runs`, told: false, absent: true });
+  assert.deepEqual(look(name), { kind: 'failed', because: `no process named ${name} runs`, appReached: false, absent: true });
   const child = await start(t, name);
   assert.equal(send(name, seen(name)), 'fired');
   await until('it was told', () => child.signalCode === 'SIGHUP');
@@ -60,15 +60,15 @@ test('another process at its pid is told nothing', async (t) => {
   // As of one that had the pid before this one.
   const earlier = { ...now, startTime: String(Number(now.startTime) - 1) };
   assert.equal(send(name, earlier), `${name} ${now.pid} was gone before SIGHUP was sent`);
-  assert.deepEqual([child.exitCode, child.signalCode, processOf('/proc', now.pid)?.startTime], [null, null, now.startTime]);
+  assert.deepEqual([child.exitCode, child.signalCode, readProcess('/proc', now.pid)?.startTime], [null, null, now.startTime]);
 });
 
 test('process 1 of its namespace is never told', { skip: !isRoot && 'a namespace takes root' }, async (t) => {
   const name = aName();
   const outer = spawn('unshare', ['--pid', '--fork', '--kill-child', '--mount-proc', path.join(folder, name), '1000'], { stdio: 'ignore' });
   t.after(() => outer.kill('SIGKILL'));
-  await until('it runs', () => processes('/proc').some((each) => each.name === name));
-  const inside = `/proc/${processes('/proc').find((each) => each.name === name)?.pid}/root/proc`;
+  await until('it runs', () => listProcesses('/proc').some((each) => each.name === name));
+  const inside = `/proc/${listProcesses('/proc').find((each) => each.name === name)?.pid}/root/proc`;
   const says = `${name} is process 1, which is never signalled: set shareProcessNamespace: true in the pod`;
   assert.equal(because(findTarget(hup(name), null, inside, 30)), says);
 });
@@ -129,7 +129,7 @@ function aName(): string {
 async function start(t: TestContext, name: string): Promise<ChildProcess> {
   const child = spawn(path.join(folder, name), ['1000'], { stdio: 'ignore' });
   t.after(() => child.kill('SIGKILL'));
-  await until('it runs under its name', () => processOf('/proc', child.pid ?? 0)?.name === name);
+  await until('it runs under its name', () => readProcess('/proc', child.pid ?? 0)?.name === name);
   return child;
 }
 

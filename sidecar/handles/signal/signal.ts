@@ -3,18 +3,18 @@ import { type Fired, type Found, handleRunner } from '../kind.ts';
 import { SIGNALS } from '../../../crds/handles/enums.ts';
 import { isCode } from '../../files/folder.ts';
 import type { Seen } from '../../state/journal.ts';
-import { cgroupOf, isQuitting, isSame, processes, processOf, type Running, titleOf } from '../processes.ts';
+import { readCgroup, isQuitting, isSame, listProcesses, readProcess, type Running, readTitle } from '../processes.ts';
 
 export const signal = handleRunner({
-  read: (told) => ({
-    signal: oneOf(told['signal'], 'signal', SIGNALS),
-    process: string(told['process'], 'process', 256),
-    container: told['container'] === null ? null : string(told['container'], 'container', 253),
+  read: (fields) => ({
+    signal: oneOf(fields['signal'], 'signal', SIGNALS),
+    process: string(fields['process'], 'process', 256),
+    container: fields['container'] === null ? null : string(fields['container'], 'container', 253),
   }),
   name: (handle) => handle.signal,
   look: (handle, containerId, { proc, self }) => findTarget(handle, containerId, proc, self),
   fire: (handle, before, _timeoutMs, _signal, context) => {
-    if (before === null) return { kind: 'failed', because: `no process was found for ${handle.signal}`, told: false };
+    if (before === null) return { kind: 'failed', because: `no process was found for ${handle.signal}`, appReached: false };
     return sendSignal(handle, before, context.proc, context.kill, context.wallClock);
   },
 });
@@ -32,18 +32,18 @@ export function findTarget({ process: wanted, container }: Signal, containerId: 
   // A process of that name in another container is somebody else's.
   if (container !== null && containerId === null) return { ...refuse(`container ${container} does not run`), absent: true };
   const name = wanted.slice(0, COMM_LENGTH);
-  const all = processes(proc);
+  const all = listProcesses(proc);
   const byPid = new Map(all.map((each) => [each.pid, each]));
-  const isThere = ({ pid }: Running) => containerId === null || cgroupOf(proc, pid).includes(containerId);
+  const isThere = ({ pid }: Running) => containerId === null || readCgroup(proc, pid).includes(containerId);
   const named = all.filter((each) => each.name === name && each.pid !== self && isThere(each));
   const masters = named.filter((each) => each.pid !== 1 && byPid.get(each.parent)?.name !== name);
   const where = container === null ? '' : ` in container ${container}`;
   const [master] = masters.toSorted(byAge);
   if (master === undefined)
     return named.some(({ pid }) => pid === 1)
-      ? refuse(`${name} is process 1${where}, which is never signalled: ${SHARE}`)
+      ? refuse(`${name} is process 1${where}, which is never signalled: ${SHARE_ADVICE}`)
       : { ...refuse(missing(name, where, self)), ...(self !== 1 && { absent: true }) };
-  if (new Set(masters.map(({ pid }) => cgroupOf(proc, pid))).size > 1) {
+  if (new Set(masters.map(({ pid }) => readCgroup(proc, pid))).size > 1) {
     const pids = masters.map(({ pid }) => pid).join(', ');
     return refuse(`several processes named ${name} run in different containers (${pids}): name the container in handle.signal.container`);
   }
@@ -51,7 +51,7 @@ export function findTarget({ process: wanted, container }: Signal, containerId: 
   const sameName = children.some((child) => child.name === name);
   const ofMaster = children.filter((child) => !sameName || child.name === name);
   const [draining = [], workers = []] = [true, false].map((quits) =>
-    ofMaster.filter(({ pid }) => isQuitting(titleOf(proc, pid)) === quits).map(({ pid, startTime }) => ({ pid, startTime })),
+    ofMaster.filter(({ pid }) => isQuitting(readTitle(proc, pid)) === quits).map(({ pid, startTime }) => ({ pid, startTime })),
   );
   return { kind: 'seen', before: { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName } };
 }
@@ -65,15 +65,15 @@ export function sendSignal(
   wallClock: () => number,
 ): Fired {
   const { pid, name } = seen;
-  const now = processOf(proc, pid);
+  const now = readProcess(proc, pid);
   if (pid <= 1 || now === null || !isSame(now, seen)) return refuse(`${name} ${pid} was gone before ${signal} was sent`);
   try {
     kill(pid, signal);
     return { kind: 'fired', at: wallClock() };
   } catch (error) {
     if (isCode(error, 'EPERM')) {
-      const its = container === null ? 'its' : `container ${container}'s`;
-      return refuse(`may not send ${signal} to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it ${its} runAsUser`);
+      const owner = container === null ? 'its' : `container ${container}'s`;
+      return refuse(`may not send ${signal} to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it ${owner} runAsUser`);
     }
     if (isCode(error, 'ESRCH')) return refuse(`${name} ${pid} was gone when ${signal} was sent`);
     throw error;
@@ -82,7 +82,7 @@ export function sendSignal(
 
 /** The kernel keeps 15 characters of a process' name. */
 const COMM_LENGTH = 15;
-const SHARE = 'set shareProcessNamespace: true in the pod';
+const SHARE_ADVICE = 'set shareProcessNamespace: true in the pod';
 
 function byAge(a: Running, b: Running): number {
   return Number(a.startTime) - Number(b.startTime) || a.pid - b.pid;
@@ -90,9 +90,9 @@ function byAge(a: Running, b: Running): number {
 
 /** A sidecar that is process 1 sees nothing but itself. */
 function missing(name: string, where: string, self: number): string {
-  return `no process named ${name} runs${where}${self === 1 ? `: ${SHARE}` : ''}`;
+  return `no process named ${name} runs${where}${self === 1 ? `: ${SHARE_ADVICE}` : ''}`;
 }
 
 function refuse(because: string): Extract<Fired, { kind: 'failed' }> {
-  return { kind: 'failed', because, told: false };
+  return { kind: 'failed', because, appReached: false };
 }

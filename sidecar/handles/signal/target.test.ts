@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { describe, test } from 'node:test';
 import type { Seen } from '../../state/journal.ts';
 import { addProcess, aProc, type MadeUp, removeProcess } from '../../testing/proc.ts';
-import { processOf } from '../processes.ts';
+import { readProcess } from '../processes.ts';
 import { findTarget, type Signal, sendSignal } from './signal.ts';
 
 const hup = (process: string, container: string | null = 'web'): Signal => ({
@@ -111,13 +111,13 @@ describe('the process that a signal is for', () => {
     test(`that ${title} is refused in a sentence of its own`, (t) => {
       const result = findTarget(hup('nginx', container), container && 'aaa', aProc(t, [...processes]), self);
       const absent = title === 'is not there' && { absent: true };
-      assert.deepEqual(result, { kind: 'failed', because, told: false, ...absent });
+      assert.deepEqual(result, { kind: 'failed', because, appReached: false, ...absent });
     });
   }
 
   test('is nobody where the container named does not run, whoever has that name in another one', (t) => {
     const result = findTarget(hup('nginx', 'web'), null, aProc(t, [pause, { pid: 7, comm: 'nginx' }]), SELF);
-    assert.deepEqual(result, { kind: 'failed', because: 'container web does not run', told: false, absent: true });
+    assert.deepEqual(result, { kind: 'failed', because: 'container web does not run', appReached: false, absent: true });
   });
 
   test('comes with its workers, and without its zombies', (t) => {
@@ -144,7 +144,7 @@ describe('a signal', () => {
     t.after(() => child.kill('SIGKILL'));
     await once(child, 'spawn');
     const { pid = 0 } = child;
-    const startTime = processOf('/proc', pid)?.startTime ?? '';
+    const startTime = readProcess('/proc', pid)?.startTime ?? '';
     const fired = sendSignal(
       hup('sleep'),
       { pid, startTime, name: 'sleep', workers: [], draining: [], sameName: false },
@@ -161,7 +161,7 @@ describe('a signal', () => {
     const proc = aProc(t, [pause, { pid: 7, comm: 'nginx', start: 99 }]);
     const sent: number[] = [];
     const send = (to: Seen) => sendSignal(hup('nginx'), to, proc, (pid) => void sent.push(pid), Date.now);
-    assert.deepEqual(send(seen), { kind: 'failed', because: 'nginx 7 was gone before SIGHUP was sent', told: false });
+    assert.deepEqual(send(seen), { kind: 'failed', because: 'nginx 7 was gone before SIGHUP was sent', appReached: false });
     assert.equal(send({ ...seen, pid: 1, startTime: '1' }).kind, 'failed');
     removeProcess(proc, 7);
     assert.equal(send(seen).kind, 'failed');
@@ -177,9 +177,9 @@ describe('a signal', () => {
     assert.deepEqual(send('EPERM'), {
       kind: 'failed',
       because: `may not send SIGHUP to nginx 7: the sidecar runs as uid ${uid}; give it container web's runAsUser`,
-      told: false,
+      appReached: false,
     });
-    assert.deepEqual(send('ESRCH'), { kind: 'failed', because: 'nginx 7 was gone when SIGHUP was sent', told: false });
+    assert.deepEqual(send('ESRCH'), { kind: 'failed', because: 'nginx 7 was gone when SIGHUP was sent', appReached: false });
     assert.throws(() => send('EINVAL'));
   });
 });

@@ -1,8 +1,8 @@
 import { idOf, isVersionOf, type Model } from '../pointer.ts';
-import type { Call, HttpStep, Line, Server } from './server.ts';
+import type { Call, HttpStep, Connection, ModelServer } from './server.ts';
 
 /** A server of one's own: each step is a request that the policy says, with `{{name}}`, `{{version}}` and `{{uri}}` in it. */
-export const Http: Server = {
+export const Http: ModelServer = {
   state: async (model, line) => {
     const versions = [model, ...line.known.filter(({ name }) => name === model.name)];
     const loaded = new Set<string>();
@@ -11,20 +11,20 @@ export const Http: Server = {
     return { loaded: [...loaded], ...(line.steps?.swap ? { serving: null, isSwapSilent: true } : { serving: undefined }) };
   },
   load: async (_id, model, line) => {
-    await line.send(callOf('load', model, line));
+    await line.send(createCall('load', model, line));
     while (!(await isReady(model, line))) await line.pause();
   },
-  swap: async (_id, model, line) => line.send(callOf('swap', model, line)),
-  infer: (id, sample, line) => ({ ...callOf('infer', modelIn(id, line), line), body: sample }),
-  answer: (said) => said,
-  unload: async (id, _model, line) => (line.steps?.unload ? await line.send(callOf('unload', modelIn(id, line), line)) : null),
+  swap: async (_id, model, line) => line.send(createCall('swap', model, line)),
+  infer: (id, sample, line) => ({ ...createCall('infer', modelIn(id, line), line), body: sample }),
+  answer: (body) => body,
+  unload: async (id, _model, line) => (line.steps?.unload ? await line.send(createCall('unload', modelIn(id, line), line)) : null),
 };
 
-async function isReady(model: Model, line: Line): Promise<boolean> {
-  return (await line.send({ ...callOf('ready', model, line), isQuestion: true })) !== undefined;
+async function isReady(model: Model, line: Connection): Promise<boolean> {
+  return (await line.send({ ...createCall('ready', model, line), isQuestion: true })) !== undefined;
 }
 
-function modelIn(id: string, { known }: Pick<Line, 'known'>): Model {
+function modelIn(id: string, { known }: Pick<Connection, 'known'>): Model {
   const found = known.find((model) => idOf(model) === id);
   if (found !== undefined) return found;
   const at = id.lastIndexOf('-');
@@ -32,10 +32,10 @@ function modelIn(id: string, { known }: Pick<Line, 'known'>): Model {
   return { name, version: isVersionOf(name, id) ? id.slice(at + 1) : '', uri: null, files: [], memory: null };
 }
 
-function callOf(step: 'ready' | 'load' | 'swap' | 'unload' | 'infer', model: Model, { steps }: Pick<Line, 'steps'>): Call {
-  const its = steps?.[step];
-  if (!its) throw new Error(`the policy has no handle.model.steps.${step}`);
-  return filled(its, model);
+function createCall(step: 'ready' | 'load' | 'swap' | 'unload' | 'infer', model: Model, { steps }: Pick<Connection, 'steps'>): Call {
+  const template = steps?.[step];
+  if (!template) throw new Error(`the policy has no handle.model.steps.${step}`);
+  return filled(template, model);
 }
 
 /** In a path the values are escaped as one part of it, and in a body as the inside of a JSON text. */

@@ -84,7 +84,11 @@ test('a version on which the replicas do not start is refused, and they are told
   const serve = aServe('1');
   const app = appAt(await listening(t, serve.answer), { server: 'RayServe', samples: undefined });
   const fired = await app.fire('9');
-  assert.deepEqual(fired, { kind: 'failed', because: 'swap fraud-9: Ray Serve says DEPLOY_FAILED of fraud-9: no such file', told: true });
+  assert.deepEqual(fired, {
+    kind: 'failed',
+    because: 'swap fraud-9: Ray Serve says DEPLOY_FAILED of fraud-9: no such file',
+    appReached: true,
+  });
   await app.fire('1');
   assert.equal(serve.puts.at(-1)?.applications[0]?.deployments.at(-1)?.user_config.version, '1');
 });

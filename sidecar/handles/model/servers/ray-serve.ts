@@ -1,6 +1,6 @@
 import type { Model } from '../pointer.ts';
 import { idOf } from '../pointer.ts';
-import { type Line, record, records, type Server, textIn } from './server.ts';
+import { type Connection, record, records, type ModelServer, textIn } from './server.ts';
 
 const APPLICATIONS = '/api/serve/applications/';
 
@@ -8,7 +8,7 @@ const APPLICATIONS = '/api/serve/applications/';
  * Ray Serve: the deployment that is called like the model gets `version` and `uri` in its `user_config`, and its replicas `reconfigure` themselves one after the other.
  * It has one version at a time, so that nothing is loaded beside it. Applications that were not deployed from a config cannot be told.
  */
-export const RayServe: Server = {
+export const RayServe: ModelServer = {
   state: async (model, line) => {
     const { deployment } = await deploymentIn(model, line);
     const { version } = record(record(deployment['deployment_config'])['user_config']);
@@ -17,8 +17,8 @@ export const RayServe: Server = {
   },
   load: async () => {},
   swap: async (id, model, line) => {
-    const { said } = await deploymentIn(model, line);
-    await line.send({ method: 'PUT', path: APPLICATIONS, body: withVersion(said, model) });
+    const { details } = await deploymentIn(model, line);
+    await line.send({ method: 'PUT', path: APPLICATIONS, body: withVersion(details, model) });
     for (;;) {
       const { application, deployment } = await deploymentIn(model, line);
       const { version } = record(record(deployment['deployment_config'])['user_config']);
@@ -29,24 +29,24 @@ export const RayServe: Server = {
     }
   },
   infer: () => ({ method: 'GET', path: '/' }),
-  answer: (said) => said,
+  answer: (details) => details,
   unload: async () => {},
 };
 
 type Fields = Readonly<Record<string, unknown>>;
 
-async function deploymentIn({ name }: Model, { send }: Line): Promise<{ said: Fields; application: Fields; deployment: Fields }> {
-  const said = record(await send({ method: 'GET', path: APPLICATIONS }));
-  for (const application of Object.values(record(said['applications'])).map(record)) {
+async function deploymentIn({ name }: Model, { send }: Connection): Promise<{ details: Fields; application: Fields; deployment: Fields }> {
+  const details = record(await send({ method: 'GET', path: APPLICATIONS }));
+  for (const application of Object.values(record(details['applications'])).map(record)) {
     const deployment = record(application['deployments'])[name];
-    if (deployment !== undefined) return { said, application, deployment: record(deployment) };
+    if (deployment !== undefined) return { details, application, deployment: record(deployment) };
   }
   throw new Error(`Ray Serve has no deployment ${name}`);
 }
 
 /** The whole config, as it has to be said: what is left out is taken away. */
-function withVersion(said: Fields, { name, version, uri }: Model): Fields {
-  const applications = Object.values(record(said['applications'])).map((each) => {
+function withVersion(details: Fields, { name, version, uri }: Model): Fields {
+  const applications = Object.values(record(details['applications'])).map((each) => {
     const application = record(each);
     const config = application['deployed_app_config'];
     if (!config) throw new Error(`application ${textIn(application['name'])} was not deployed from a config, and would be taken away`);
@@ -56,7 +56,7 @@ function withVersion(said: Fields, { name, version, uri }: Model): Fields {
     const user_config = { ...record(own['user_config']), version, ...(uri !== null && { uri }) };
     return { ...record(config), deployments: [...others, { ...own, name, user_config }] };
   });
-  const { proxy_location, http_options, grpc_options } = said;
+  const { proxy_location, http_options, grpc_options } = details;
   return {
     ...(proxy_location !== undefined && { proxy_location }),
     ...(http_options !== undefined && { http_options }),

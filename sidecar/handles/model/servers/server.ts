@@ -1,5 +1,5 @@
 import type { Model } from '../pointer.ts';
-import type { State } from '../steps.ts';
+import type { ServerState } from '../steps.ts';
 
 /** One request to the server. */
 export type Call = {
@@ -15,7 +15,7 @@ export type Call = {
 export type Send = (call: Call) => Promise<unknown>;
 
 /** How the server of a pod is spoken to. */
-export type Line = {
+export type Connection = {
   readonly send: Send;
   /** A gRPC call with one message, whose answer says nothing but whether it went well. */
   readonly grpc: (path: string, message: Buffer) => Promise<void>;
@@ -32,15 +32,15 @@ export const STEP_NAMES = ['ready', 'load', 'swap', 'unload', 'infer'] as const;
 export type HttpSteps = { readonly [Name in (typeof STEP_NAMES)[number]]: HttpStep | null };
 
 /** How one kind of server is asked for each step. */
-export type Server = {
-  readonly state: (model: Model, line: Line) => Promise<State>;
-  readonly load: (id: string, model: Model, line: Line) => Promise<unknown>;
+export type ModelServer = {
+  readonly state: (model: Model, line: Connection) => Promise<ServerState>;
+  readonly load: (id: string, model: Model, line: Connection) => Promise<unknown>;
   /** Lets the model's own name stand for that version, without a gap. Absent: clients ask for a version. */
-  readonly swap?: (id: string, model: Model, line: Line) => Promise<unknown>;
-  readonly infer: (id: string, sample: string, line: Pick<Line, 'steps' | 'known'>) => Call;
+  readonly swap?: (id: string, model: Model, line: Connection) => Promise<unknown>;
+  readonly infer: (id: string, sample: string, line: Pick<Connection, 'steps' | 'known'>) => Call;
   /** What two versions are compared by. */
-  readonly answer: (said: unknown) => unknown;
-  readonly unload: (id: string, model: Model, line: Line) => Promise<unknown>;
+  readonly answer: (body: unknown) => unknown;
+  readonly unload: (id: string, model: Model, line: Connection) => Promise<unknown>;
 };
 
 export function record(value: unknown): Readonly<Record<string, unknown>> {

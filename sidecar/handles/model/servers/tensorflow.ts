@@ -1,5 +1,5 @@
 import { idOf, type Model } from '../pointer.ts';
-import { type Line, record, records, type Server, textIn } from './server.ts';
+import { type Connection, record, records, type ModelServer, textIn } from './server.ts';
 
 /** Clients ask for it: `/v1/models/fraud/labels/stable:predict`. */
 const LABEL = 'stable';
@@ -9,12 +9,12 @@ const RELOAD = '/tensorflow.serving.ModelService/HandleReloadConfigRequest';
  * TensorFlow Serving: it is told its whole config by gRPC, with the versions that it has to have, and the label by which clients ask. The label goes to a version only once that is
  * available. `uri` is the folder with a folder for each version.
  */
-export const TensorFlow: Server = {
+export const TensorFlow: ModelServer = {
   state: async ({ name }, { send }) => {
     const all = record(await send({ method: 'GET', path: `/v1/models/${name}`, status: [200, 400, 404] }));
     const labelled = record(await send({ method: 'GET', path: `/v1/models/${name}/labels/${LABEL}`, status: [200, 400, 404] }));
-    const available = (said: typeof all) =>
-      records(said['model_version_status'])
+    const available = (body: typeof all) =>
+      records(body['model_version_status'])
         .filter(({ state }) => state === 'AVAILABLE')
         .map(({ version }) => idOf({ name, version: textIn(version) }));
     return { loaded: available(all), serving: available(labelled)[0] ?? null };
@@ -23,8 +23,8 @@ export const TensorFlow: Server = {
     const { loaded, serving } = await TensorFlow.state(model, line);
     await reload(model, [...loaded, id], serving ?? null, line);
     for (;;) {
-      const said = await line.send({ method: 'GET', path: `/v1/models/${model.name}/versions/${model.version}`, status: [200, 404] });
-      const [now] = records(record(said)['model_version_status']);
+      const body = await line.send({ method: 'GET', path: `/v1/models/${model.name}/versions/${model.version}`, status: [200, 404] });
+      const [now] = records(record(body)['model_version_status']);
       if (now?.['state'] === 'AVAILABLE') return;
       const { error_code, error_message } = record(now?.['status']);
       if (error_code !== undefined && error_code !== 'OK')
@@ -40,7 +40,7 @@ export const TensorFlow: Server = {
     const at = id.lastIndexOf('-');
     return { method: 'POST', path: `/v1/models/${id.slice(0, at)}/versions/${id.slice(at + 1)}:predict`, body: sample };
   },
-  answer: (said) => record(said)['predictions'] ?? record(said)['outputs'],
+  answer: (body) => record(body)['predictions'] ?? record(body)['outputs'],
   unload: async (id, model, line) => {
     const { loaded, serving } = await TensorFlow.state(model, line);
     const others = loaded.filter((each) => each !== id);
@@ -48,7 +48,7 @@ export const TensorFlow: Server = {
   },
 };
 
-function reload({ name, version, uri }: Model, ids: readonly string[], labelled: string | null, { grpc }: Line): Promise<void> {
+function reload({ name, version, uri }: Model, ids: readonly string[], labelled: string | null, { grpc }: Connection): Promise<void> {
   if (uri === null) throw new Error('uri is missing, which says in which folder the versions are');
   if (!/^\d{1,18}$/.test(version)) throw new Error('TensorFlow Serving has whole numbers for versions');
   const numberOf = (id: string) => BigInt(id.slice(name.length + 1));

@@ -1,8 +1,8 @@
 import { isVersionOf } from '../pointer.ts';
-import { record, records, type Server } from './server.ts';
+import { record, records, type ModelServer } from './server.ts';
 
 /** The repository API of the Open Inference Protocol, V2: MLServer, KServe's runtimes, and Triton. */
-export const V2: Server = {
+export const V2: ModelServer = {
   state: async ({ name }, { send }) => {
     const index = await send({ method: 'POST', path: '/v2/repository/index', body: { ready: true } });
     const ready = records(index).filter(({ state }) => state === 'READY' || state === undefined);
@@ -11,7 +11,7 @@ export const V2: Server = {
   },
   load: (id, _model, { send }) => send({ method: 'POST', path: `/v2/repository/models/${id}/load`, body: {} }),
   infer: (id, sample) => ({ method: 'POST', path: `/v2/models/${id}/infer`, body: sample }),
-  answer: (said) => record(said)['outputs'],
+  answer: (body) => record(body)['outputs'],
   unload: (id, _model, { send }) => send({ method: 'POST', path: `/v2/repository/models/${id}/unload`, body: {} }),
 };
 
@@ -19,7 +19,7 @@ export const V2: Server = {
  * V2, and names that stay the same for clients. Triton has no aliases, but an ensemble of one step is one: it is made by a load call that brings its config, and
  * another such call replaces it while requests go on.
  */
-export const Triton: Server = {
+export const Triton: ModelServer = {
   ...V2,
   state: async (model, line) => {
     const { name } = model;

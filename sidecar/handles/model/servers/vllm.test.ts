@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SERVERS } from './index.ts';
-import type { Call, Line } from './server.ts';
+import type { Call, Connection } from './server.ts';
 
 test('an adapter is loaded from its uri, asked by its own name, and unloaded', async () => {
   const sent: Call[] = [];
@@ -17,7 +17,7 @@ test('an adapter is loaded from its uri, asked by its own name, and unloaded', a
   };
   const { state, load, infer, unload } = SERVERS.vLLM;
   const model = { name: 'sql', version: '2', uri: '/adapters/sql-2', files: [], memory: null };
-  const line: Line = { send, grpc: async () => {}, pause: async () => {}, known: [], steps: null };
+  const line: Connection = { send, grpc: async () => {}, pause: async () => {}, known: [], steps: null };
   assert.deepEqual(await state(model, line), { loaded: [], serving: undefined });
   await load('sql-2', model, line);
   assert.equal(adapters.get('sql-2'), '/adapters/sql-2');

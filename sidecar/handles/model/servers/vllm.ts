@@ -1,11 +1,11 @@
 import { isVersionOf } from '../pointer.ts';
-import { record, records, type Server } from './server.ts';
+import { record, records, type ModelServer } from './server.ts';
 
 /**
  * Adapters of vLLM: the base model stays, and a version is a LoRA adapter that is loaded beside others. Clients name the adapter in each request.
  * Needs `--enable-lora` and `VLLM_ALLOW_RUNTIME_LORA_UPDATING=True`.
  */
-export const Vllm: Server = {
+export const Vllm: ModelServer = {
   state: async ({ name }, { send }) => {
     const list = record(await send({ method: 'GET', path: '/v1/models' }));
     return {
@@ -23,6 +23,6 @@ export const Vllm: Server = {
     const body = record(JSON.parse(sample));
     return { method: 'POST', path: 'messages' in body ? '/v1/chat/completions' : '/v1/completions', body: { ...body, model: id } };
   },
-  answer: (said) => records(record(said)['choices']).map((choice) => choice['text'] ?? record(choice['message'])['content']),
+  answer: (body) => records(record(body)['choices']).map((choice) => choice['text'] ?? record(choice['message'])['content']),
   unload: (id, _model, { send }) => send({ method: 'POST', path: '/v1/unload_lora_adapter', body: { lora_name: id } }),
 };
