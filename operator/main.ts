@@ -34,7 +34,7 @@ if (isUsage(parsed)) {
   });
 }
 
-/** Watches from the start, so that a replica that takes over knows the fleet; acts only while it leads. Ends with SIGTERM or SIGINT. */
+/** Runs the operator until SIGTERM or SIGINT. Every replica watches the cluster, so that it can take over at once. Only the leader acts. */
 async function run(options: Options): Promise<void> {
   const ending = new AbortController();
   const { signal } = ending;
@@ -42,7 +42,7 @@ async function run(options: Options): Promise<void> {
 
   const as = { version: VERSION, kubeconfig: options.kubeconfig ?? undefined, listWeight: LIST_WEIGHT };
   const kube = await connect(as);
-  // Connections of its own: whatever passes ask for, the Lease is renewed beside it.
+  // The Lease has its own connections, so that busy reconciles cannot delay its renewal.
   const kubeOfLease = await connect(as);
   const namespace = options.namespace ?? kube.namespace;
   const identity = options.podName ?? `pid-${process.pid}`;

@@ -32,17 +32,17 @@ if (isUsage(parsed)) {
   });
 }
 
-/** The API server waits five seconds for an answer, and the webhook may ask the API server for policies before. */
+/** The timeout for a list of policies. The API server waits only 5 s for the whole review. */
 const LIST_MS = 2_000;
-/** Of the Service that the operator's leader has, whatever ports its options say. */
+/** The ports of the leader's Service. They do not depend on the operator's flags. */
 const LINK_PORT = 8443;
 const SLOT_PORT = 9443;
-/** Without an answer of the leader's in that time, a new pod starts on stable. */
+/** The base timeout for questions to the leader. Without an answer, a new pod starts on stable. */
 const LEADER_MS = 1_000;
 
 /**
- * The API server asks it about new pods. It keeps nothing, writes nothing while somebody leads, and never leads: who floods it or kills it stops no rollout. It knows policies with
- * their status, and asks the leader for slots. Ends with SIGTERM or SIGINT.
+ * Runs the admission webhook until SIGTERM or SIGINT. It watches policies, and asks the leader for slots.
+ * The webhook stores nothing and never leads, so a flood or a crash here stops no rollout.
  */
 async function run(options: WebhookOptions): Promise<void> {
   const ending = new AbortController();

@@ -10,13 +10,13 @@ import { setImmediate } from 'node:timers/promises';
 import { slots, slotsByKey } from '../../lib/limits/limiters.ts';
 
 type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> & {
-  /** Something was measured for the policy of that key, `NAMESPACE/NAME`: look again. */
+  /** Called when the policy `namespace/name` has a new measurement, and needs a reconcile. */
   readonly onNews: (key: string) => void;
   readonly clock: Clock;
   readonly log: Pick<Log, 'warn'>;
 };
 
-/** Measured at the edge, judged in plan/: nothing here says pass or fail. Of one lead: the next leader measures anew. */
+/** Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader measures from the start. */
 export function createGates(options: GatesOptions): Gates {
   const shareOf = createShares(createAsk(options.clock, isElsewhere, REQUESTS.ofAll), options.clock);
   const kubeOf = createReads(options.kube);
@@ -28,13 +28,13 @@ export function createGates(options: GatesOptions): Gates {
 }
 
 export type Gates = {
-  /** What the last reconcile says is to be measured, whole: the same bake goes on, another one or null ends it. To say it again costs nothing. */
+  /** Sets the bake to measure. The same bake continues, and another bake or null ends it. Each reconcile calls this. */
   readonly keep: (policy: ReloadPolicy, measure: Measure | null) => void;
-  /** For the next reconcile; null where nothing is measured for the policy, or other gates than it has now: what was measured for these says nothing. */
+  /** The measurements so far. Null if nothing is measured for the policy, or if its gates were edited since. */
   readonly measured: (policy: ReloadPolicy) => Measured | null;
   /** The policy is gone. */
   readonly forget: (uid: string) => void;
-  /** The lead is lost: nothing is measured any more, and Jobs are left to the next leader. */
+  /** Stops all measurements when the leadership ends. Jobs are left for the next leader. */
   readonly stop: () => void;
 };
 
@@ -45,7 +45,7 @@ type MeasuringOptions = {
   readonly log: Pick<Log, 'warn'>;
 };
 
-/** Of one bake: each gate with its rounds. `spec` is what they were begun with. */
+/** The gates of one bake. `spec` is the JSON of the gates as they were started. */
 type Measuring = { bake: Bake; spec: string; readonly gates: Map<string, Begun> };
 type Begun = { readonly gate: Gate; readonly rounds: Rounds };
 
@@ -61,7 +61,7 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       if (measure === null || isStopped) return;
       const measuring: Measuring = byUid.get(uid) ?? { bake: { policy, measure }, spec: '', gates: new Map() };
       byUid.set(uid, measuring);
-      // Pods come and go in the bake: the next measurement is of those who are there.
+      // Pods come and go during a bake. The next measurement uses the current ones.
       measuring.bake = { policy, measure };
       const spec = JSON.stringify(policy.spec.gates);
       if (spec === measuring.spec) return;
@@ -81,14 +81,14 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
     },
     forget,
     stop: () => {
-      // A reconcile that is under way may still say what is to be measured.
+      // A running reconcile may still call `keep`.
       isStopped = true;
       for (const { gates } of byUid.values()) for (const { rounds } of gates.values()) rounds.end();
       byUid.clear();
     },
   };
 
-  /** Gates that were edited begin anew, the others go on. */
+  /** Restarts the gates that were edited. The others continue. */
   function begin(measuring: Measuring, wanted: readonly Gate[]): void {
     const { gates } = measuring;
     const kept = new Map(wanted.map((gate) => [gate.name, JSON.stringify(gate.spec)]));
@@ -131,17 +131,17 @@ function isSameBake(a: Measure, b: Measure): boolean {
 }
 
 type Rounds = {
-  /** The last ones, oldest first. */
+  /** The latest measurements, oldest first. */
   readonly measurements: () => readonly Measurement[];
   readonly end: () => void;
 };
 
-/** As many as `failures` may ask for. */
+/** A gate's `failures` can refer to at most this many measurements. */
 const KEPT = 10;
-/** What could not be measured is not tried again at once. */
+/** The least pause after a measurement with an unknown result. */
 const UNKNOWN_MS = 10_000;
 
-/** Measures now and then until `end`, or until a Job has ended: never twice at once, and whatever goes wrong is a measurement too. */
+/** Measures at the gate's interval until `end`, or until its Job has ended. Rounds never overlap. An error counts as `unknown`. */
 function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: () => void): Rounds {
   const ending = new AbortController();
   let measurements: readonly Measurement[] = [];
@@ -166,7 +166,7 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
       const everyMs = measurement.kind === 'unknown' ? Math.max(gate.everyMs, UNKNOWN_MS) : gate.everyMs;
       if (measurement.kind !== 'job' || isRunning(measurement))
         cancel = clock.after(bounded(startedAt + everyMs - clock.now(), everyMs), begin);
-      // That a Job still runs is no news.
+      // A Job that is still running needs no reconcile.
       if (!runsOn) onNews();
     });
   }
@@ -185,21 +185,21 @@ function isRunning(measurement: Measurement | undefined): boolean {
   return measurement?.kind === 'job' && measurement.state === 'running';
 }
 
-/** A clock that was set back delays nothing for longer than the interval. */
+/** Limits a delay to 0..max, so that a clock that was set back delays a round by at most one interval. */
 function bounded(ms: number, max: number): number {
   return Math.min(Math.max(ms, 0), max);
 }
 
-/** Requests of gates at once. Pods that never answer can hold all those of their namespace. */
+/** The most requests of gates in flight. Pods that never answer can block only the share of their namespace. */
 export const REQUESTS = { ofAll: 128, ofNamespace: 32 };
-/** Names that one namespace looks up at once. Each lookup takes a thread, for seconds if its name server is silent. The chart gives all lookups 16 threads. */
+/** The most DNS lookups of one namespace in flight. A lookup can block a thread for seconds, and the chart gives lookups 16 threads. */
 const LOOKUPS = 2;
-/** Of one namespace at once. Each may keep 4 MB. */
+/** The most large measurements of one namespace in flight. Each may keep 4 MB. */
 const LARGE_MEASUREMENTS = 16;
-/** After slow work, such as an expression or a large answer, its namespace rests nine times as long. So it takes a tenth of the leader's time. */
+/** After slow work, such as an expression, the namespace pauses nine times as long. So it gets at most a tenth of the leader's time. */
 const REST_TIMES = 9;
 const SLOW_MS = 5;
-/** The clock may have jumped. */
+/** The pause is limited, because the clock may have jumped. */
 const LONGEST_REST_MS = 10_000;
 
 /** Gives the gates of each namespace a share of the operator's requests, and of its time for expressions and answers. */
@@ -226,12 +226,13 @@ export function createShares(
   });
 }
 
-/** Of one object, by `weighJson`. The largest ConfigMap with few keys fits. */
+/** The limit for one object, in bytes of memory as `weighJson` counts. The largest ConfigMap with few keys fits. */
 const MAX_WEIGHT = 2 << 20;
 
 /**
- * Gives the gates of each namespace one connection to the API server at a time. Gates read logins and CAs in each round, and the namespace's own people say how large
- * these are. A heavier object is not parsed: KubeError 'TooHeavy'.
+ * Gives the gates of each namespace one request to the API server at a time.
+ * Gates read logins and CAs in each round, and a tenant can make these large.
+ * An object over MAX_WEIGHT is not parsed: `get` throws the KubeError 'TooHeavy'.
  */
 export function createReads(kube: GateContext['kube']): (namespace: string) => GateContext['kube'] {
   const reads = slotsByKey(1);

@@ -13,7 +13,7 @@ import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
 
 export type AcceptOptions = {
   readonly host?: string | undefined;
-  /** 0 takes a free one. */
+  /** Port 0 picks a free port. */
   readonly port: number;
   readonly serving: Serving;
   /** TLS groups for the key exchange, the preferred one first. Default: `GROUPS`. */
@@ -24,29 +24,29 @@ export type AcceptOptions = {
   readonly isLeading: () => boolean;
   readonly authenticate: Authenticate;
   readonly log: Pick<Log, 'warn'>;
-  /** Why a pod with a good token gets no stream from that address; null where it gets one. */
+  /** The reason to refuse a pod that has a valid token and connects from that IP address, or null to accept it. */
   readonly objection: (pod: Pod, from: string) => Refusal | null;
   readonly onStream: (stream: WebSocket, pod: Pod, from: string) => void;
 };
 
 export type Acceptor = {
   readonly port: number;
-  /** Shows another certificate to those who dial from now on. Streams stay open. */
+  /** Uses another certificate for new connections. Streams stay open. */
   readonly serve: (serving: Serving) => void;
-  /** Accepts no new stream, and cuts dials under way: another replica leads by now. Streams stay open. */
+  /** Stops listening, and cuts unfinished handshakes. Streams stay open. */
   readonly shut: () => void;
-  /** Shuts, and cuts what is still open. */
+  /** Stops listening, and cuts all connections. */
   readonly close: () => Promise<void>;
 };
 
-/** Not X25519MLKEM768, which node prefers: each stream would keep 7 KB more, and a handshake would cost a sixth more (ADR 0023). */
+/** Node prefers X25519MLKEM768. With it, each stream would keep 7 KB more, and a handshake would cost a sixth more (ADR 0023). */
 export const GROUPS = 'X25519:P-256';
 
-/** TLS 1.2 and up; one path, one subprotocol. Everything else gets an HTTP status and no stream. */
+/** Listens for sidecars over TLS, and upgrades authenticated requests to WebSockets. Every other request gets an HTTP error. */
 export async function accept(options: AcceptOptions): Promise<Acceptor> {
   const { counters } = options;
   const complain = complainer(options.log, options.clock);
-  // No ALPN: node keeps its nine bytes with each stream, and with them the 64 KiB buffer that they are a part of.
+  // ALPN is off: Node would keep its nine bytes for each stream, and with them the 64 KiB buffer that contains them.
   const tls = { minVersion: 'TLSv1.2', ecdhCurve: options.groups ?? GROUPS, ALPNProtocols: undefined } as const;
   const https = createHttpsServer({ ...tls, ...options.serving }, (_request, response) => {
     counters.refused('bad_request');
@@ -56,7 +56,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
   https.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     // The connection was reset, or has its answer already.
     if (!socket.writable) return void socket.destroy();
-    // A request's head that is too long has a token that is too long.
+    // Headers that are too long count as a token that is too long.
     const reason = error.code === 'HPE_HEADER_OVERFLOW' ? 'no_token' : 'bad_request';
     counters.refused(reason);
     turnAway(socket, reason);
@@ -115,7 +115,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
   };
 }
 
-/** The container whose sidecar dials, where the pod has several; null where it has one; undefined where the request is not for us. */
+/** The sidecar's container, from the request's path. Null if the path names none. Undefined if the request is not for the link. */
 function containerIn({ method, url = '', headers }: IncomingMessage): string | null | undefined {
   const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
   if (method !== 'GET' || !offered.includes(SUBPROTOCOL) || !url.startsWith(LINK_PATH)) return undefined;
@@ -123,12 +123,12 @@ function containerIn({ method, url = '', headers }: IncomingMessage): string | n
   return rest === '' ? null : /^\/([-a-z0-9]{1,63})$/.exec(rest)?.[1];
 }
 
-/** The address as pods have it: a server that listens on all addresses sees IPv4 addresses as IPv6. */
+/** The client's IP address. A server that listens on all addresses sees IPv4 addresses with an IPv6 prefix. */
 function addressOf({ remoteAddress = '' }: { readonly remoteAddress?: string | undefined }): string {
   return remoteAddress.replace(/^::ffff:/, '');
 }
 
-/** No closure of `upgrade`: that would keep the request and its token in memory for as long as the stream lives. */
+/** This is not a closure in `upgrade`, because a closure would keep the request and its token in memory as long as the stream. */
 function cut(this: Duplex): void {
   this.destroy();
 }
@@ -141,10 +141,10 @@ function turnAway(socket: Duplex, reason: Refusal): void {
   socket.end(`HTTP/1.1 ${status} ${reason}\r\n${head}\r\n\r\n${body}`);
 }
 
-/** Logs a refused dial. `pod` is named where its token is good. The claims of a bad token are not repeated. */
+/** Logs a refused connection. `pod` is given only if its token is valid: the claims of a bad token are not logged. */
 export type Complain = (reason: Refusal, from: string, pod?: Pod) => void;
 
-/** Each address is logged once a minute for each reason, and all together are limited, so that strangers cannot fill the log. Counters have the rest. */
+/** Each address is logged once a minute for each reason, and the total is limited too. So an attacker cannot fill the log. */
 const EACH = { perSecond: 1 / 60, burst: 1 };
 const ALL = { perSecond: 5, burst: 50 };
 
@@ -152,7 +152,7 @@ export function complainer(log: Pick<Log, 'warn'>, clock: Pick<Clock, 'now'>): C
   const each = createBuckets(EACH, clock);
   const all = createBucket(ALL, clock);
   return (reason, from, pod) => {
-    // 503 is ordinary: the sidecar dials again, and gets in.
+    // A 503 is normal: the sidecar tries again soon.
     if (REFUSALS[reason].status === 503 || !each(`${reason} ${from}`) || !all()) return;
     const targetPod = pod && { namespace: pod.namespace, pod: pod.name };
     log.warn({ ...targetPod, from, reason, message: REFUSALS[reason].says }, 'stream refused');

@@ -5,7 +5,7 @@ import type { Clock } from '../../lib/process/process.ts';
 import type { Counters, Refusal } from './counters.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
 
-/** A refusal names the `pod` where the API server says that the token is its own. */
+/** A refusal has `pod` only if the API server confirmed that the token belongs to that pod. */
 export type Verdict =
   | { readonly kind: 'pod'; readonly pod: Pod }
   | { readonly kind: 'refused'; readonly reason: Refusal; readonly pod?: Pod };
@@ -21,11 +21,11 @@ export type AuthenticateOptions = {
 };
 
 const MAX_TOKEN_BYTES = 16 * 1024;
-/** A token is forgotten so long before it expires, so that we never accept what the API server refuses. The kubelet has renewed it by then. */
+/** A token leaves the cache this long before it expires, so that we never accept an expired one. The kubelet has renewed it by then. */
 const EARLY_MS = 60_000;
-/** A token is refused unasked only so long after it expired: the API server's clock decides, and may be behind ours. */
+/** A token is refused without a review only this long after it expired, because the API server's clock may be behind ours. */
 const LATE_MS = 60_000;
-/** For so long a refused token is not reviewed again. */
+/** A refused token is not reviewed again for this long. */
 const REFUSED_MS = 10_000;
 const MAX_ACCEPTED = 100_000;
 const MAX_REFUSED = 10_000;
@@ -34,8 +34,8 @@ const REVIEWS = { perSecond: 500, burst: 500 };
 const REVIEWS_OF_UNKNOWN = { perSecond: 20, burst: 100 };
 
 /**
- * Asks the API server once for each new token, also where the token comes twice at once. The answer is kept under the token's hash until the token expires.
- * A token whose own claims say that it is not for us is refused unasked.
+ * Authenticates sidecars with one TokenReview for each new token. The result is cached by the token's hash until the token expires.
+ * A token whose claims name another audience is refused without a review. The function rejects if the API server does not answer.
  */
 export function authenticator({ review, podOf, clock, counters }: AuthenticateOptions): Authenticate {
   const take = createBucket(REVIEWS, clock);
@@ -85,7 +85,7 @@ export function authenticator({ review, podOf, clock, counters }: AuthenticateOp
   };
 }
 
-/** A pod that we do not see yet is refused for now: its token can be quicker than our watch. */
+/** Checks the token's pod against the pod watch. An unknown pod is refused only for now, because the watch may be late. */
 function present(pod: Pod, podOf: AuthenticateOptions['podOf']): Verdict {
   const ours = podOf(pod.uid);
   if (!ours) return { kind: 'refused', reason: 'unknown_pod', pod };
@@ -95,7 +95,7 @@ function present(pod: Pod, podOf: AuthenticateOptions['podOf']): Verdict {
   return { kind: 'pod', pod };
 }
 
-/** A token's own claims. They are no proof: they only save a review whose answer would be no. */
+/** A token's unverified claims. They only save a review that would certainly fail. */
 export type Claims = {
   readonly forUs: boolean;
   /** In ms since 1970. */
@@ -126,7 +126,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** The pod of a stream. Its token says which one, and nothing that the sidecar sends. */
+/** The pod of a stream. Only the token decides which pod it is, and nothing that the sidecar sends. */
 export type Pod = { readonly uid: string; readonly namespace: string; readonly name: string };
 
 /** The API server's answer about a token. An outage throws. */

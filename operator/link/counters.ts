@@ -1,18 +1,18 @@
 import { NOT_LEADER, type Proof } from '../../lib/protocol/protocol.ts';
 
-/** What the link counts. Each line is one metric. Labels are from fixed lists: none grows with the fleet. */
+/** The link's metrics, one for each method. Labels come from fixed lists, so they do not grow with the number of pods. */
 export type Counters = {
   /** Streams open now. */
   readonly streams: (open: number) => void;
   readonly accepted: () => void;
   readonly refused: (reason: Refusal) => void;
-  /** A stream ended. `closed` and `error`: the sidecar or the network ended it; else we did. */
+  /** A stream ended. `closed` and `error` mean that the sidecar or the network ended it. For other reasons, the operator did. */
   readonly ended: (reason: Ending | 'closed' | 'error') => void;
   /** A frame answers nothing that is in flight, and has no effect. */
   readonly ignored: (frame: 'want' | 'ack') => void;
   /** A pod has seen a higher epoch than ours. It says so in its hello, or where it refuses an assignment. */
   readonly outranked: (by: 'hello' | 'ack') => void;
-  /** A try ended: applied with that proof, or refused. */
+  /** An attempt ended: it was applied with that proof, or refused. */
   readonly acked: (outcome: Proof | 'refused') => void;
   /** The API server was asked for a TokenReview. */
   readonly reviewed: () => void;
@@ -31,7 +31,7 @@ export const NO_COUNTERS: Counters = {
   sentBytes: () => {},
 };
 
-/** Why a dial got no stream but an HTTP status. The code is a metric's label; `REFUSALS` has the words. */
+/** The reason why a connection got an HTTP error. The code is a metric's label, and `REFUSALS` has the text. */
 export type Refusal = keyof typeof REFUSALS;
 
 /** 503 means: nothing is wrong with the sidecar, and it should dial again soon. */

@@ -4,12 +4,12 @@ import type { Clock } from '../../lib/process/process.ts';
 import { MAX_WAITING_BYTES } from './pod-stream.ts';
 
 /**
- * Pings every stream each 30 s. A sidecar sends no pings: ours tell it that we are there.
- * A ping finds a sidecar that hangs. A machine or network that is gone is found sooner, by TCP's keepalives.
- * A tenth of the streams is pinged at a time: many pings at once cost half of what single ones cost.
+ * Pings every stream every 30 s. A sidecar sends no pings: ours tell it that the operator is alive.
+ * A ping finds a sidecar that hangs. TCP keepalives find a lost machine or network sooner.
+ * A tenth of the streams is pinged at a time, because pings in a batch cost half as much.
  */
 export type Heartbeat = {
-  /** Calls `lost` once, where a stream does not answer its ping within 15 s, or has too many unread bytes. */
+  /** Calls `lost` once if the stream does not answer a ping within 15 s, or has too many unread bytes. */
   readonly watch: (stream: WebSocket, lost: (why: 'silent' | 'slow') => void) => void;
   readonly stop: () => void;
 };

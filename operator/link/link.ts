@@ -22,35 +22,39 @@ export { tokenReview } from './authenticate.ts';
 export type { Assignment } from './pod-state.ts';
 export type { BytesOf } from './send-files.ts';
 
-/** The operator's side of all sidecars' streams. `assign` says what a pod should run; `report` says what became of it. */
+/**
+ * The operator's side of all sidecars' streams. `assign` sets the revision that a pod should run, and `report` returns the result.
+ * `uid` is a sidecar's address: see `linkAddress`.
+ */
 export type Link = {
   /** The pod's last report; undefined before its first hello. */
   readonly report: (uid: string) => Report | undefined;
   /**
-   * States what the pod should run. It is sent where the pod's stream has not had it yet: now, or after the next hello. To state it again costs nothing.
-   * `bytes` gives the files that the pod does not have. Throws RangeError where the assignment does not fit the link.
+   * Sets the pod's assignment. It is sent once on each stream: now, or after the next hello. Repeating the call costs nothing.
+   * `bytes` reads the files that the pod lacks. Throws RangeError if the assignment is too large for the link.
    */
   readonly assign: (uid: string, assignment: Assignment, bytes: BytesOf) => void;
-  /** Takes the assignment back: a later stream is not sent it. */
+  /** Withdraws the assignment, so that a later stream does not get it. */
   readonly withdraw: (uid: string) => void;
   /** The pod is gone: ends its stream, and forgets its report. */
   readonly forget: (uid: string) => void;
   /** Accepts streams from now on. Epochs begin at (transitions, 1). A leader that raised its Lease calls this again, and streams stay open. */
   readonly lead: (transitions: number) => void;
-  /** Ends all streams with `not leader`, refuses new ones, and forgets all reports: the next leader hears them from the pods. */
+  /** Ends all streams with `not leader`, refuses new ones, and forgets all reports. Pods report again to the next leader. */
   readonly follow: () => void;
   /** The highest believable epoch that any pod has seen since the start, from any leader. */
   readonly highestEpoch: () => Epoch | null;
   /**
-   * The highest epoch, where it is above ours: a Lease was deleted or restored. Pods that saw it are assigned nothing until the Lease is raised above it and
-   * `lead` is called again. Pods without our sidecar are not believed, nor epochs of more than a hundred changes of leader above ours.
+   * The highest epoch if it is above ours, which means that the Lease was deleted or restored.
+   * Pods that saw it get no assignment until the Lease is raised above it and `lead` is called again.
+   * Claims of pods without our sidecar are ignored, and so are epochs more than 100 above ours.
    */
   readonly outrankedBy: () => Epoch | null;
   /** Sends CAs to all pods, now and in future, so that sidecars trust the next CA before it signs. One PEM or more. */
   readonly trust: (pem: string) => void;
-  /** Lets the pod's sidecar ask its app. The answer is what is wrong, or null. */
+  /** Makes the pod's sidecar send a gate's request to its app. Resolves to an error message, or null on success. */
   readonly ask: Questions['ask'];
-  /** Shows another certificate to those who dial from now on. */
+  /** Uses another certificate for new connections. */
   readonly serve: (serving: Serving) => void;
   readonly port: number;
   /** Calls `follow`, and waits up to a second for streams to end. */
@@ -60,19 +64,19 @@ export type Link = {
 export type LinkOptions = {
   /** Default: all addresses. */
   readonly host?: string | undefined;
-  /** 0 takes a free one. */
+  /** Port 0 picks a free port. */
   readonly port: number;
   readonly serving: Serving;
-  /** TLS groups for the key exchange, such as `X25519MLKEM768:X25519`. Default: without the first. */
+  /** TLS groups for the key exchange, such as `X25519MLKEM768:X25519`. Default: `GROUPS`. */
   readonly groups?: string | undefined;
   readonly review: Review;
   /** Looks for a sidecar's pod in our own cache. `managed`: the pod has a sidecar of ours. */
   readonly podOf: (uid: string) => SeenPod | undefined;
-  /** The part of a pod's reason for a refusal that may be repeated. Default: all of it. */
+  /** Removes text that could contain a Secret from a refusal's message. Default: nothing is removed. */
   readonly wordsOf?: ((podUid: string, because: string) => string) | undefined;
   /** A pod's report has changed, also by an assignment that was sent. Must not throw. */
   readonly onChange: (uid: string) => void;
-  /** Called once for each try that ended, for metrics. Where `firedAt` is null, the app was not told to reload. */
+  /** Called once for each attempt that ended, for metrics. If `firedAt` is null, the app was not told to reload. */
   readonly onAck?: ((pod: Pod, ack: Ack, askedAt: number | undefined) => void) | undefined;
   readonly log: Log;
   readonly counters?: Counters | undefined;
@@ -82,7 +86,7 @@ export type LinkOptions = {
 
 export type SeenPod = Omit<Pod, 'uid'> & { readonly managed: boolean; readonly phase?: string; readonly ip?: string | null };
 
-/** So many pods are sent files at once. For each, one frame of 256 KiB waits in memory. */
+/** The most pods that receive files at once. For each, one frame of 256 KiB waits in memory. */
 const TRANSFERS = { ofAll: 256, ofNamespace: 64 };
 
 /** Listens at once, and accepts no stream until `lead`. */
@@ -106,10 +110,10 @@ export async function createLink(options: LinkOptions): Promise<Link> {
   const listOf = createFileLists();
   const allowed = createAllowance(clock);
   const open = new Set<WebSocket>();
-  /** By uid: the address that the pod's stream comes from. */
+  /** The IP address of each sidecar's stream, by uid. */
   const addresses = new Map<string, { readonly stream: WebSocket; readonly from: string }>();
 
-  /** A second stream replaces the first only if it comes from the same address, or from the pod's own. Else somebody else has the token. */
+  /** A second stream replaces the first only if it comes from the same IP address, or from the pod's. Otherwise the token was stolen. */
   const objection = (pod: Pod, from: string): Refusal | null => {
     // The sidecar named a container that its pod does not have.
     if (podOf(pod.uid) === undefined) return 'unknown_pod';
@@ -178,7 +182,7 @@ export async function createLink(options: LinkOptions): Promise<Link> {
     ask: questions.ask,
     serve: acceptor.serve,
     close: async () => {
-      // First of all: a sidecar that dials now would only be refused.
+      // The port closes first, because a sidecar that connects now would only be refused.
       acceptor.shut();
       pods.follow();
       beats.stop();

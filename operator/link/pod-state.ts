@@ -8,15 +8,15 @@ import type { Clock, Log } from '../../lib/process/process.ts';
 
 export type Assignment = Omit<Assign, 'type' | 'epoch'>;
 
-/** What the leader knows of a pod, connected or not. */
+/** The link's state of one sidecar, connected or not. */
 export type TargetPod = {
   report: Report | undefined;
   session: Session | null;
   /** The highest epoch that its sidecar has seen. */
   seen: Epoch | null;
-  /** What the pod should run, and the epoch at which that was stated first. */
+  /** The pod's assignment, and the epoch at which it was first sent. */
   assigned: { readonly assignment: Assignment; readonly bytes: BytesOf; since: Epoch | null } | null;
-  /** A try that was sent and has no ack yet. A hello may have reported its outcome already. */
+  /** An attempt that was sent and has no ack yet. A hello may have reported its outcome already. */
   unanswered: Try | null;
 };
 
@@ -25,8 +25,8 @@ export function newTargetPod(): TargetPod {
 }
 
 /**
- * Sends the pod its assignment, once for each stream and try. A repetition gives the sidecar nothing to do, but makes it refuse what an earlier
- * leader says. Answers whether the report has changed.
+ * Sends the pod its assignment, once for each stream and attempt. Returns true if the report has changed.
+ * A repeated assignment causes no reload, but its epoch makes the sidecar refuse earlier leaders.
  */
 export function assignPod(pod: TargetPod, epochs: SeenEpochs, now: number): boolean {
   const { session, report, assigned } = pod;
@@ -48,16 +48,19 @@ export function assignPod(pod: TargetPod, epochs: SeenEpochs, now: number): bool
   return pod.report !== report;
 }
 
-/** The pod runs what it was sent on this stream. The same content under another attempt is not sent again: only canaries hear of a rollout's start. */
+/**
+ * The pod already runs the content that this stream sent.
+ * A new attempt with that content is not sent, so only canaries notice a rollout's start.
+ */
 function isAtRest({ running, asked, refused }: Report, last: Assign, assignment: Assignment): boolean {
   return asked === null && refused === null && running?.content === assignment.content && last.content === assignment.content;
 }
 
-/** Throws RangeError where an assignment does not fit the link. The same files to ten thousand pods are measured once. */
+/** Returns a check that throws RangeError if an assignment is too large for the link. It measures the same files once for all pods. */
 export function createFitCheck(): (assignment: Assignment) => void {
   let last: { readonly files: Assignment['files']; readonly handle: number } | null = null;
   return (assignment) => {
-    // Only files and handle can be long. Pods of one policy may be told with different headers of one length.
+    // Only the files and the handle can be long. The handles of one policy's pods may differ in headers of equal length.
     const handle = Buffer.byteLength(JSON.stringify(assignment.handle));
     if (assignment.files === last?.files && handle === last.handle) return;
     assertFits({ type: 'assign', epoch: [0, 0], ...assignment });
@@ -65,7 +68,7 @@ export function createFitCheck(): (assignment: Assignment) => void {
   };
 }
 
-/** The sidecar would refuse a longer frame. Here the reason can reach the policy's status. */
+/** The sidecar would refuse a longer frame. An error that is thrown here can reach the policy's status. */
 function assertFits(assign: Assign): void {
   const { revision, files } = assign;
   if (files.length > MAX_REVISION_FILES)
@@ -78,14 +81,14 @@ export type Hearing = {
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
   readonly epochs: SeenEpochs;
-  /** The part of a pod's reason for a refusal that may be repeated. */
+  /** Removes text that could contain a Secret from a refusal's message. */
   readonly wordsOf: (uid: string, because: string) => string;
   readonly onChange: (uid: string) => void;
   /** `askedAt`: when this leader sent the assignment that the ack answers. */
   readonly onAck?: ((pod: Pod, ack: Ack, askedAt: number | undefined) => void) | undefined;
 };
 
-/** The pod has dialled. `trust`: sends the CA, where the pod trusts another one. */
+/** Handles a sidecar's hello. `trust` sends the CA if the sidecar trusts another one. */
 export function hearHello(pod: Pod, targetPod: TargetPod, said: Hello, trust: (digest: Hello['trusts']) => void, hearing: Hearing): void {
   const { clock, log, epochs, onChange } = hearing;
   const hello = { ...said, refused: said.refused && repeatable(pod, said.refused, hearing) };
@@ -103,14 +106,14 @@ export function hearHello(pod: Pod, targetPod: TargetPod, said: Hello, trust: (d
   if (assignPod(targetPod, epochs, clock.now()) || isChanged || isOutranked) onChange(pod.uid);
 }
 
-/** The pod answers its assignment. */
+/** Handles a sidecar's answer to its assignment. */
 export function hearAck(pod: Pod, targetPod: TargetPod, said: Ack, hearing: Hearing): void {
   const { clock, log, epochs, onChange, onAck } = hearing;
   const ack = said.outcome.kind === 'refused' ? { ...said, outcome: repeatable(pod, said.outcome, hearing) } : said;
   const before = targetPod.report;
   if (!before) return;
   const seen = ack.outcome.kind === 'refused' ? ack.outcome.seen : undefined;
-  // The pod has tried nothing, so this does not refuse the revision. The pod is asked again when the Lease is raised.
+  // The sidecar refused our epoch, and not the revision. It gets the assignment again when the Lease is raised.
   if (seen) {
     targetPod.seen = seen;
     epochs.hear(pod, seen, 'ack');
@@ -127,7 +130,7 @@ export function hearAck(pod: Pod, targetPod: TargetPod, said: Ack, hearing: Hear
   if (isChanged) onChange(pod.uid);
 }
 
-/** The pod's stream has ended, and we did not end it. */
+/** Handles the end of a stream that the roster did not dismiss. */
 export function hearEnd(pod: Pod, targetPod: TargetPod, { clock, log, onChange }: Hearing): void {
   targetPod.session = null;
   if (!targetPod.report) return;
@@ -136,7 +139,7 @@ export function hearEnd(pod: Pod, targetPod: TargetPod, { clock, log, onChange }
   onChange(pod.uid);
 }
 
-/** Before a refusal is kept, logged, or told to anybody. */
+/** Every refusal must pass through here before it is stored, logged or reported. */
 function repeatable<T extends { readonly because: string }>({ uid }: Pod, refusal: T, { wordsOf }: Hearing): T {
   return { ...refusal, because: wordsOf(uid, refusal.because) };
 }

@@ -23,7 +23,10 @@ import { isSameTry } from './report.ts';
 export type Session = {
   /** The pod has said hello. Nothing is sent before. */
   readonly isGreeted: () => boolean;
-  /** Sends an assignment. `since`: the epoch at which this try was stated first; an ack from then on counts. False: the stream has ended. */
+  /**
+   * Sends an assignment. Returns false if the stream has ended.
+   * `since` is the epoch at which this attempt was first sent: older acks are ignored.
+   */
   readonly state: (assign: Assign, since: Epoch, bytesOf: BytesOf) => boolean;
   /** The last assignment on this stream. */
   readonly stated: () => Assign | null;
@@ -39,13 +42,13 @@ export type Conversation = {
   readonly clock: Clock;
   readonly log: Log;
   readonly counters: Counters;
-  /** Counts a frame against the limits. The answer is the limit that is reached, or null. */
+  /** Counts a frame against the rate limits. Returns the limit that is reached, or null. */
   readonly hear: (pod: Pod, bytes: number) => Ending | null;
   /** Waits for a turn to send files: few pods are sent files at once. */
   readonly turn: Turn;
   readonly listOf: ListOf;
   readonly hello: (hello: Hello) => void;
-  /** Called with acks of the assignment in flight. Before there is one: of the try that the hello named. */
+  /** Called with the ack of the assignment in flight. Before the first assignment, it is called for the attempt that the hello named. */
   readonly ack: (ack: Ack) => void;
   readonly answer: (answer: GateAnswer) => void;
   /** Called once, when the stream has ended. */
@@ -56,18 +59,18 @@ export type Conversation = {
 export const HELLO_MS = 5_000;
 /** A stream that we end is cut after this time, also if the sidecar does not answer the close frame. */
 export const GOODBYE_MS = 1_000;
-/** Up to so many bytes of text wait for a slow sidecar. Over that its stream is cut, and the sidecar gets its assignment when it dials again. */
+/** The most bytes that may wait for a slow sidecar. Above that its stream is cut, and it gets its assignment when it reconnects. */
 export const MAX_WAITING_BYTES = 1024 * 1024;
 /** A sidecar says hello after it has dialled, and again when its app has booted. */
 const MAX_HELLOS = 5;
-/** A stream that has ended is read on, for the sidecar's close frame. After so many other frames, it is not. */
+/** An ended stream is still read, to get the sidecar's close frame. Reading stops after this many other frames. */
 const MAX_LATE_FRAMES = 1_000;
 
 type Stated = {
   readonly assign: Assign;
   readonly since: Epoch;
   readonly bytesOf: BytesOf;
-  /** The list of files, where an assignment has no room for their names. */
+  /** The list of files, if their names do not fit into the assignment. */
   readonly list: FileList | null;
   listed: boolean;
   wanted: boolean;
@@ -78,7 +81,7 @@ export function converse(conversation: Conversation): Session {
   const { pod, stream, clock, log, counters } = conversation;
   let hellos = 0;
   let lateFrames = 0;
-  /** What the last hello says that the pod is at. An earlier stream stated it. */
+  /** The attempt that the last hello reported as running. An earlier stream assigned it. */
   let trying: Hello['trying'] = null;
   let inFlight: Stated | null = null;
   let ended: Ending | 'closed' | 'error' | null = null;
@@ -164,7 +167,7 @@ export function converse(conversation: Conversation): Session {
     }
   }
 
-  /** The hello is there, or will not come. Else the timer would stay in memory for as long as the stream lives. */
+  /** Drops the timer for the hello, which would otherwise stay in memory as long as the stream. */
   function expectNoHello(): void {
     cancelHello?.();
     cancelHello = null;
@@ -172,13 +175,13 @@ export function converse(conversation: Conversation): Session {
 
   function ack(frame: Ack): void {
     const stated = inFlight;
-    // A policy that sends nothing now, such as one in a conflict, has to know what came of its last assignment.
+    // A policy may send nothing now, for example in a conflict. It still needs the result of its last assignment.
     if (!stated && trying && isSameTry(trying, frame) && !isOfEpoch(frame)) {
       trying = null;
       return conversation.ack(frame);
     }
     if (!stated || stated.answered || !isSameTry(stated.assign, frame) || !isWithin(frame.epoch, stated)) return counters.ignored('ack');
-    // A refusal of an epoch is about one statement. The assignment may have been stated again since.
+    // A refusal of an epoch applies to one frame only. The assignment may have been sent again since.
     if (isOfEpoch(frame) && compareEpochs(frame.epoch, stated.assign.epoch) !== 0) return counters.ignored('ack');
     stated.answered = true;
     conversation.ack(frame);
@@ -244,7 +247,7 @@ export function converse(conversation: Conversation): Session {
 
 type Wanted = Exclude<Want['files'], 'list'>;
 
-/** The wanted files, which must be in the assignment; null where one is not. */
+/** The wanted files, by name. Null if one is not in the assignment. */
 function namedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
   const known = new Map(files.map((file) => [`${file.source}/${file.key}`, file]));
   return allOf(wanted, (it) => (typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`)));

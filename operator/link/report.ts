@@ -5,22 +5,22 @@ import type { Ack, Assign, Attempt, Hello, Proof } from '../../lib/protocol/prot
 export type Report = {
   readonly link: { readonly kind: 'connected' } | { readonly kind: 'away'; readonly since: number };
   readonly booted: boolean;
-  /** The files that the pod has; null before its first ones. `revision` is null where nobody assigned them. */
+  /** The files that the pod has, or null before its first files. `revision` is null if no leader assigned them. */
   readonly running: { readonly content: string; readonly revision: string | null; readonly at: number; readonly proof: Proof } | null;
   /** The assignment that was sent and has no ack yet. It outlives the stream. */
   readonly asked: (Try & { readonly at: number }) | null;
-  /** The last refusal, until another try ends well. `askedAt` is there where this leader asked for the try. */
+  /** The last refusal, until another attempt succeeds. `askedAt` is set if this leader sent the attempt. */
   readonly refused: (Try & { readonly at: number; readonly because: string; readonly askedAt?: number }) | null;
 };
 
-/** One try of one pod at one revision. */
+/** One attempt of one pod at one revision. */
 export type Try = { readonly content: string; readonly revision: string; readonly attempt: Attempt };
 
 export function isSameTry(a: Try, b: Try): boolean {
   return a.revision === b.revision && a.attempt === b.attempt && a.content === b.content;
 }
 
-/** A hello replaces the report, except for an assignment that was sent and has not arrived: only we know of it. */
+/** The report after a hello. An assignment that was sent and has not arrived is kept, because the sidecar does not know it. */
 export function greeted(before: Report | undefined, hello: Hello, now: number): Report {
   const { running, refused } = hello;
   const report: Report = {
@@ -37,7 +37,7 @@ export function greeted(before: Report | undefined, hello: Hello, now: number): 
 }
 
 /**
- * An assignment was sent. Where the pod has answered it before, it is a repetition, and no ack is awaited.
+ * The report after an assignment was sent. If the pod has answered the same assignment before, no ack is awaited.
  * While another assignment is in flight, the pod may have applied that one, so its old answer does not count.
  */
 export function stated(report: Report, assignment: Assign, now: number): Report {
@@ -45,7 +45,7 @@ export function stated(report: Report, assignment: Assign, now: number): Report 
   return { ...report, asked: { ...tryOf(assignment), at: now } };
 }
 
-/** The ack of the assignment in flight has come. Returns the same object where the ack says nothing new. */
+/** The report after the ack of the assignment in flight. Returns the same object if the ack changes nothing. */
 export function answered(report: Report, ack: Ack, now: number): Report {
   const after = withOutcome(report, ack, now);
   return after.asked === report.asked && after.running === report.running && after.refused === report.refused ? report : after;
@@ -79,7 +79,7 @@ export function left(report: Report, now: number): Report {
   return { ...report, link: { kind: 'away', since: now } };
 }
 
-/** The pod has applied the try, or refused this attempt. If it refused the content before, files of that content prove nothing. */
+/** Whether the pod has applied or refused this attempt. If it refused the same content before, having the files proves nothing. */
 function isSettled({ running, refused }: Report, tried: Try): boolean {
   if (refused?.content === tried.content) return refused.attempt === tried.attempt;
   return running?.content === tried.content;
@@ -94,10 +94,10 @@ function tryOf({ content, revision, attempt }: Try): Try {
   return { content, revision, attempt };
 }
 
-/** Two hellos state the same moment up to the time that frames take. */
+/** Two hellos report the same moment with a small difference, because frames take time. */
 const SAME_MOMENT_MS = 1_000;
 
-/** The report has changed, apart from moments that were measured again. */
+/** Whether the report has changed. Small differences in times are ignored. */
 export function isNews(before: Report | undefined, after: Report): boolean {
   return (
     before === undefined ||

@@ -23,18 +23,18 @@ export type RosterOptions = {
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
   readonly counters?: Pick<Counters, 'outranked'> | undefined;
-  /** The pod has our sidecar. Default: every pod has. */
+  /** Whether the pod has our sidecar. Default: true. */
   readonly isManaged?: ((uid: string) => boolean) | undefined;
-  /** The part of a pod's reason for a refusal that may be repeated. Default: all of it. */
+  /** Removes text that could contain a Secret from a refusal's message. Default: nothing is removed. */
   readonly wordsOf?: Hearing['wordsOf'] | undefined;
   readonly onChange: (uid: string) => void;
   readonly onAck?: Hearing['onAck'];
 };
 
-/** What a stream tells of its pod. */
+/** The callbacks of one stream. */
 export type StreamEvents = { readonly hello: (hello: Hello) => void; readonly ack: (ack: Ack) => void; readonly left: () => void };
 
-/** All pods, connected or not: what each should run, and what it reported last. `Link` describes the verbs. */
+/** The assignment and the last report of every pod, connected or not. `Link` documents the methods. */
 export type Roster = {
   readonly isLeading: () => boolean;
   readonly report: (uid: string) => Report | undefined;
@@ -46,7 +46,7 @@ export type Roster = {
   readonly highestEpoch: () => Epoch | null;
   readonly outrankedBy: () => Epoch | null;
   readonly trust: (pem: string) => void;
-  /** False where the pod is not connected. */
+  /** Returns false if the pod is not connected. */
   readonly ask: (uid: string, question: GateQuestion) => boolean;
   /** The pod has a new stream, which replaces an older one. */
   readonly welcome: (pod: Pod, open: (events: StreamEvents) => Session) => void;
@@ -139,13 +139,13 @@ export function createRoster(options: RosterOptions): Roster {
   };
 }
 
-/** Questions of gates that a sidecar puts to its app. The answer is what is wrong, or null. */
+/** Requests of gates that a sidecar sends to its app. `ask` resolves to an error message, or null on success. */
 export type Questions = {
   readonly ask: (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Promise<string | null>;
   readonly hear: (uid: string, answer: GateAnswer) => void;
 };
 
-/** A sidecar answers within the question's timeout. So long after that, its stream must be gone. */
+/** A sidecar answers within the question's timeout. The operator waits this much longer for the answer to arrive. */
 const SPARE_MS = 1_000;
 
 export function createQuestions(send: (uid: string, question: GateQuestion) => boolean, clock: Pick<Clock, 'after'>): Questions {

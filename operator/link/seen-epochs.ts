@@ -13,11 +13,11 @@ export type SeenEpochs = {
   readonly next: () => Epoch | null;
   /** Whether an assignment with this epoch was made in this leadership. */
   readonly isOfThisLeadership: (epoch: Epoch) => boolean;
-  /** Another leader has spoken to the pod that saw this epoch, or the pod lies. */
+  /** True means that a later leader has sent the pod an assignment, or that the pod lies. */
   readonly isAboveOurs: (seen: Epoch | null) => boolean;
-  /** A pod says which epoch it has seen. The answer is `isAboveOurs`. */
+  /** Records the epoch that a pod has seen. Returns true, and logs a warning, if it is above ours. */
   readonly hear: (pod: Pod, seen: Epoch | null, by: 'hello' | 'ack') => boolean;
-  /** To be called for each pod after `lead`: an epoch that was too far above ours may be believable now. */
+  /** Call this for each pod after `lead`: an epoch that was too far above ours may be believable now. */
   readonly hearAgain: (uid: string, seen: Epoch | null) => void;
   readonly highest: () => Epoch | null;
 };
@@ -74,7 +74,10 @@ export function compareEpochs(a: Epoch, b: Epoch): number {
   return a[0] - b[0] || a[1] - b[1];
 }
 
-/** `transitions`: more changes of leader than a Lease will ever see. `aboveOurs`: more than there can be since the last status was written. */
+/**
+ * A Lease never reaches `transitions`.
+ * Our epoch never lags by more than `aboveOurs`, because it is raised above those in the policies' status.
+ */
 const BELIEVABLE = { transitions: 1_000_000_000, aboveOurs: 100 };
 
 /** A sidecar that lies must not push the Lease's transitions to the end of their int32. `leader/epoch.ts` limits how often they are raised. */

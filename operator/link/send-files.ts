@@ -6,12 +6,13 @@ import { slots, slotsByKey } from '../../lib/limits/limiters.ts';
 
 export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 
-/** For one frame of 256 KiB. No network that we know is slower. */
+/** The timeout for sending one frame of 256 KiB. */
 const FRAME_MS = 10_000;
 
 /**
- * Sends bytes in binary frames, each when the last one has left: so a slow reader costs one frame of memory, and not all its files.
- * Stops between two frames when `isCurrent` is false. Calls `stalled` where a frame has not left after ten seconds: this should end the stream.
+ * Sends binary frames one after another, so that a slow reader costs only one frame of memory. Returns the number of bytes sent.
+ * It stops between two frames when `isCurrent` is false.
+ * It calls `stalled` if a frame takes over 10 s: the caller should then end the stream.
  */
 export async function transfer(
   stream: WebSocket,
@@ -35,8 +36,8 @@ export async function transfer(
 }
 
 /**
- * The bytes of these files in order, in pieces of at most a frame. `isShared`: small files share a piece.
- * Throws where a file cannot be read, or has another length than the assignment says: its bytes would be taken for the next file's.
+ * Yields the bytes of the files in order, in pieces of at most one frame. With `isShared`, small files share a piece.
+ * Throws if a file cannot be read or has the wrong length, because the sidecar splits the bytes by length.
  */
 export async function* piecesOf(files: readonly FileEntry[], bytesOf: BytesOf, isShared: boolean): AsyncGenerator<Buffer> {
   let small: Buffer[] = [];
@@ -66,16 +67,16 @@ function send(stream: WebSocket, piece: Buffer): Promise<void> {
   });
 }
 
-/** An assignment names up to so many files. A sidecar that has none of them must be able to want all by name, in one frame of 64 KiB. */
+/** The most files that an assignment names. A sidecar must be able to request all of them by name in one frame of 64 KiB. */
 export const MAX_NAMED = 350;
 const MAX_NAMES_BYTES = 60 * 1024;
-/** The bytes of a file in that frame, beside its names. */
+/** The JSON overhead for each file in that frame. */
 const NAME_FRAME_BYTES = 32;
 
-/** A list of files as sidecars get it. They want files by their place in `files`. */
+/** A list of files as sidecars get it. They request files by their index in `files`. */
 export type FileList = { readonly files: readonly FileEntry[]; readonly bytes: Buffer; readonly sha256: string };
 
-/** The list of the files, where an assignment has no room for their names; else null. */
+/** Returns the list of the files if their names do not fit into an assignment. Otherwise null. */
 export type ListOf = (files: readonly FileEntry[]) => FileList | null;
 
 /** Makes a list once for all pods, and keeps it as long as its files. */

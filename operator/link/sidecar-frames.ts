@@ -13,7 +13,7 @@ import {
 import { MAX_NAMED } from './send-files.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 
-/** A text frame of a sidecar. Its bytes are a stranger's: everything is checked, and words are cut and escaped. */
+/** A text frame from a sidecar. Sidecars are not trusted, so every field is checked, and texts are cut and escaped. */
 export type ParsedFrame =
   | { readonly kind: 'frame'; readonly frame: FromSidecar }
   | { readonly kind: 'other version'; readonly theirs: number }

@@ -11,8 +11,9 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import type { Context } from '../runtime/context.ts';
 
 /**
- * What became different, in words for events and the log: one a reconcile at most, of what matters most; and so one a wave and two more in a rollout
- * that nobody holds or speaks to. `changedBy`: who edited the sources to the candidate, as the Reload says it.
+ * The most important change of one reconcile, as a list of at most one Event.
+ * An undisturbed rollout has one Event for each wave, and two more.
+ * `changedBy` is the editor of the candidate's sources.
  */
 export function transitionsOf(
   before: Progress | null,
@@ -26,13 +27,13 @@ export function transitionsOf(
   return event === null ? [] : [event];
 }
 
-/** Actions that this reconcile was the first to hear. */
+/** The actions that this reconcile acknowledged. */
 export function newlyAcknowledged(before: Progress | null, after: Progress): readonly Acknowledged[] {
   const known = before?.rollout === after.rollout ? before.heard : [];
   return after.heard.filter(({ verb, at }) => !known.some((it) => it.verb === verb && it.at === at));
 }
 
-/** It began, went on, or ended. */
+/** The Event for a rollout that started, opened a wave, or ended. */
 function rolloutEvent(before: Progress, after: Progress, changedBy: string | null): Event | null {
   const { rollout, candidate, stable, outcome } = after;
   if (rollout > before.rollout && candidate !== null) {
@@ -50,7 +51,7 @@ function rolloutEvent(before: Progress, after: Progress, changedBy: string | nul
   return null;
 }
 
-/** A person said something. A pause is told of when it holds. */
+/** The Event for a person's action or request. A pause gets its Event only when the rollout is paused. */
 function spokenEvent(before: Progress, after: Progress, answer: Plan['answer']): Event | null {
   if (answer !== null && answer.refused !== null)
     return warning('RequestRefused', `${sayRequest(answer.reload)} is refused: ${answer.refused}`);
@@ -107,7 +108,7 @@ function failedEvent(before: Progress, after: Progress): Event | null {
   return null;
 }
 
-/** It waits for a person, a window or the end of a freeze, and the Event has the code of that; or it does so no longer. */
+/** The Event for a hold that began or ended, such as an approval, a window or a freeze. */
 function holdEvent(before: Progress, after: Progress): Event | null {
   const [wasHeld, isHeld] = [before.phase === 'Paused', after.phase === 'Paused'];
   if (wasHeld === isHeld) return null;
@@ -139,9 +140,9 @@ function warning(reason: string, message: string): Event {
   return { type: 'Warning', reason, message };
 }
 
-/** As long as an Event is kept. */
+/** The API server keeps an Event for this long. */
 const SAID_FOR_MS: Millis = 3_600_000;
-/** Of one policy in that time: reasons quote what people name, and may be as many as those like. */
+/** The limit for one policy in that time. Reasons quote names that users choose, so there can be any number of them. */
 const MAX_SAID = 10;
 
 type Telling = Pick<Context, 'kube' | 'now'> & {
@@ -150,8 +151,8 @@ type Telling = Pick<Context, 'kube' | 'now'> & {
 };
 
 /**
- * An Event on the policy for each reason why pods have no sidecar, and not for each pod: a ReplicaSet makes its pods again and again. The webhook wrote
- * the reason on the pod.
+ * Emits one Event on the policy for each reason why pods have no sidecar. The webhook wrote the reason on the pod.
+ * An Event for each pod would be too many, because a ReplicaSet creates pods again and again.
  */
 export async function tellLeftOut(policy: ReloadPolicy, pods: readonly Pod[], { kube, now, cache, lead }: Telling): Promise<void> {
   const { uid } = policy.metadata;

@@ -13,22 +13,23 @@ import type { Context } from './context.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Watches } from './watches/watches.ts';
 
-/** Of many pods that refuse an edit, these are asked. The others wrote the same. */
+/** The most pods whose log is read in one reconcile. The other pods usually logged the same error. */
 const MAX_READ = 3;
 const MAX_BYTES = 64 * 1024;
 const LONGEST_LINE = 200;
 const TIMEOUT_MS = 2000;
 const TROUBLE = /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
-/** A path may have such a word in it. */
+/** Lines of an access log are skipped, because a request's path may contain such a word. */
 const REQUEST = /"[A-Z]+ \S+ HTTP\//;
-/** Not `stripVTControlCharacters`: it takes seconds for 64 KiB of escapes that never end. */
+/** `stripVTControlCharacters` is not used: it takes seconds for 64 KiB of escapes that never end. */
 const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}[A-Za-z]`, 'g');
-/** `2026/12/19 18:04:11 ` */
+/** A timestamp at the start of a line, such as `2026/12/19 18:04:11 `. */
 const TIME = /^[-\d/:.,+TZ ]+ /;
 
 /**
- * Pods that refused an edit, with what their apps wrote since they were asked: an app that is told by a signal, or by its files, answers nothing, and says in its
- * log alone what it dislikes. Where the log may not be read or quoted, the reason names the command that shows it.
+ * Adds a line of the app's log to the message of each pod that refused an edit.
+ * An app that reloads on a signal or a file change reports errors only there.
+ * If the log may not be read or quoted, the message names the command that shows it.
  */
 export async function withAppLogs(observed: Observed, context: Pick<Context, 'kube' | 'policies' | 'cache' | 'now'>): Promise<Observed> {
   const { policy, situation } = observed;
@@ -47,7 +48,7 @@ export async function withAppLogs(observed: Observed, context: Pick<Context, 'ku
     }),
   );
   const known = new Map(words);
-  // Read once for each try: the reason stays the same from pass to pass.
+  // The log is read once for each attempt, so that the message stays the same between reconciles.
   context.cache.appLogs.set(uid, known);
   const pods = situation.pods.map((pod) => {
     const more = pod.refused && known.get(keyOf(pod));
@@ -76,19 +77,19 @@ async function wordsFor(
   return line === null ? `kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} may say why` : `its log says: ${line}`;
 }
 
-/** Whoever has a Secret may write it into its log. A policy of the pod may have given it one over the network, or through its sidecar. */
+/** An app may log a Secret that it has. A policy can also give it one, over the network or through the sidecar. */
 function givesNoSecret(entry: PolicyEntry, labels: Pod['labels']): boolean {
   if (entry.kind === 'unreadable') return false;
   const { targets, handle } = entry.policy.spec;
   return !matches(targets.selector, labels) || (mayQuote(entry.policy) && handleKeys(handle).length === 0);
 }
 
-/** The first line that tells of trouble. An app that ended on its edit wrote it before its container started again. */
+/** The first log line that looks like an error, or null. It also reads the previous container's log: the edit may have crashed the app. */
 async function troubleIn(kube: Pick<Kube, 'watch'>, path: string, container: string, agoMs: Millis): Promise<string | null> {
-  // By the node's own clock.
+  // `sinceSeconds` is relative, so the node's clock may differ from ours.
   const query = { container, sinceSeconds: Math.ceil(agoMs / 1000) + 1, limitBytes: MAX_BYTES };
   for (const previous of [false, true]) {
-    // Without the right, without such a container, or too late: nobody waits for a word.
+    // The log line is optional, so a missing right, a missing container or a timeout is ignored.
     const text = await logOf(kube, path, { ...query, previous }).catch(() => '');
     const line = text.split('\n').find((it) => TROUBLE.test(it) && !REQUEST.test(it));
     if (line !== undefined) return firstLine(line.replace(TIME, ''), LONGEST_LINE);
@@ -96,18 +97,18 @@ async function troubleIn(kube: Pick<Kube, 'watch'>, path: string, container: str
   return null;
 }
 
-/** A log is a stream of lines, as a watch is. Some apps colour it, as Traefik does. */
+/** Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw stream. */
 async function logOf(kube: Pick<Kube, 'watch'>, path: string, query: Query): Promise<string> {
   const log = await kube.watch(path, { query: { ...query, watch: undefined }, signal: AbortSignal.timeout(TIMEOUT_MS) });
   return (await textOf(log)).replaceAll(COLOUR, '');
 }
 
-/** How many policies the refusals of one namespace may be compared with. 100,000 take up to 0.3 s. */
+/** The rate at which refusals of one namespace may be compared with policies. 100,000 comparisons take up to 0.3 s. */
 const COMPARED = { perSecond: 20_000, burst: 100_000 };
 
 /**
- * What may be repeated of a pod's reason. Where no policy is known for it, nobody knows whether it has a Secret.
- * In a flood of refusals the policies are not looked at, and the app is not quoted.
+ * Returns a function that removes the app's own words from a refusal's message, if they could contain a Secret.
+ * It also removes them if no policy is known for the pod, and during a flood of refusals.
  */
 export function createWords(
   { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,

@@ -23,10 +23,13 @@ import type { Traces } from '../report/traces/traces.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Rights, Sees } from '../observe/rights.ts';
 
-/** All that a reconcile may touch. Made once in main.ts. */
+/**
+ * The dependencies of a reconcile. `createLeadership` builds a new Context each time this replica becomes the leader.
+ * A `Store` is the local copy of a watch, so reading it makes no request.
+ */
 export type Context = {
   readonly kube: Kube;
-  /** The operator's own: a freeze of it is one of the cluster. */
+  /** The operator's own namespace. A freeze on it applies to the whole cluster. */
   readonly namespace: string;
   readonly rights: Rights;
   readonly sees: Sees;
@@ -37,17 +40,17 @@ export type Context = {
   readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get'>;
   readonly budgets: Pick<Store<DisruptionBudget>, 'list'>;
   readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
-  /** Of pods that are replaced: who makes them, such as `Deployment web`. */
+  /** Finds a workload by its kind and name, such as `Deployment web`. */
   readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
   readonly scales: Scales;
   readonly refusals: Refusals;
-  /** From which workloads of a namespace make, or made, their pods. */
+  /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
   readonly templatesOf: (namespace: string) => readonly Template[];
-  /** What new pods start with. */
+  /** Decides which revision a new pod starts with, when the webhook asks. */
   readonly slots: Slots;
-  /** Of policies that name no sources. */
+  /** Finds the sources of policies that name none, from the references of their pods. */
   readonly discovery: Discovery;
-  /** Pods of that namespace take part without a label of their own. */
+  /** Whether the Namespace has the inject label. Then its pods need no such label of their own. */
   readonly isLabelled: (namespace: string) => boolean;
   readonly gates: Pick<Gates, 'keep' | 'measured'>;
   readonly webhookPods: Pick<WebhookPods, 'areAway'>;
@@ -56,26 +59,26 @@ export type Context = {
   readonly sources: Pick<SourceReader, 'read'>;
   readonly revisions: Revisions & Stables;
   readonly cache: LeaderCache;
-  /** Names of those who are told of rollouts. */
+  /** The names of the receivers of rollout messages, such as a Slack channel. */
   readonly receivers: readonly string[];
   readonly publishCa: (namespace: string) => Promise<void>;
   readonly metrics: Metrics;
-  /** Null: nobody wants traces. */
+  /** Null if tracing is off. */
   readonly traces: Pick<Traces, 'add'> | null;
   readonly log: Log;
   readonly now: () => Millis;
-  /** Begins a long loop over what others wrote: what it answers is awaited in each round, and lets others go first. */
+  /** Returns a function to await in each round of a long loop. It yields to the event loop, so one large policy does not block the others. */
   readonly turns: () => () => Promise<void>;
-  /** Of the present lead; a world is used by one leader only. */
+  /** The current leadership. */
   readonly lead: {
-    /** The epoch's first number. */
+    /** The Lease's transitions, which are the first number of the epoch. */
     readonly transitions: () => number;
     readonly since: Millis;
-    /** The copies have all that the leader before did to pods. */
+    /** Whether the pod watch has delivered every change that the previous leader made. */
     readonly hasCaughtUp: () => boolean;
-    /** By the clock: false at once in a process that was frozen and wakes up too late. */
+    /** Whether the Lease is still ours. It checks the clock, so it is false at once in a process that was frozen for too long. */
     readonly holds: () => boolean;
-    /** Somebody has seen this epoch, and ours is not above it: the Lease was deleted, or restored from a backup. */
+    /** Raises the Lease's transitions above `epoch`. This is needed after the Lease was deleted, or restored from a backup. */
     readonly raiseAbove: (epoch: number) => Promise<void>;
   };
 };

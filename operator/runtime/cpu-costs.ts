@@ -1,21 +1,21 @@
 import { isReturning } from '../plan/progress.ts';
 import type { Millis, Progress } from '../plan/situation.ts';
 
-/** A reconcile that needs more CPU is costly: meanwhile no other namespace has its reconcile, and no sidecar is answered. */
+/** A reconcile that needs more CPU than this is costly: it blocks all other reconciles and all sidecars meanwhile. */
 const COSTLY_MS: Millis = 200;
-/** So many costly passes in a row, and the policy is set aside. */
+/** After this many costly reconciles in a row, the policy's reconciles are delayed. */
 const IN_A_ROW = 3;
 const FIRST_MS: Millis = 5_000;
-/** For edits, a late look does no harm. */
+/** The longest delay between rollouts. A late reaction to an edit does no harm. */
 const LONGEST_MS: Millis = 600_000;
-/** A canary may be unhealthy, and then has to go back. */
+/** The longest delay during a rollout. An unhealthy canary must be rolled back soon. */
 const LONGEST_IN_ROLLOUT_MS: Millis = 10_000;
 
-/** The CPU that passes take, by the policy's uid. */
+/** The CPU time that reconciles take, by the policy's uid. */
 export type CpuCosts = {
   /** Runs a part of a reconcile, and counts its CPU. */
   readonly count: <T>(uid: string, run: () => T) => T;
-  /** The reconcile has decided. Answers whether the policy is set aside: it is looked at less and less often. */
+  /** Ends the count for this reconcile. Returns true if the next reconcile is delayed. The delay doubles with each costly reconcile. */
   readonly settle: (uid: string, progress: Progress) => boolean;
   /** How long the policy waits for its next reconcile. */
   readonly awayMs: (uid: string) => Millis;

@@ -11,59 +11,59 @@ import type { Replaced } from '../report/traces/pod-spans.ts';
 import type { Stage } from '../report/traces/rollout-spans.ts';
 
 /**
- * What a leader keeps between reconciles and could lose: contents of the revisions that are alive, and the policy as it wrote it last, since
- * the watch may still tell of the one before.
+ * The leader's memory between reconciles. Losing it is safe: the policy's status has all that a rollout needs.
+ * The maps are keyed by the policy's uid, unless their comment says otherwise.
  */
 export type LeaderCache = {
   readonly content: (policyUid: string, revision: string) => RevisionContent | undefined;
   readonly contentsOf: (policyUid: string) => readonly RevisionContent[];
-  /** Of all policies. */
+  /** The contents of all policies. */
   readonly contents: () => readonly RevisionContent[];
-  /** Replaces what was kept of the policy: two revisions alive, and the one that the sources say. */
+  /** Replaces the policy's contents: stable, the candidate, and the revision of the live sources. */
   readonly keep: (policyUid: string, contents: readonly RevisionContent[]) => void;
-  /** The newer one of what the watch says and what was written. */
+  /** The newer of the watched policy and the one that this leader wrote last. The watch may lag behind a write. */
   readonly newest: (watched: ReloadPolicy) => ReloadPolicy;
   readonly wrote: (policy: ReloadPolicy, at: Millis) => void;
   readonly wroteAt: (policyUid: string) => Millis | null;
-  /** The revision whose `<source>-stable` objects this leader has seen to. */
+  /** The revision that this leader has written to the `<source>-stable` objects. */
   readonly bootable: (policyUid: string) => string | undefined;
   readonly madeBootable: (policyUid: string, revision: string) => void;
-  /** Of Reloads: what the watch may not tell of yet. */
+  /** Writes to Reloads that the watch may not show yet. */
   readonly reloads: ReloadsCache;
-  /** By the policy's uid: edits that no rollout was begun for yet. */
+  /** Edits for which no rollout has started yet. */
   readonly bursts: Map<string, Burst>;
-  /** By the policy's uid: how often its sources changed. */
+  /** How often the sources changed. */
   readonly changes: Map<string, Changes>;
-  /** By the policy's uid: whether its windows let it go forward, and until when that is so. */
+  /** Whether the policy's windows are open, and until when that answer holds. */
   readonly windows: Map<string, KnownWindows>;
-  /** By the policy's uid: why its pods could not boot on stable when it was tried last. */
+  /** Why the last write of `<source>-stable` was refused. */
   readonly unbootable: Map<string, string>;
-  /** By the policy's uid, and a pod's try: what the reason for its refusal says of its log. */
+  /** For each pod and attempt: the text about the app's log that is added to the refusal. */
   readonly appLogs: Map<string, ReadonlyMap<string, string>>;
-  /** By the policy's uid, and a pod's: why the API server did not let the pod be replaced when it was tried last. */
+  /** For each pod's uid: why the API server refused the last try to replace the pod. */
   readonly unreplaced: Map<string, ReadonlyMap<string, string>>;
-  /** By the policy's uid, and the reason why a pod has no sidecar: when an Event said so. */
+  /** For each reason why a pod has no sidecar: the time of the last Event. */
   readonly saidLeftOut: Map<string, ReadonlyMap<string, Millis>>;
-  /** By the policy's uid: which pods had the revision as its last rollout ended or turned back. */
+  /** The pods that had the candidate when the last rollout ended or began to roll back. */
   readonly turnedPods: Map<string, TurnedPods>;
-  /** By the policy's uid: since when its rollout stands as it does, for its trace. */
+  /** The current stage of the rollout, for its trace. */
   readonly stages: Map<string, Stage | null>;
-  /** By the policy's uid: which pods its open wave has replaced, for its trace. */
+  /** The pods that the open wave has replaced, for its trace. */
   readonly replaced: Map<string, Replaced | null>;
-  /** Which policy begins with an edit that several read. */
+  /** Decides which policy goes first when several policies read the same edit. */
   readonly turns: Turns;
-  /** By the policy's uid: the CPU that its passes take. */
+  /** The CPU time that reconciles take. */
   readonly cpuCosts: CpuCosts;
   readonly forget: (policyUid: string) => void;
 };
 
-/** By source and digest: the policy whose reconcile is about to begin with that edit. */
+/** The policy that is about to start a rollout of an edit, by source and digest. */
 export type Turns = Map<string, { readonly uid: string; readonly until: Millis }>;
 
 type ReloadsCache = {
-  /** By `namespace/name`. */
+  /** Reloads that were just created, by `namespace/name`. */
   readonly made: RecentlyCreated;
-  /** By uid: the status that was written. */
+  /** The status that was written last, by the Reload's uid. */
   readonly told: Map<string, ReloadStatus>;
 };
 
@@ -93,8 +93,8 @@ export function createLeaderCache(): LeaderCache {
     newest: (watched) => {
       const own = written.get(watched.metadata.uid);
       if (own === undefined) return watched;
-      // Comparable since Kubernetes 1.35: for objects of one kind, a larger number is newer.
-      // What was written has the sources that the reconcile found, where the user names none: the next reconcile looks for them anew.
+      // Since Kubernetes 1.35, the resourceVersions of one kind can be compared as numbers.
+      // The spec comes from the watch: the written spec may contain discovered sources, which each reconcile must find again.
       if (BigInt(watched.metadata.resourceVersion) < BigInt(own.metadata.resourceVersion)) return { ...own, spec: watched.spec };
       written.delete(watched.metadata.uid);
       return watched;

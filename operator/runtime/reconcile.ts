@@ -25,10 +25,13 @@ import { noteReplaced } from '../report/traces/pod-spans.ts';
 import { rolloutSpans, stageOf } from '../report/traces/rollout-spans.ts';
 import type { Context } from './context.ts';
 
-/** Kept objects stay while a pod that is ending refers to them. The next reconcile looks again after this time. */
+/** Kept objects stay while a terminating pod refers to them. Their deletion is tried again after this time. */
 const FORGET_AGAIN_MS: Millis = 2_000;
 
-/** One reconcile over one policy: observe, plan, record, publish. Answers when to look again. */
+/**
+ * Reconciles the policy `namespace/name`: observe, plan, record, publish.
+ * Returns the time of the next reconcile in ms since 1970, or null if only a change needs one. The queue retries after an error.
+ */
 export async function reconcile(key: string, context: Context): Promise<Millis | null> {
   const seen = await observe(key, context);
   if (seen === null) return null;
@@ -37,17 +40,17 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const hasLeft = isLeft(planned);
   const exempting = context.cache.cpuCosts.count(observed.policy.metadata.uid, () => planExemptions(observed, planned, context));
 
-  // This process may have been frozen since the reconcile began. If another replica took the Lease, the next step is for that one.
+  // This process may have been frozen since the reconcile began, and another replica may lead by now.
   if (!context.lead.holds()) return null;
   const isNews = !isLeft(observed.situation);
   if (hasLeft && isNews && !(await forgetKept(observed.policy, context))) return observed.situation.now + FORGET_AGAIN_MS;
-  // Before the record: a new pod gets its sidecar when the status says that the policy was looked at, and the sidecar trusts the operator by the CA.
+  // The CA comes before the status: once the status is written, new pods get their sidecar, and the sidecar needs the CA.
   const isObserving = observed.situation.isObserving === true;
   if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace);
   // Record comes before publish: a crash between them repeats an assignment, and never forgets a wave.
   const { policy, requeueAt } = await record(observed, planned, exempting.exemptions, context);
   if (!context.lead.holds()) return null;
-  // Before pods get slots: a new pod waits for this answer, too.
+  // Holds come before slots, because the webhook waits for both answers.
   const holdAgainAt = await holdPods(observed, planned.holding, context);
   const tryAgainAt = isObserving ? null : await assign(observed, planned, context);
   if (!context.lead.holds()) return null;
@@ -77,7 +80,7 @@ function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, c
   cache.replaced.set(uid, noteReplaced(replaced, planned, situation));
 }
 
-/** Brings pods the revision that they are assigned: sidecars are told, or pods are replaced. Answers when to try again, if the API server refused it. */
+/** Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server refused, or null. */
 async function assign(observed: Observed, planned: Plan, context: Context): Promise<Millis | null> {
   const { policy, situation } = observed;
   const { progress, restarts } = planned;
@@ -104,8 +107,8 @@ function isLeft({ progress }: { readonly progress: Progress | null }): boolean {
 }
 
 /**
- * Plans, and keeps stable and the candidate as objects: a revision exists as objects before a pod runs it. An edit that cannot be kept is held. Of a burst
- * of edits, only the one that begins a rollout is kept.
+ * Plans, and stores stable and the candidate as objects before any pod runs them. An edit that cannot be stored is held.
+ * In a burst of edits, only the edit that starts a rollout is stored.
  */
 async function planAndKeep({ policy, contents, situation }: Observed, { revisions, cache }: Context): Promise<Plan> {
   const planned = cache.cpuCosts.count(policy.metadata.uid, () => plan(situation));
@@ -119,7 +122,7 @@ async function planAndKeep({ policy, contents, situation }: Observed, { revision
   return planned;
 }
 
-/** If the passes over a policy take too much CPU, it is set aside, and its status says so. */
+/** Adds the reason PolicyTooCostly while the policy's reconciles are delayed for their CPU time, and removes it afterwards. */
 function withCpuCost({ policy }: Observed, planned: Plan, { cache }: Context): Plan {
   const { progress } = planned;
   const isSetAside = cache.cpuCosts.settle(policy.metadata.uid, progress);
@@ -140,7 +143,7 @@ function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics
   for (const heard of newlyAcknowledged(before, progress)) metrics.heard(namespace, name, heard);
 }
 
-/** Writes what changed in this reconcile to the log, and as Events. */
+/** Writes the changes of this reconcile to the log, and as Events. */
 async function reportChange(
   { policy, reading, situation }: Observed,
   { progress, answer }: Plan,
@@ -175,7 +178,7 @@ async function makeBootable({ policy, contents, reading }: Observed, { stable }:
   else cache.unbootable.set(uid, message);
 }
 
-/** Sources that the policy names and the revision lacks. An empty object takes their names, so that nobody else can make it. */
+/** Sources that the policy names and the revision lacks. Each gets an empty `<source>-stable`, so that nobody else can take the name. */
 function gainedSince({ sources }: RevisionContent, policy: ReloadPolicy, { renewed = [] }: Reading): readonly SourceContent[] {
   const isNew = ({ kind, name }: Source) =>
     !sources.some((it) => it.kind === kind && it.name === name) && !renewed.some(({ source }) => source === `${kind}/${name}`);

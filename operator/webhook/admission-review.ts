@@ -3,12 +3,12 @@ import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
 import { cut } from '../../lib/text/cut.ts';
 
-/** The API server's question about a pod that somebody creates. The pod is as it was sent. */
+/** The fields of an AdmissionReview that the webhook uses. The pod is as it was sent. */
 export type Asked = {
   readonly uid: string;
   /** The request's namespace: the pod itself often has none yet. */
   readonly namespace: string;
-  /** We may only answer, and change nothing ourselves. */
+  /** In a dry run the webhook must have no side effects. */
   readonly dryRun: boolean;
   readonly pod: Readonly<Record<string, unknown>>;
 };
@@ -16,7 +16,7 @@ export type Asked = {
 const API_VERSION = 'admission.k8s.io/v1';
 const KIND = 'AdmissionReview';
 
-/** `z.array` would make an issue of each wrong element, and a stranger sends a hundred thousand. */
+/** `z.array` would create an issue for each wrong element, and an attacker can send a hundred thousand. */
 const Containers = z.custom((value) => Array.isArray(value) && value.every(isObject));
 
 const Review = z.object({
@@ -29,12 +29,12 @@ const Review = z.object({
     operation: z.literal('CREATE'),
     namespace: z.string().min(1).max(63),
     dryRun: z.boolean().optional(),
-    // The API server has checked that this is a pod. A stranger who reaches us has not.
+    // The shape is checked here, because a review may also come from an attacker.
     object: z.looseObject({ metadata: z.looseObject({}), spec: z.looseObject({ containers: Containers }) }),
   }),
 });
 
-/** Reads a review. A string says what is wrong with it, and quotes nothing: the pod may have secrets in its environment. */
+/** Parses a review, or returns an error message. The message quotes nothing, because the pod may have secrets in its environment. */
 export function askedIn(body: string): Asked | string {
   const parsed = Review.safeParse(jsonIn(body));
   if (!parsed.success) return `no review of a new pod: ${parsed.error.issues.map(({ path }) => path.join('.') || 'the body').join(', ')}`;
@@ -42,10 +42,10 @@ export function askedIn(body: string): Asked | string {
   return { uid, namespace, dryRun, pod: object };
 }
 
-/** Where there are several warnings, no more is shown of each. */
+/** The most characters in a warning. */
 const WARNING_MAX = 1024;
 
-/** The answer always allows the pod: it can run without a sidecar. */
+/** Builds the AdmissionReview response as JSON. It always allows the pod, because a pod can run without a sidecar. */
 export function answerTo({ uid }: Asked, patch: readonly Operation[], warning: string | null): string {
   const response = {
     uid,

@@ -7,7 +7,7 @@ import { claimsOf, isReplacing } from '../../lib/inject/claim.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 
-/** Finds the policies of a new pod's namespace. Throws where they cannot be read: then the webhook's failurePolicy decides. */
+/** Finds the policies of a new pod's namespace. Throws if they cannot be read: then the webhook's failurePolicy decides. */
 export type Claimants = (namespace: string, pod: PodManifest, isHurried?: boolean) => Promise<readonly ReloadPolicy[]>;
 
 export type ClaimantsOptions = {
@@ -18,22 +18,22 @@ export type ClaimantsOptions = {
   readonly clock: Pick<Clock, 'now' | 'after'>;
 };
 
-/** A limit for lists of all namespaces together, since a stranger may send reviews too. */
+/** One rate limit covers the lists of all namespaces, because any client can send reviews. */
 const LISTS = { perSecond: 10, burst: 50 };
 /** The watch almost always brings a new policy within this time. */
 const MOMENT_MS = 300;
 /** The API server waits 5 s for the webhook. After this wait there must be time to ask the leader. */
 const TIMEOUT_MS = 3_000;
-/** A policy counts as new for so long. Its creationTimestamp has whole seconds. */
+/** A policy counts as new for this long. Its creationTimestamp has only whole seconds. */
 const NEW_MS = 3_000;
 
 /**
- * Answers with the policies that the watch knows. If none of them selects the pod, the API server is asked, since the watch may be late.
+ * Returns the policies from the watch. If none of them selects the pod, it asks the API server, because the watch may be late.
  *
- * Helm creates a chart's policy after its Deployment. So a pod may have to wait up to 3 s, for two things:
- * - its policy: without it, the pod would never get a sidecar;
- * - the operator's first reconcile over the policy. It puts the CA into the namespace, without which the sidecar could not connect for a minute, and finds out how
- *   much room the sources need.
+ * Helm creates a chart's policy after its Deployment. So a pod may wait up to 3 s for two things:
+ * - The policy. Without it, the pod would never get a sidecar.
+ * - The policy's first reconcile. It copies the CA into the namespace, and measures the size of the sources.
+ * Without the CA, the sidecar could not connect for a minute.
  */
 export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
   const mayList = createBucket(LISTS, clock);
@@ -72,7 +72,7 @@ export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
   };
 }
 
-/** The operator has not made its first reconcile over the policy. */
+/** The operator has not reconciled the policy yet. */
 function isUnseen({ status }: ReloadPolicy): boolean {
   return status?.observedGeneration === 0;
 }
@@ -81,14 +81,17 @@ function newest(policies: readonly ReloadPolicy[], known: readonly ReloadPolicy[
   return policies.map((policy) => known.find(({ metadata }) => metadata.uid === policy.metadata.uid) ?? policy);
 }
 
-/** The same for all pods of a workload, such as `web-`, whatever their template. */
+/** The name prefix that all pods of a workload share, such as `web-`, without the template's hash. */
 function makerOf({ metadata: { name, generateName, labels } = {} }: PodManifest): string {
   const hash = labels?.[TEMPLATE_HASH];
   const maker = generateName ?? name ?? '';
   return hash === undefined ? maker : maker.replace(`${hash}-`, '');
 }
 
-/** Calls `read` once at a time for each key. All who ask meanwhile share the next call, which begins after they asked. So a thousand pods cost two or three calls. */
+/**
+ * Runs one `read` at a time for each key. Callers that arrive meanwhile share the next call, so no caller gets an old result.
+ * A thousand pods cost two or three calls.
+ */
 function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Promise<T> {
   const running = new Map<string, Promise<unknown>>();
   const next = new Map<string, Promise<T>>();
@@ -116,14 +119,14 @@ function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Prom
   };
 }
 
-/** Waits until `holds` is true, or until `end`. After a wait in vain, the same `whose` does not wait again for an hour. */
+/** Waits until `isDone` is true, or until `end` (ms since 1970). After a timeout, the same `subject` does not wait again for an hour. */
 export type Patience = (namespace: string, whose: string, end: number, holds: () => boolean) => Promise<void>;
 
 const STEP_MS = 50;
-/** Each wait keeps a connection of the API server's busy, and other reviews need some, too. */
+/** Each wait blocks one of the API server's connections, and other reviews need some too. */
 const MAX_AT_ONCE = { ofAll: 64, ofNamespace: 32 };
 const IN_VAIN = { most: 10_000, forMs: 3_600_000 };
-/** A namespace and a name. Whoever reaches the webhook may send longer ones, which nobody has. */
+/** A real namespace and name fit in this length. Only a forged review has longer ones. */
 const LONGEST = 512;
 
 export function createPatience(clock: Pick<Clock, 'now' | 'after'>): Patience {
@@ -137,7 +140,7 @@ export function createPatience(clock: Pick<Clock, 'now' | 'after'>): Patience {
     waiting.push(namespace);
     while (clock.now() < end && !holds()) await new Promise<void>((resolve) => clock.after(STEP_MS, resolve));
     waiting.splice(waiting.indexOf(namespace), 1);
-    // `whose` may be a piece of a long text, and would keep all of it in memory.
+    // `subject` may be a slice of a long string. Without a copy, the whole string would stay in memory.
     if (!holds()) inVain.set(copyOf(key), true, clock.now() + IN_VAIN.forMs);
   };
 }

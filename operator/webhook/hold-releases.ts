@@ -1,4 +1,4 @@
-/** `releases: Canary`: new pods of a release wait for the first one. Nothing may wait for long where nobody leads. */
+/** With `releases: Canary`, new pods of a release wait for its first pod. They must not wait for long while there is no leader. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -11,8 +11,8 @@ import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import type { AskHold } from './slots/ask-slot.ts';
 
 /**
- * Whether a new pod has to wait for the first one of its release. The leader knows. If it does not answer, pods wait of which the status says so. If nobody leads, these
- * are only pods of a release that failed.
+ * Returns a function that asks the leader whether a new pod must wait for the first pod of its release.
+ * If the leader does not answer, the policy's status decides. After two minutes without a leader, only pods of a failed release wait.
  */
 export function createHolding(
   askHold: AskHold,
@@ -21,7 +21,7 @@ export function createHolding(
   return async ({ metadata = {}, spec }, policies, isHurried = false) => {
     const policy = provingPolicy(metadata.labels ?? {}, policies);
     const template = templateOf(metadata);
-    // The API server takes no pod that has both a node and a gate.
+    // The API server refuses a pod that has both a node and a scheduling gate.
     if (policy === null || template === null || spec.nodeName !== undefined || !isOfDeployment(metadata)) return false;
     const answer = await askHold({ policy: policy.metadata.uid, template, ...(isHurried && { isHurried }) });
     if (answer !== 'away') return answer;
@@ -57,18 +57,18 @@ type FreeingOptions = {
 
 const NOT_FREED = 'pods that wait for a release could not be freed yet';
 const EVERY_MS = 10_000;
-/** Another leader comes sooner than that. */
+/** A normal leader change takes much less time. */
 const AWAY_MS = 120_000;
 
 /**
- * If nobody has led for two minutes, deletes the pods that wait: no node has them yet, and their ReplicaSet makes others, which do not wait. So the webhook needs no
- * right to read pods. Pods of a release that failed go on waiting.
+ * Deletes the waiting pods after two minutes without a leader. No node runs them yet, and their ReplicaSet creates pods that do not wait.
+ * The deletion is by label, so the webhook needs no right to read pods. Pods of a failed release keep waiting.
  */
 export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: FreeingOptions): {
   readonly nobodyLeads: () => boolean;
   readonly stop: () => void;
 } {
-  /** A policy may be deleted while nobody leads. */
+  /** Namespaces are remembered, because a policy may be deleted while its pods still wait. */
   const namespaces = new Set<string>();
   let awaySince: number | null = null;
   let isStopped = false;

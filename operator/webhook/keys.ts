@@ -6,17 +6,17 @@ import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Log } from '../../lib/process/process.ts';
 
-/** The texts of a Secret. */
+/** The decoded values of a Secret, by key. */
 export type Texts = Readonly<Record<string, string | undefined>>;
 export type Secret = KubeObject & { readonly data?: Readonly<Record<string, string>> };
 
 export const SECRETS = { apiVersion: 'v1', plural: 'secrets' };
 
-/** What the leader writes for the webhook, beside `tls.crt` and `tls.key`: the CA of its own certificate, and the token by which it knows the webhook. */
+/** The keys that the leader writes beside `tls.crt` and `tls.key`: the CA of the leader's certificate, and the webhook's bearer token. */
 export const CA = 'ca.crt';
 export const TOKEN = 'token';
 
-/** All replicas of the operator have the key of digests. */
+/** Derives the webhook's token from the digest key, so that all replicas of the operator get the same token. */
 export function webhookToken(digestKey: Buffer): string {
   return createHmac('sha256', digestKey).update('the webhook asks the leader').digest('base64url');
 }
@@ -25,7 +25,7 @@ export function textsIn({ data = {} }: Secret): Texts {
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]));
 }
 
-/** Null where there is no certificate, or the key is that of another one. */
+/** The certificate and its key. Null if one is missing, or if they do not belong together. */
 export function servingIn({ 'tls.crt': cert, 'tls.key': key }: Texts): Serving | null {
   try {
     return cert && key && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)) ? { cert, key } : null;
@@ -38,13 +38,13 @@ type FollowOptions = {
   readonly kube: Pick<Kube, 'list' | 'watch'>;
   readonly namespace: string;
   readonly name: string;
-  /** At first, and at each change. */
+  /** Called when the Secret is first read, and on each change. */
   readonly onTexts: (texts: Texts) => void;
   readonly log: Log;
   readonly signal: AbortSignal;
 };
 
-/** Follows one Secret: a certificate that was renewed is served at once. A Secret that was deleted changes nothing. */
+/** Watches one Secret, so that a renewed certificate is served at once. A deletion of the Secret is ignored. */
 export function followSecret({ kube, namespace, name, onTexts, log, signal }: FollowOptions): Pick<Store<Texts>, 'health'> {
   return reflect<Secret, Texts>({
     kube,

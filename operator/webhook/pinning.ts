@@ -10,7 +10,7 @@ import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts'
 
 export type PinningOptions = {
   readonly askSlot: AskSlot;
-  /** For a pod that starts on stable since the leader is away. */
+  /** Makes the slot id for a pod that starts on stable because the leader does not answer. */
   readonly newSlot: () => string;
 };
 
@@ -29,7 +29,7 @@ export function createPinning({ askSlot, newSlot }: PinningOptions): (asking: As
     const isPinned = ({ kind, name, live }: Source) =>
       live !== true && !policy.status?.renewed?.some(({ source }) => source === `${kind}/${name}`);
     const unkept = restartOn?.variables === false ? null : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinned));
-    // Where a pod has a sidecar, too, the sidecar is left out, and with it the pin.
+    // With `restartOn`, an exempted pod gets no sidecar, and therefore no pin.
     const refused = unkept ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
     if (refused !== null) return { kind: 'refused', message: refused };
     const answer = await askSlot(
@@ -44,12 +44,12 @@ export function createPinning({ askSlot, newSlot }: PinningOptions): (asking: As
   };
 }
 
-/** What is too long to be a name in Kubernetes is left out: the API server refuses such a pod later. */
+/** Builds the question for the leader. Names that are too long for Kubernetes are left out: the API server refuses such a pod later. */
 function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isTrial: boolean): SlotQuestion {
   const { slot, template, refersTo } = SlotQuestion.shape;
   const itsSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
   const itsTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
-  // Where the policy names its sources, nobody has to look for them in the pod.
+  // The leader needs the pod's references only if the policy names no sources.
   const references = spec.sources.length > 0 ? [] : referencesIn(pod.spec as Referring);
   return {
     policy: metadata.uid,
@@ -60,7 +60,7 @@ function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isTrial
   };
 }
 
-/** The stable revision in the policy's status. */
+/** The stable revision in the policy's status. Null if there is none yet. */
 function stableOf({ status }: ReloadPolicy, newSlot: () => string): PinOptions | null {
   const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
   return stable === undefined ? null : { revision: stable.name, sources: stable.sources, slot: newSlot(), renewed: status?.renewed };

@@ -9,30 +9,30 @@ import { type Limits, createListener } from '../../lib/http/listener.ts';
 import type { Answer } from './webhook.ts';
 
 export type ServeOptions = {
-  /** 0 takes a free one. */
+  /** Port 0 picks a free port. */
   readonly port: number;
   readonly serving: Serving;
-  /** CAs in PEM. The API server must show a certificate of one of them. Null: everybody who reaches the port is answered. */
+  /** CAs in PEM. The API server must show a client certificate from one of them. With null, every client is answered. */
   readonly clientCa: string | null;
   /** `isHurried`: the review must not wait for a policy or for a reconcile of the leader. */
   readonly answer: (body: string, isHurried: boolean) => Promise<Answer> | Answer;
-  /** Why reviews cannot be answered yet; null where they can. */
+  /** The reason why reviews cannot be answered yet, or null if they can. */
   readonly unready: () => string | null;
   readonly clock: Clock;
 };
 
 export type Served = {
   readonly port: number;
-  /** Shows another certificate to those who connect from now on. */
+  /** Uses another certificate for new connections. */
   readonly serve: (serving: Serving) => void;
-  /** Answers for 3 s more, until the Service sends nobody here any more. */
+  /** Keeps answering for 3 s, until the Service has stopped routing to this pod. Then it closes the port. */
   readonly close: () => Promise<void>;
 };
 
 const PATH = '/inject';
 /**
- * These limits hold for a connection until its first review is answered. An API server that creates hundreds of pods at once dials as often, and waits 5 s for
- * each answer.
+ * These limits apply to a connection until its first review is answered.
+ * An API server that creates hundreds of pods at once opens as many connections, and waits 5 s for each answer.
  */
 export const WEBHOOK_LIMITS: Limits = {
   perSecond: 400,
@@ -44,7 +44,7 @@ export const WEBHOOK_LIMITS: Limits = {
   withinMs: 5_000,
   unhurriedMs: 500,
 };
-/** So many connections stay open. An API server keeps 25. Where a connection is not kept, the API server dials again. */
+/** The most keep-alive connections, in all and from one address. An API server keeps 25, and reconnects if we close one. */
 const KEPT = { most: 300, fromOne: 100 };
 /** The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be lost. */
 const TIMES = { headersTimeout: 5_000, requestTimeout: 5_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 120_000 };
@@ -107,7 +107,7 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
   }
 }
 
-/** Decides whether a connection is kept. One address may have fewer than all together. */
+/** Returns a function that says whether a connection may stay open, and counts it until it closes. */
 function keeper({ most, fromOne }: typeof KEPT): (socket: Socket) => boolean {
   const kept = new Map<Socket, string>();
   return (socket) => {
@@ -124,19 +124,20 @@ export type Body =
   | { readonly kind: 'whole'; readonly text: string; readonly isHurried: boolean }
   | { readonly kind: 'refused'; readonly status: 413 | 503; readonly message: string };
 
-/** By `weighJson`. The API server accepts objects of up to 3 MiB, and a pod with 3,000 variables weighs about 1 MiB. */
+/** The limit for one body, in bytes of memory as `weighJson` counts. A pod with 3,000 variables needs about 1 MiB. */
 const MAX = 4 << 20;
-/** Of all that are being read or answered: whoever reaches the port may send some, and an answer may wait for the leader. */
+/** The limit for all bodies in memory. Any client can send some, and a body stays while its answer waits for the leader. */
 const MAX_HELD = 16 << 20;
 
 type Held = { readonly isRead: boolean; readonly size: number };
 
 /**
- * Reads bodies that are bounded, each and together, until each is answered. Where all are too much, the one that has been coming for longest is cut off; where
- * none is coming, the new one is. Reviews that wait get only half of the room: else four of them could keep all others out.
+ * Reads request bodies, and counts each against a memory budget until it is answered.
+ * Over the budget, the oldest unfinished upload is cut off. That may be the new request, which then gets 503.
+ * Over half of the budget, reviews are hurried: otherwise four large reviews that wait could keep all others out.
  */
 export function bodies(max = MAX, maxHeld = MAX_HELD) {
-  /** The oldest first. */
+  /** The oldest request comes first. */
   const held = new Map<IncomingMessage, Held>();
   const heldBytes = () => [...held.values()].reduce((sum, { size }) => sum + size, 0);
 
@@ -157,7 +158,7 @@ export function bodies(max = MAX, maxHeld = MAX_HELD) {
       size = weigh(chunk);
       if (size > max) return { kind: 'refused', status: 413, message: `a review may take at most ${max} bytes of memory` };
       held.set(request, { isRead: false, size });
-      // An API server sends all at once, within a few ms: whoever is slow makes room for it.
+      // An API server sends a body within a few ms, so the slowest upload is dropped first.
       while (heldBytes() > maxHeld) {
         const [slowest] = [...held].find(([, { isRead }]) => !isRead) ?? [request];
         held.delete(slowest);

@@ -18,23 +18,27 @@ export type WebhookOptions = {
   readonly policiesFor: Claimants;
   /** Pins a pod for a policy that replaces its pods. */
   readonly pin: (asking: Asking) => Promise<Pinning>;
-  /** Whether the pod waits for the first one of its release. */
+  /** Whether the pod must wait for the first pod of its release. */
   readonly holds: (pod: PodManifest, policies: readonly ReloadPolicy[], isHurried: boolean) => Promise<boolean>;
   readonly onAnswer: (result: Result, tookMs: number) => void;
   readonly log: Log;
-  /** Monotonic, in ms. */
+  /** A monotonic clock, in ms. */
   readonly now: () => number;
 };
 
 /**
- * `pinned`: the pod refers to one revision's objects. `unchanged`: the pod has all it needs. `none`: no policy selects the pod. `malformed`: the request is no
- * review of a new pod. `failed`: we made an error.
+ * The label of a review in logs and metrics.
+ * - `pinned`: the pod now refers to the objects of one revision.
+ * - `unchanged`: the pod already has all that it needs.
+ * - `none`: no policy applies to the pod.
+ * - `malformed`: the request is not a review of a new pod.
+ * - `failed`: the webhook threw an error.
  */
 export type Result = 'injected' | 'pinned' | 'unchanged' | 'refused' | 'none' | 'malformed' | 'failed';
 
 export type Answer = { readonly status: 200 | 400 | 500; readonly body: string };
 
-/** Answers a review, with a patch of the pod, or with the reason why it stays as it is. */
+/** Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or the reason why the pod stays as it is. */
 export function createWebhook(options: WebhookOptions): (body: string, isHurried?: boolean) => Promise<Answer> {
   const { log, onAnswer, now } = options;
   return async (body, isHurried = false) => {
@@ -113,10 +117,10 @@ async function injected(
   }
 }
 
-/** What one policy did with the pod. */
+/** The result of one policy for the pod. */
 type Step = {
   readonly policy: string;
-  /** The policy reloads the pod by a sidecar. Else it pins the pod. */
+  /** True if the policy reloads the pod through a sidecar. False if it pins the pod. */
   readonly reloads: boolean;
   readonly result: 'injected' | 'pinned' | 'refused' | 'none';
   readonly message?: string;
@@ -145,7 +149,7 @@ function besides(refused: readonly Step[], asked: PodManifest, pod: PodManifest)
   return [...without, ...(isSwitchedOn ? [SHARED_PROCESSES] : [])].join('; ') || null;
 }
 
-/** Writes the reasons to annotations of the pod, from where they reach the status of each policy. */
+/** Writes the reasons for refusals to annotations of the pod. The operator copies them to the status of each policy. */
 function marked(pod: PodManifest, refused: readonly Step[]): PodManifest {
   if (refused.length === 0) return pod;
   const unpinnable = refused.find(({ reloads }) => !reloads)?.message;
@@ -162,7 +166,7 @@ const NAME_MAX = 253;
 /** A reason may quote parts of the pod, which can be long. */
 const LONGEST_REASON = 1024;
 
-/** The pod's name for the log. A pod of a controller has no name yet: then `web-7d9c5b-…`. The API server has not checked it yet. */
+/** The pod's name for the log, or `web-7d9c5b-…` if it has only a generateName. The API server has not validated either yet. */
 function nameOf({ pod }: Asked): string {
   const { name, generateName } = (pod['metadata'] ?? {}) as { readonly name?: unknown; readonly generateName?: unknown };
   if (typeof name === 'string' && name !== '') return firstLine(name, NAME_MAX);

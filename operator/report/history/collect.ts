@@ -18,17 +18,17 @@ import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { POLICY_LABEL } from '../../../lib/sources/stable.ts';
 
 export type Collector = {
-  /** A policy is gone, and with it what it named. */
+  /** Schedules a collection. Call this when a policy is deleted. */
   readonly touch: () => void;
   readonly stop: () => Promise<void>;
 };
 
 const EVERY_MS = 600_000;
-/** Policies that are deleted together are looked at together. */
+/** Policies that are deleted within this time share one collection. */
 const SOON_MS = 30_000;
 const ALL = 'revisions';
 
-/** Looks for revisions that nothing refers to: when this leader begins, when a policy is gone, and every ten minutes. */
+/** Collects unused revisions when the leadership begins, when a policy is deleted, and every ten minutes. */
 export function createCollector(context: Collecting, time?: Time): Collector {
   const queue = createQueue({
     workers: 1,
@@ -53,12 +53,13 @@ type Kept = {
 };
 
 const PAGE = 500;
-/** What was kept a moment ago may be about to be recorded. It is as much as somebody who edits without end can pile up. */
+/** A younger revision is never deleted, because a status may be about to name it. Endless edits can pile up revisions for this long. */
 const YOUNG_MS = 600_000;
 
 /**
- * Deletes the kept revisions that nothing refers to, wherever we may look: no policy, no Reload, no pod, no `<source>-stable`. Only what we made ourselves, whatever the label says.
- * Throws where the API server does not answer; what could not be looked at stays.
+ * Deletes the kept revisions that no policy, Reload, pod or `<source>-stable` refers to.
+ * The label is not enough: the operator must have made the object.
+ * Throws if the API server does not answer.
  */
 export async function collectRevisions(context: Collecting): Promise<void> {
   forgetGone(context);
@@ -67,14 +68,14 @@ export async function collectRevisions(context: Collecting): Promise<void> {
       try {
         await collectFrom(pathIn(resourceOf(kind), place), kind, context);
       } catch (error) {
-        // A namespace whose Role is gone: the others are looked at.
+        // A namespace whose Role is gone does not stop the others.
         if (place === null || !isRefused(error)) throw error;
       }
     }
   }
 }
 
-/** Of a namespace, or of all. */
+/** `path` lists one namespace, or all namespaces. */
 async function collectFrom(path: string, kind: SourceKind, context: Collecting): Promise<void> {
   const options = { query: { labelSelector: `${KEPT_LABEL}=revision` }, metadataOnly: true };
   for await (const page of listInPages<Kept>(context.kube, path, PAGE, options)) {
@@ -84,7 +85,7 @@ async function collectFrom(path: string, kind: SourceKind, context: Collecting):
   }
 }
 
-/** Of Reloads that somebody deleted, nothing is remembered. */
+/** Drops the cached status of Reloads that were deleted. */
 function forgetGone({ reloads, cache }: Collecting): void {
   const there = new Set(reloads.list().map(({ metadata }) => metadata.uid));
   for (const uid of cache.reloads.told.keys()) if (!there.has(uid)) cache.reloads.told.delete(uid);
@@ -100,19 +101,22 @@ async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kep
     if (object !== null && context.revisions.isKept(kind, object) && !(await isBootable(kind, namespace, object, context)))
       orphans.push(object.metadata);
   }
-  // What pods start on is often all there is, and a list of pods is long.
+  // A list of pods is expensive, and often there is nothing to delete.
   if (orphans.length === 0) return;
   const mounted = await mountedIn(namespace, new Set(orphans.map(({ name }) => `${kind}/${name}`)), context);
   for (const { name, uid, resourceVersion } of orphans) {
     if (mounted.has(`${kind}/${name}`)) continue;
-    // A reconcile may have taken it up while we looked; and who leads no more has no say in it.
+    // A reconcile may have started to use the revision meanwhile, or the leadership may have ended.
     if (isNamed(name) || !context.lead.holds()) continue;
     await context.kube.remove(pathOf(resourceOf(kind), { namespace, name }), { preconditions: { uid, resourceVersion } });
     context.log.info({ namespace, kind, name }, 'an unused revision was deleted');
   }
 }
 
-/** By the namespace's policies and Reloads, and by what a reconcile looks at right now. Null where nobody knows: a policy cannot be read, or none is seen. */
+/**
+ * The kept objects that policies, Reloads and running reconciles refer to.
+ * Null if that is unknown: a policy is unreadable, or policies are not watched yet.
+ */
 function namedIn(namespace: string, { sees, policies, reloads, cache }: Collecting): ReadonlySet<string> | null {
   if (sees.policiesSince(namespace) === null) return null;
   const entries = policies.list(namespace);
@@ -131,7 +135,7 @@ function resourceOf(kind: SourceKind) {
   return { apiVersion: 'v1', plural: kinds[kind].plural };
 }
 
-/** Whether `<source>-stable` has the same content: of a policy that was deleted, say, and may be made again. */
+/** Whether `<source>-stable` has the same content. Its policy may have been deleted, and may be created again. */
 async function isBootable(kind: SourceKind, namespace: string, kept: SourceData, { kube }: Pick<Context, 'kube'>): Promise<boolean> {
   const source = kept.metadata.name.replace(/-[0-9a-f]{16}$/, '');
   const { plural, filesOf } = kinds[kind];
@@ -144,7 +148,7 @@ function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
   return a.length === b.length && a.every(({ key, bytes }) => its.get(key)?.equals(bytes) === true);
 }
 
-/** Pods of up to 1.5 MB each. */
+/** The page is small, because a pod can have 1.5 MB. */
 const PODS_A_PAGE = 50;
 
 type Mounting = { readonly spec?: Referring; readonly status?: { readonly phase?: string } };
@@ -167,9 +171,9 @@ export async function mountedIn(
 }
 
 /**
- * Ended Reloads beyond the limit go, the oldest first: so many stay of each outcome, and so many requests. So neither a burst that supersedes itself nor
- * a request that is refused again and again takes away what one can go back to. What a pod still runs stays: its revision goes no sooner than its
- * record. So does what is in quarantine: on its record a retry is said.
+ * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`. The limit applies to each outcome, and to requests, separately.
+ * So many superseded rollouts or refused requests cannot push out the revisions that a person may want to go back to.
+ * A Reload stays while a pod runs its revision. It also stays while the revision is quarantined, because a retry is requested on it.
  */
 export async function collectReloads(observed: Observed, policy: ReloadPolicy, context: Context): Promise<void> {
   const { namespace } = policy.metadata;
@@ -182,7 +186,7 @@ export async function collectReloads(observed: Observed, policy: ReloadPolicy, c
     .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
   if (beyond.length === 0) return;
   const running = new Set([...observed.addresses.values()].flatMap((address) => context.link.report(address)?.running?.revision ?? []));
-  // What these are made of is in status.
+  // The policy's status lists the sources of these two revisions, so they do not need their Reload.
   const alive = [policy.status?.stableRevision, policy.status?.candidateRevision];
   for (const { metadata, spec } of beyond) {
     if (running.has(spec.revision) && !alive.includes(spec.revision)) continue;
@@ -194,16 +198,16 @@ export async function collectReloads(observed: Observed, policy: ReloadPolicy, c
 type Forgetting = Pick<Context, 'kube' | 'sees' | 'policies' | 'reloads' | 'pods' | 'revisions' | 'lead' | 'log'>;
 
 /**
- * Deletes what the operator keeps for a policy that has left: its revisions, what its pods started on, and its Reloads. With the last policy of the namespace, all
- * that is kept there goes, also what policies left behind that were deleted earlier.
- * Answers whether all of it is gone: what a pod still refers to waits until that pod is.
+ * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left.
+ * For the last policy of a namespace, it also deletes the objects that earlier policies left behind.
+ * Returns false if it must be called again, because a pod still refers to one of the objects.
  */
 export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Promise<boolean> {
   const { namespace, name, uid } = policy.metadata;
   const entries = context.policies.list(namespace);
   // A policy that this version cannot read may name anything.
   if (entries.some(({ kind }) => kind === 'unreadable')) return true;
-  // Those that leave as well keep what their pods still refer to.
+  // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
   const others = entries.flatMap((entry) =>
     entry.kind === 'policy' && entry.policy.metadata.uid !== uid && !isLeaving(entry.policy) ? [entry.policy] : [],
   );
@@ -212,7 +216,7 @@ export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Pro
   const own = new Set(keptFor(policy, context));
   const kept = isLast ? [...own, ...(await markedIn(namespace, context)), `ConfigMap/${CA_CONFIG_MAP}`] : own;
   const watched = new Set(context.pods.list(namespace).flatMap(({ phase, refersTo = [] }) => (phase === 'ended' ? [] : refersTo)));
-  /** Read only where something may be deleted: this is asked every two seconds while pods end. */
+  /** Pods are listed only if an object may be deleted, because this runs every two seconds while pods terminate. */
   let mounted: ReadonlySet<string> | null = null;
   let areGone = true;
   for (const ref of new Set(kept)) {
@@ -223,7 +227,7 @@ export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Pro
     if (found === null || !isOurs(kind, found)) continue;
     if (!context.lead.holds()) return false;
     if (!watched.has(ref)) mounted ??= await mountedIn(namespace, new Set(kept), context);
-    // Pods of a policy that was deleted may run on what is not this policy's. Nobody waits for them.
+    // Pods of a deleted policy may still use objects that are not this policy's. This policy does not wait for those pods.
     if (watched.has(ref) || mounted?.has(ref)) areGone &&= !own.has(ref);
     else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
   }
@@ -235,7 +239,7 @@ export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Pro
   context.log.info({ namespace, policy: name }, 'the policy has left: what was kept for it is deleted');
   return true;
 
-  /** Whatever its name is: somebody may have made one like it. */
+  /** The name is not enough, because a user may have created an object with such a name. */
   function isOurs(kind: SourceKind, object: SourceData): boolean {
     const { name: its, labels } = object.metadata;
     if (its === CA_CONFIG_MAP) return true;
@@ -245,7 +249,7 @@ export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Pro
   }
 }
 
-/** All that has our mark, whichever policy it was kept for. */
+/** All objects of the namespace that have KEPT_LABEL, as `Kind/name`. */
 async function markedIn(namespace: string, { kube, sees }: Forgetting): Promise<readonly string[]> {
   const seen = (['ConfigMap', 'Secret'] as const).filter((kind) => kind === 'ConfigMap' || sees.secrets(namespace));
   const lists = seen.map(async (kind) => {
@@ -259,7 +263,7 @@ async function markedIn(namespace: string, { kube, sees }: Forgetting): Promise<
   return (await Promise.all(lists)).flat();
 }
 
-/** As `ConfigMap/web-config-3f2a9c01d2e4b6a8`. */
+/** The objects that are kept for the policy, such as `ConfigMap/web-config-3f2a9c01d2e4b6a8`. */
 function keptFor(policy: ReloadPolicy, { reloads }: Pick<Context, 'reloads'>): readonly string[] {
   const recorded = reloadsOf(policy, reloads.list(policy.metadata.namespace)).flatMap(({ spec }) => [
     ...(spec.sources ?? []),

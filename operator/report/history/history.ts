@@ -18,8 +18,8 @@ import { editorOfRevision } from '../../../lib/sources/read.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 
 /**
- * Keeps one Reload a rollout, as a record made of the policy's status: begun with it, closed with it, and made again where somebody deleted it
- * meanwhile, with what was said on it. Answers what people asked for on Reloads. Missed by a crash, it is made up for by the next reconcile.
+ * Keeps one Reload for each rollout, derived from the policy's status, and answers people's requests on Reloads.
+ * A Reload that is deleted during its rollout is created again, with its actions. The next reconcile repeats a write that a crash skipped.
  */
 export async function keepHistory(
   observed: Observed,
@@ -56,18 +56,18 @@ export async function keepHistory(
 
   async function tell({ metadata }: Reload, status: ReloadStatus): Promise<void> {
     try {
-      // Of what was looked at: a record that says more by now is not written over.
+      // The resourceVersion prevents overwriting a newer status.
       const body = { metadata: { resourceVersion: metadata.resourceVersion }, status };
       await context.kube.patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge');
     } catch (error) {
-      // Somebody deleted it.
+      // Somebody deleted the Reload.
       if (!isKube(error, 'NotFound')) throw error;
     }
     context.cache.reloads.told.set(metadata.uid, toldIn(status));
   }
 }
 
-/** Once the watch tells of it. */
+/** Drops the cached status once the watch shows it. */
 function forgetTold({ metadata, status = {} }: Reload, { reloads: { told } }: LeaderCache): void {
   if (isDeepStrictEqual(told.get(metadata.uid), toldIn(status))) told.delete(metadata.uid);
 }
@@ -90,13 +90,13 @@ async function begin(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, ca
   try {
     await kube.create(reloadsAt(namespace), { apiVersion: API_VERSION, kind: 'Reload', metadata: { name, ownerReferences }, spec });
   } catch (error) {
-    // The watch has not told of it yet.
+    // The Reload exists, and the watch does not show it yet.
     if (!isKube(error, 'AlreadyExists')) throw error;
   }
   made.add(key, now());
 }
 
-/** What the Reload of the rollout under way says; null between rollouts. */
+/** The spec of the current rollout's Reload. Null between rollouts. */
 function recordOf({ policy: read, reading, situation }: Observed, policy: ReloadPolicy, after: Progress): ReloadSpec | null {
   const revision = rollingRevision(situation.progress, after);
   if (revision === null) return null;
@@ -119,7 +119,7 @@ function recordOf({ policy: read, reading, situation }: Observed, policy: Reload
   };
 }
 
-/** Until its pods are back, one that failed is under way. One that began and ended without a Reload was left out by a crash. */
+/** The revision of the current rollout. A failed rollout is current until its pods are back on stable. */
 function rollingRevision(before: Progress | null, after: Progress): Revision | null {
   if (after.rollout === 0) return null;
   for (const progress of [after, before]) {
@@ -130,7 +130,7 @@ function rollingRevision(before: Progress | null, after: Progress): Revision | n
   return null;
 }
 
-/** Nothing when it is begun. Where somebody deleted it meanwhile: what was taken up, so that deleting a record resumes nothing. */
+/** The accepted actions. A new rollout has none. A Reload that is created again gets them back, so deleting it does not resume a rollout. */
 function actionsIn({ heard }: Progress): Pick<ReloadSpec, 'abort' | 'pause' | 'promote' | 'approve'> {
   return Object.fromEntries(heard.filter(({ refused }) => refused === null).map((it) => [it.verb, spokenAgain(it)]));
 }
@@ -145,12 +145,13 @@ type Owner = { readonly apiVersion: string; readonly kind: string; readonly name
 type Owned = Pick<ReloadPolicy, 'apiVersion' | 'kind' | 'metadata'>;
 
 /**
- * Of the record of a rollout: its policy, so that who follows owners finds it there, as Argo CD and `kubectl tree` do; and the Namespace, so that it
- * outlives the policy. The garbage collector leaves alone what has an owner that is there. By the policy alone the audit would go with it: then rather none.
+ * The owners of a Reload. The policy is one, so that Argo CD and `kubectl tree` show the Reload below it.
+ * The Namespace is the other, so that the garbage collector keeps the Reload when the policy is deleted.
+ * If the Namespace cannot be read, there are no owners: otherwise the history would be deleted with the policy.
  */
 export async function ownersOf({ apiVersion, kind, metadata }: Owned, kube: Pick<Kube, 'list'>): Promise<readonly Owner[]> {
   const { name, namespace, uid } = metadata;
-  // Listed by its name: so the right to list, which the watch of freezes needs, is enough.
+  // A list by name needs only the right to list, which the watch of freezes already has.
   const query = { fieldSelector: `metadata.name=${namespace}` };
   const found = await kube
     .list<{ readonly metadata: { readonly uid: string } }>(NAMESPACES, { metadataOnly: true, query })

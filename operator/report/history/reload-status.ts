@@ -13,7 +13,7 @@ import { requestName, readAttribution } from '../../observe/actions-and-requests
 
 export type TurnedPods = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
 
-/** What a reconcile knows of the rollouts: before it, and as it was recorded. */
+/** The input for a Reload's status: the progress before and after one reconcile. */
 export type Turn = {
   readonly policy: ReloadPolicy;
   readonly before: Progress | null;
@@ -21,17 +21,17 @@ export type Turn = {
   readonly answer: Plan['answer'];
   readonly fleet: readonly TargetPod[];
   readonly now: Millis;
-  /** Of an earlier rollout, as its own Reload says; null where that is gone. */
+  /** The outcome in the Reload of an earlier rollout. Null if that Reload is gone. */
   readonly outcomeOf: (rollout: number) => ReloadStatus['outcome'] | null;
   /** The digest of an earlier record; null where it has none, or is gone. */
   readonly digestOf: (rollout: number) => string | null;
-  /** What this leader saw as a rollout ended or turned back. */
+  /** The pods that had the candidate when a rollout ended or began to roll back. */
   readonly pods: TurnedPods | null;
-  /** Names of those who are told of rollouts. */
+  /** The names of the receivers of rollout messages. */
   readonly receivers: readonly string[];
 };
 
-/** What the Reload's status should say by now. Made anew from the progress on each reconcile, so that what a crash left out is made up for. */
+/** The status that the Reload should have now. Each reconcile derives it from the progress, so a write that a crash skipped is repeated. */
 export function dueStatus(reload: Reload, known: ReloadStatus, turn: Turn): ReloadStatus {
   const rollout = rolloutOf(reload);
   const answered = { ...known, ...answerTo(reload, turn) };
@@ -50,7 +50,7 @@ function answerTo(reload: Reload, { before, after, answer, now }: Turn): Pick<Re
   const reason = isRequest || retry === undefined ? null : readAttribution(reload, 'retry', retry).reason;
   const said = { at: timeOf(now), ...(reason !== null && { reason }) };
   if (answer.refused !== null) return { answer: { ...said, refused: cut(answer.refused, MESSAGE_MAX) } };
-  // A retry that only lifts a quarantine begins nothing, nor does a request to stay on what was adopted.
+  // A retry that only lifts a quarantine starts no rollout. A request to stay on the adopted revision starts none either.
   const begun = isRequest ? after.rollout > 0 : after.rollout > (before?.rollout ?? 0);
   return { answer: { ...said, ...(begun && { rollout: after.rollout }) } };
 }
@@ -71,13 +71,13 @@ function endOfRequest({ answer }: ReloadStatus, turn: Turn): ReloadStatus {
 function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, turn: Turn): ReloadStatus {
   const { spec, status } = reload;
   const { before, after, fleet, receivers } = turn;
-  // Of another life of a policy of that name, or a person's who ran ahead: a number that is not reached yet.
+  // The policy has not reached this number. The Reload belongs to an earlier policy of the same name, or a person created it.
   if (rollout > after.rollout) return {};
   const own = rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
   const end = own?.outcome != null || own === after ? endedBy(own, turn) : supersededBy(after, own, turn);
   if (end.outcome === undefined) return {};
   const times = own === null ? {} : { waves: wavesOf(own), ...(own.startedAt !== null && { startedAt: timeOf(own.startedAt) }) };
-  // Along with the outcome: whoever is to be told of this end is on record, and nobody is told of those before.
+  // The receivers are recorded together with the outcome. So a receiver that is added later gets no messages about old rollouts.
   const due = Object.fromEntries(receivers.map((name) => [name, DUE]));
   const messages = receivers.length === 0 ? {} : { messages: { ...due, ...status?.messages } };
   const previous = turn.digestOf(rollout - 1);
@@ -103,7 +103,10 @@ function supersededBy({ rollout }: Progress, own: Progress | null, { policy, now
   return { outcome: 'Superseded', message, finishedAt: timeOf(now) };
 }
 
-/** As they stand at the rollout's end: after a way back, nobody runs its revision any more. Counts are recorded along with transitions, so that the last one may be short. */
+/**
+ * Counts the pods at the rollout's end. After a rollback no pod runs the revision any more.
+ * The wave's own count is recorded only on transitions, so it may be too low.
+ */
 function countPods(fleet: readonly TargetPod[], progress: Progress | null, revision: string): NonNullable<ReloadStatus['podCounts']> {
   const count = (matches: (pod: TargetPod) => boolean) => fleet.filter(matches).length;
   return {
@@ -116,7 +119,7 @@ function countPods(fleet: readonly TargetPod[], progress: Progress | null, revis
   };
 }
 
-/** Which pods have the candidate, in the reconcile in which its rollout ends or turns back: later they run something else. Null in other passes. */
+/** The pods that have the candidate, in the reconcile in which its rollout ends or begins to roll back. Null in other reconciles. */
 export function podsAtTurn(before: Progress | null, after: Progress, fleet: readonly TargetPod[]): TurnedPods | null {
   const revision = before?.candidate ?? null;
   if (before === null || revision === null || (after.rollout === before.rollout && after.candidate === revision)) return null;
@@ -132,7 +135,7 @@ function hasApplied({ running, pin }: TargetPod, revision: string): boolean {
   return running?.revision === revision || pin?.on?.includes(revision) === true;
 }
 
-/** The templates that its revision came with. */
+/** The pod templates that were released together with the revision. */
 function detachedIn({ spec }: Reload, rollout: number, { after }: Turn): Pick<ReloadStatus, 'templates'> {
   if (rollout !== after.rollout || after.candidate !== spec.revision) return {};
   const templates = after.templates
@@ -141,7 +144,7 @@ function detachedIn({ spec }: Reload, rollout: number, { after }: Turn): Pick<Re
   return templates.length === 0 ? {} : { templates };
 }
 
-/** What was heard on it stays on it; and whole, where the policy's status keeps only the beginning. */
+/** The acknowledged actions. An entry that the Reload already has is kept, because the policy's status may have only a shortened copy. */
 function acknowledgedIn(rollout: number, known: ReloadStatus, { before, after }: Turn): Pick<ReloadStatus, 'heard'> {
   const progress = [after, before].find((it) => it?.rollout === rollout);
   if (!progress || (progress.heard.length === 0 && (known.heard ?? []).length === 0)) return {};

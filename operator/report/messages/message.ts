@@ -4,13 +4,13 @@ import { Outcome } from '../../../crds/rollout.ts';
 import { rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { oneLine } from '../../../lib/text/one-line.ts';
 
-/** What a message is about. A rollout ends with one of its outcomes. */
+/** The subject of a message. The last message of a rollout has its outcome as the kind. */
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
 export const MESSAGE_KINDS = ['Started', 'AwaitingApproval', ...Outcome.options] as const;
 
-/** What a receiver is told, as it is stored: the same again gives the same message, with the same id. */
+/** A message to a receiver. It is derived only from stored objects, so a repeated message has the same content and id. */
 export type Message = {
-  /** Receivers know by it what they had already. */
+  /** Receivers use the id to drop duplicates. */
   readonly id: string;
   readonly kind: MessageKind;
   /** In ISO 8601. Absent where it is not recorded. */
@@ -20,20 +20,23 @@ export type Message = {
   readonly policy: string;
   readonly rollout: number;
   readonly revision: string;
-  /** The stable revision that it came from. */
+  /** The stable revision before the rollout. */
   readonly from?: string;
   readonly changedBy?: string;
   readonly because: string;
-  /** Of AwaitingApproval: the wave, and how a person lets it open. */
+  /** For AwaitingApproval: the wave, and the command that approves it. */
   readonly wave?: number;
   readonly command?: string;
-  /** Of an end: the digest of the rollout's record. A copy of it outside the cluster shows whether the record was changed. */
+  /** For an outcome: the digest of the rollout's record. A copy outside the cluster shows whether the record was changed. */
   readonly digest?: string;
-  /** All of it in one sentence, for people. */
+  /** The whole message in one sentence, for people. */
   readonly text: string;
 };
 
-/** How far a receiver was told of a rollout: `Due` (of nothing yet), `Started`, `Wave2` (it waits for approval), `Ended`. Stored on the Reload. */
+/**
+ * The last message of a rollout that a receiver accepted: `Due` (none yet), `Started`, `Wave2` (awaits approval) or `Ended`.
+ * It is stored on the Reload.
+ */
 export type Mark = string;
 export const DUE: Mark = 'Due';
 
@@ -41,8 +44,8 @@ type Told = { readonly message: Message; readonly mark: Mark };
 type Listener = { readonly name: string; readonly only?: readonly MessageKind[] | undefined };
 
 /**
- * The messages of a rollout that this receiver has yet to get, in order, by what is stored alone. A rollout that had ended before anybody was to be told of it has
- * no mark, and stays untold. An approval that was given meanwhile is asked for no more.
+ * The messages of a rollout that the receiver has not accepted yet, in order.
+ * A rollout that ended before the receiver was configured has no mark, and no messages. A wave that was approved meanwhile has no message.
  */
 export function dueMessages(reload: Reload, policy: ReloadPolicy | undefined, { name, only }: Listener, cluster = ''): readonly Told[] {
   const rollout = rolloutOf(reload);

@@ -12,18 +12,21 @@ import { dueMessages, type Message } from './message.ts';
 import { signWebhook } from '../../../lib/http/auth-headers.ts';
 
 export type Messenger = {
-  /** A rollout may have something new to tell. */
+  /** Schedules a delivery. Call this when a rollout may have a new message. */
   readonly touch: () => void;
   readonly stop: () => Promise<void>;
 };
 
-/** What happens together is looked at together. */
+/** Changes within this time share one delivery. */
 const TOGETHER_MS = 500;
-/** A look goes over the Reloads of all namespaces. */
+/** The pause between two deliveries to a receiver. Each delivery scans the Reloads of all namespaces. */
 const REST_MS = 1_000;
 const LONGEST_MS = 3_600_000;
 
-/** Tells receivers of rollouts, beside all reconciles: no rollout waits for it. Each receiver has its own turn, so that one that is away keeps no other waiting. */
+/**
+ * Sends rollout messages in the background, so no rollout waits for a receiver.
+ * Each receiver has its own worker, so it cannot delay the others.
+ */
 export function createMessenger(context: Delivering, time?: Time): Messenger {
   const { log, messages, now } = context;
   const ending = new AbortController();
@@ -78,28 +81,32 @@ export type Delivering = Pick<Context, 'reloads' | 'policies' | 'turns' | 'now' 
   readonly onAnswer: (receiver: string, result: Delivery['kind']) => void;
 };
 
-/** What came of a message. Refused: it would be the same again, and others may be taken. Away: nobody can be told anything now. */
+/** The result of sending one message. `refused` applies to this message only. `away` means that the receiver takes no messages now. */
 export type Delivery =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'refused'; readonly because: string }
   | { readonly kind: 'away'; readonly because: string; readonly retryAfterMs: number | null };
 type Away = Extract<Delivery, { readonly kind: 'away' }>;
 
-/** The receiver refused all due messages of a rollout, `times` in a row. They wait `until` then, or until a message is due that comes after `lastId`. */
+/**
+ * The receiver refused all due messages of a rollout, `times` in a row.
+ * The next try is at `until`, or when a message after `lastId` is due.
+ */
 export type Refusal = { readonly lastId: string; readonly times: number; readonly until: number };
 
 const TIMEOUT_MS = 10_000;
 const ANSWER_BYTES = 64 * 1024;
 const BACKOFF = { baseMs: 2_000, maxMs: 300_000 };
 
-/** How long to wait after so many failures in a row. */
+/** The backoff in ms after that many failures in a row. */
 function retryMs(times: number): number {
   return backoffMs(times, { ...BACKOFF, random: Math.random });
 }
 
 /**
- * Tells a receiver all that it has not accepted yet, the oldest rollout first. What is left to tell stands on the Reloads. The mark is written after the message
- * was accepted: a crash between them repeats the message, with the same id. Keeps `refusals` up to date, by the uid of the Reload. Null unless the receiver is away.
+ * Sends a receiver all messages that it has not accepted yet, the oldest rollout first. Returns null unless the receiver is away.
+ * The mark on the Reload is written after the message is accepted. A crash between the two repeats the message, with the same id.
+ * It updates `refusals`, which is keyed by the Reload's uid.
  */
 async function deliver(receiver: Receiver, refusals: Map<string, Refusal>, context: Delivering, signal: AbortSignal): Promise<Away | null> {
   const { kube, lead, messages, onAnswer, now, log } = context;
@@ -126,7 +133,7 @@ async function deliver(receiver: Receiver, refusals: Map<string, Refusal>, conte
     const times = (refusals.get(uid)?.times ?? 0) + 1;
     const refused = new Set<string>();
     for (;;) {
-      // The watch may be behind, and its copy has not all that a message says.
+      // The Reload is read again, because the watch may be late and its copy lacks some fields of a message.
       const found = await kube.list<Reload>(reloadsAt(namespace), { query: { fieldSelector: `metadata.name=${name}` } });
       const told = found.items.flatMap(messagesOf).find(({ message }) => !refused.has(message.id));
       if (told === undefined || signal.aborted || !lead.holds()) return null;
@@ -152,7 +159,7 @@ async function deliver(receiver: Receiver, refusals: Map<string, Refusal>, conte
   }
 }
 
-/** Somebody deleted the Reload, and nothing is left to tell. */
+/** A deleted Reload needs no mark. */
 function ignoreGone(error: unknown): void {
   if (!isKube(error, 'NotFound')) throw error;
 }
@@ -191,7 +198,7 @@ async function send(
   if (status >= 200 && status < 300) return { kind: 'accepted' };
   // Only our own relay is quoted: another server may repeat its secret address.
   const because = `answered ${status}${relay === undefined ? '' : `: ${firstLine(answer.body, 200)}`}`;
-  // 408, 425 and 429 say: later.
+  // 408, 425 and 429 ask for a retry.
   const isRefused = status >= 300 && status < 500 && ![408, 425, 429].includes(status);
   return isRefused ? { kind: 'refused', because } : { kind: 'away', because, retryAfterMs };
 }

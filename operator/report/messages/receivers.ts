@@ -4,7 +4,7 @@ import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
 
 type Body = { readonly type: string; readonly body: string };
 
-/** How each kind of receiver wants to read a message. To add one is a line here, and its paragraph in docs/messages.md. */
+/** The body for each kind of receiver. A new kind needs a line here, and a paragraph in docs/messages.md. */
 export const FORMATS = {
   CloudEvents: cloudEvent,
   Slack: slack,
@@ -12,7 +12,7 @@ export const FORMATS = {
   Webhook: filledIn,
 } as const satisfies Record<string, (message: Message, template: string) => Body>;
 
-/** What a template may name. */
+/** The fields that a template may use. */
 export const TEMPLATE_FIELDS: readonly string[] = [
   'id',
   'kind',
@@ -53,13 +53,13 @@ function cloudEvent({ id, time, ...data }: Message): Body {
   return { type: 'application/cloudevents+json; charset=utf-8', body: JSON.stringify(event) };
 }
 
-/** What people and apps wrote is text, and neither a link nor a call of the whole channel. */
+/** The text is escaped, so that a user or an app cannot post a link or notify the whole channel. */
 function slack({ text }: Message): Body {
   const escaped = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
   return json({ text: escaped, mrkdwn: false });
 }
 
-/** A TextRun is shown as it is: no Markdown, and so no links, in what people and apps wrote. */
+/** Teams shows a TextRun without Markdown, so a user or an app cannot post a link. */
 function teams({ text }: Message): Body {
   const content = {
     $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
@@ -70,7 +70,7 @@ function teams({ text }: Message): Body {
   return json({ type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] });
 }
 
-/** `{{policy}}` becomes the field as it stands inside a JSON string; nothing where the message has none. */
+/** Replaces `{{policy}}` with that field, escaped for a JSON string. A missing field becomes empty. */
 function filledIn(message: Message, template: string): Body {
   if (template === '') return json(message);
   const fields: Readonly<Record<string, string | number | undefined>> = message;
@@ -84,7 +84,7 @@ function json(value: object): Body {
   return { type: 'application/json', body: JSON.stringify(value) };
 }
 
-/** Who is told of rollouts, as the chart's value `messages` says it. */
+/** The receivers of rollout messages, from the chart's value `messages`. */
 export type Messages = z.output<typeof Messages>;
 const Messages = z.strictObject({
   cluster: z.string().max(100).default(''),
@@ -95,7 +95,7 @@ const Messages = z.strictObject({
         kind: z.enum(Object.keys(FORMATS) as (keyof typeof FORMATS)[]),
         only: z.array(z.enum(MESSAGE_KINDS)).optional(),
         template: z.string().max(16_384).default(''),
-        /** Where the program for ExternalConfigs takes the messages for a broker. */
+        /** The URL at which the program in external/ takes messages for a broker. */
         relay: z.url().optional(),
       }),
     )
@@ -104,10 +104,9 @@ const Messages = z.strictObject({
 });
 export type Receiver = Messages['receivers'][number];
 
-/** Nobody is told. */
 export const NO_MESSAGES: Messages = { cluster: '', receivers: [] };
 
-/** Or what is wrong with the text. */
+/** Parses the JSON of `--messages`, or returns an error message. */
 export function parseMessages(text: string): Messages | string {
   if (text === '') return NO_MESSAGES;
   let json: unknown;
@@ -127,13 +126,13 @@ export function parseMessages(text: string): Messages | string {
 
 export type Address = {
   readonly url: URL;
-  /** What messages are signed with; null: they are not. */
+  /** The key that signs messages. With null, they are not signed. */
   readonly key: string | null;
-  /** Who signed the receiver's certificate; null: one that everybody trusts. */
+  /** The CA of the receiver's certificate, in PEM. With null, the public CAs are trusted. */
   readonly ca: string | null;
 };
 
-/** A sentence where the receiver has no address. */
+/** Reads the receiver's address from its mounted Secret, or returns an error message. */
 export async function readAddress({ name, relay }: Pick<Receiver, 'name' | 'relay'>, folder?: string): Promise<Address | string> {
   const [address, key, ca] = await readReceiverKeys(name, ['url', 'key', 'ca.crt'], folder);
   if (relay !== undefined)
@@ -142,7 +141,7 @@ export async function readAddress({ name, relay }: Pick<Receiver, 'name' | 'rela
       : 'its Secret is not there, or has no entry named key: messages to a broker must be signed';
   if (!address) return 'its Secret is not there, or has no key url';
   const url = URL.parse(address);
-  // The address itself is a secret: who has it can write to the channel.
+  // The message does not quote the URL, because anybody who has it can write to the channel.
   if (url === null || !/^https?:$/.test(url.protocol)) return 'the key url of its Secret is no http:// or https:// address';
   return { url, key: key || null, ca: ca || null };
 }

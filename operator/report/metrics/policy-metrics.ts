@@ -6,7 +6,7 @@ import { startedPods } from '../../plan/pods/state.ts';
 import { progressDeadline } from '../../plan/steps/wave.ts';
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-/** What metrics say of one policy after a reconcile. */
+/** The values of one policy's metrics after a reconcile. */
 export type Standing = {
   readonly stable: Revision | null;
   readonly phase: Progress['phase'];
@@ -17,7 +17,7 @@ export type Standing = {
   readonly lastStepAt: Millis | null;
   readonly pods: ReturnType<typeof countPods>;
   readonly gates: readonly GateVerdict[];
-  /** What edits did while the policy only observed. */
+  /** The edits that the policy saw with `mode: Observe`. */
   readonly edits: readonly ObservedEdit[];
   /** New pods would start on an edit that was refused. */
   readonly isRefusalLive: boolean;
@@ -43,10 +43,10 @@ export function standingOf(situation: Situation, { progress, assignments, gates 
 }
 
 /**
- * On how many revisions the started pods are, and since when on more than one: since the second of these came. Read off what pods report,
- * so that the next leader says the same. Who has not reported counts for nothing.
+ * The number of revisions that started pods run, and the time when the second of them first appeared.
+ * Both come from the pods' reports, so the next leader gets the same values. Pods without a report are ignored.
  *
- * All on r1 since 9:00, a canary on r2 since 10:00: 2, since 10:00. All but one on r2: still since 10:00.
+ * Example: all pods run r1 since 9:00, and a canary runs r2 since 10:00. The result is 2, since 10:00, until the last pod has r2.
  */
 export function skewOf(fleet: readonly TargetPod[]): { readonly revisions: number; readonly since: Millis | null } {
   const cameAt = new Map<string, Millis>();
@@ -59,8 +59,8 @@ export function skewOf(fleet: readonly TargetPod[]): { readonly revisions: numbe
 }
 
 /**
- * When anything moved last: what the deadline of a rollout counts from, so that a bake is no standstill. Between rollouts, when the last
- * pod applied, or the pods were called back. Null where there is nobody to make a step.
+ * The time of the last progress. In a rollout, the deadline counts from this time, so a bake does not look like a standstill.
+ * Between rollouts, it is when the last pod applied, or when the rollback began. Null if there are no started pods.
  */
 export function lastStepOf(situation: Situation, progress: Progress): Millis | null {
   const { policy, pods } = situation;
@@ -75,7 +75,7 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
   return applied.reduce((last, at) => Math.max(last, at), Math.max(stableSince ?? 0, quarantined.at(-1)?.at ?? 0));
 }
 
-/** Every word of a union, which the compiler keeps whole: so the series that a label can have are known without looking through them. */
+/** Lists all members of a string union, and the compiler checks that none is missing. So a label's series can be removed without a search. */
 export function wordsOf<T extends string>(words: Readonly<Record<T, true>>): readonly T[] {
   return Object.keys(words) as T[];
 }
@@ -101,7 +101,7 @@ function resultOf({ wave, message, ready }: Standing['edits'][number]): (typeof 
   return message === null && ready > 0 ? 'passed' : 'unknown';
 }
 
-/** How each policy stands, as the last reconcile saw it. */
+/** The gauges of each policy, as of its last reconcile. */
 export function policyMetrics(registry: Registry, now: () => number) {
   const registers = [registry];
   /** By policy: since when its pods are on different revisions. */
@@ -208,7 +208,7 @@ export function policyMetrics(registry: Registry, now: () => number) {
       for (const result of RESULTS) edits.remove({ ...its, result });
       gates.gone(its);
     },
-    /** Who leads no more has nothing to say of what runs. */
+    /** Resets the gauges when the leadership ends. */
     forget: () => {
       skewed.clear();
       versions.reset();
@@ -223,10 +223,10 @@ export function policyMetrics(registry: Registry, now: () => number) {
 type Policy = { readonly namespace: string; readonly policy: string };
 type Labels = Policy & { readonly gate: string; readonly verdict: string };
 
-/** A policy keeps the series of so many gates. Each new name of a gate makes new series. */
+/** The most gate names with series for one policy. Each new name creates new series. */
 const MAX_GATE_NAMES = 32;
 
-/** Counts a gate's verdict as it becomes another one. Between two bakes nothing is measured, so that the next bake counts anew. */
+/** Counts a gate's verdict each time it changes. Nothing is measured between two bakes, so the next bake counts again. */
 function createGateVerdicts(count: (labels: Labels) => void, remove: (policy: Policy, gate: string) => void) {
   const last = new Map<string, ReadonlyMap<string, string>>();
   /** By policy: the gates that have series. The one that was counted longest ago is first. */
@@ -261,7 +261,7 @@ function keyOf({ namespace, policy }: Policy): string {
   return `${namespace}/${policy}`;
 }
 
-/** Of a gauge that says what it has to say by a label: each policy has one series, and the one before goes as the next one comes. */
+/** Wraps a gauge whose value is in a label. Each policy has one series, and a new series replaces the old one. */
 function oneSeries<L extends string>(gauge: Pick<Gauge<L>, 'set' | 'remove' | 'reset'>) {
   const last = new Map<string, Record<string, string>>();
   return {

@@ -9,8 +9,8 @@ import type { Result } from '../../webhook/webhook.ts';
 export type Metrics = ReturnType<typeof createMetrics>;
 
 /**
- * All that /metrics has. Labels are bounded: no pod, no text; `reason` is one word of few. A policy has some
- * 20 series at rest and 45 after its first rollout, all of them on the leader and gone with the policy; all else together has fewer than 150.
+ * The operator's /metrics. Labels are bounded: they contain no pod and no free text.
+ * A policy has about 20 series, and 45 after its first rollout. Only the leader has them. All other series are fewer than 150.
  */
 export function createMetrics(now: () => number = Date.now) {
   const registry = new Registry();
@@ -36,12 +36,12 @@ export function createMetrics(now: () => number = Date.now) {
       if (!policies.isKnown(namespace, policy)) beginAtZero(namespace, policy);
       policies.stands(namespace, policy, standing);
     },
-    /** The policy is gone, and all its series with it: a cluster that makes and deletes policies all day must not keep them. */
+    /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
     gone: (namespace: string, policy: string) => {
       policies.gone(namespace, policy);
       uncount(namespace, policy);
     },
-    /** Who leads no more has nothing to say of what runs. What was counted stays. */
+    /** Resets the gauges when the leadership ends. Counters stay. */
     forget: () => {
       policies.forget();
       passes.forget();
@@ -49,7 +49,7 @@ export function createMetrics(now: () => number = Date.now) {
   };
 }
 
-/** All that /metrics of the webhook has. */
+/** The webhook's /metrics. */
 export function createWebhookMetrics() {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
@@ -65,7 +65,7 @@ export function createWebhookMetrics() {
 
 const SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
-/** The leader's loop: who leads, what waits for its reconcile, and how long passes take. */
+/** Metrics of the leader's loop: which replica leads, the queue, and the duration of reconciles. */
 function reconcileMetrics(registry: Registry) {
   const registers = [registry];
   let depth = (): number => 0;
@@ -97,7 +97,7 @@ function reconcileMetrics(registry: Registry) {
     buckets: SECONDS,
     registers,
   });
-  // So that a rate has something to rise from, and a healthy replica a series.
+  // The series begin at 0, so that Prometheus sees the first increase.
   for (const result of ['done', 'failed'] as const) passes.inc({ result }, 0);
   queued.set(0);
 
@@ -108,7 +108,7 @@ function reconcileMetrics(registry: Registry) {
       took.observe(tookMs / 1000);
     },
     waited: (ms: number) => waited.observe(ms / 1000),
-    /** How many are due now; asked when metrics are. */
+    /** Sets the function that returns the queue's depth at each scrape. */
     queue: (due: () => number) => {
       depth = due;
     },
@@ -118,7 +118,6 @@ function reconcileMetrics(registry: Registry) {
   };
 }
 
-/** Those who are told of rollouts. */
 function messageMetrics(registry: Registry) {
   const messages = new Counter({
     name: 'messages_total',
@@ -161,7 +160,7 @@ function linkMetrics(registry: Registry): Counters {
   });
   const reviews = new Counter({ name: 'link_token_reviews_total', help: 'TokenReviews asked of the API server.', registers });
   const sent = new Counter({ name: 'link_sent_bytes_total', help: 'Bytes of files sent to sidecars.', registers });
-  // A series that begins at 1 has not risen, to Prometheus.
+  // Prometheus sees no increase in a series that begins at 1.
   for (const reason of Object.keys(REFUSALS) as Refusal[]) refused.inc({ reason }, 0);
 
   return {
@@ -177,7 +176,7 @@ function linkMetrics(registry: Registry): Counters {
   };
 }
 
-/** How long each certificate is good for: `serving` is what this replica of the operator serves, `ca` what signed it, `webhook` what the webhook serves. */
+/** The validity of certificates. `serving` is this replica's, `ca` is the CA that signed it, and `webhook` is the webhook's. */
 function certificateMetrics(registry: Registry) {
   const registers = [registry];
   const start = new Gauge({
@@ -197,7 +196,7 @@ function certificateMetrics(registry: Registry) {
     expiry.set({ certificate }, Date.parse(validTo) / 1000);
   };
   return {
-    /** Of our own; `bundle`: the CAs that pods trust, of which one has signed it. */
+    /** Records the operator's certificate, and the CA in `bundle` that signed it. Both are PEM. */
     serves: (cert: string, bundle: string) => {
       const serving = new X509Certificate(cert);
       tell('serving', serving);
@@ -212,7 +211,6 @@ function certificatesIn(bundle: string): readonly X509Certificate[] {
   return (bundle.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((pem) => new X509Certificate(pem));
 }
 
-/** Of the webhook. */
 function injectionMetrics(registry: Registry) {
   const registers = [registry];
   const reviews = new Counter({

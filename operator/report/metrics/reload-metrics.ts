@@ -11,7 +11,7 @@ const OUTCOMES = wordsOf<Outcome>({ Succeeded: true, RolledBack: true, RollbackF
 const ACTIONS = wordsOf<Acknowledged['verb']>({ abort: true, pause: true, promote: true, approve: true });
 const RESULTS = ['taken', 'refused'] as const;
 
-/** `reload_*` count pods' reloads, `rollouts_total` rollouts. `reason` is one word of few. */
+/** `reload_*` count the reloads of pods, and `rollouts_total` counts rollouts. `reason` comes from a fixed list. */
 export function reloadMetrics(registry: Registry) {
   const registers = [registry];
   const total = new Counter({
@@ -60,7 +60,7 @@ export function reloadMetrics(registry: Registry) {
       if (tookMs !== null) duration.observe({ namespace, policy }, tookMs / 1000);
     },
     rolledOut: (namespace: string, policy: string, outcome: Outcome) => rollouts.inc({ namespace, policy, outcome }),
-    /** A series that begins at 1 has not risen, to Prometheus: the first rollout would be missed. */
+    /** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout. */
     beginAtZero: (namespace: string, policy: string) => {
       for (const outcome of OUTCOMES) rollouts.inc({ namespace, policy, outcome }, 0);
     },

@@ -1,4 +1,4 @@
-/** The spans of pods: a reload with the steps that its sidecar measured, and a replaced pod with the steps that Kubernetes tells. */
+/** The spans of pods. A reload has the steps that its sidecar measured. A replacement has the steps that Kubernetes reports. */
 
 import { hash } from 'node:crypto';
 import { type Ack, type Attempt, STEPS, type StepsMs } from '../../../lib/protocol/protocol.ts';
@@ -7,15 +7,15 @@ import { countReached } from '../../plan/pods/limits.ts';
 import type { TargetPod, Millis, Plan, Progress, Replacement, Situation } from '../../plan/situation.ts';
 import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './traces.ts';
 
-/** OpenTelemetry's own name. A span's name has no pod in it: stores make a list, and metrics, of all names. */
+/** OpenTelemetry's standard attribute. The pod is not in the span's name, because trace stores index every name. */
 const POD = 'k8s.pod.name';
 
-/** So many pods have spans in a wave that replaces them, and about so many in a wave that reloads them. */
+/** The most pods with spans in a wave that replaces pods. A wave that reloads pods samples about as many. */
 const PODS_MAX = 100;
-/** A sidecar may report any duration. Where this leader did not ask for the reload, no more than this is believed. */
+/** A sidecar may report any duration. This is the limit if this leader did not send the assignment itself. */
 const LONGEST_RELOAD_MS = 3_600_000;
 
-/** `uid`: the policy's. `pods`: how many the fleet has. `waves`: those that are open or passed. */
+/** `uid` is the policy's uid, and `pods` is its number of pods. `waves` are the waves that are open or passed. */
 type Asked = {
   readonly uid: string;
   readonly pods: number;
@@ -25,7 +25,10 @@ type Asked = {
 /** `askedAt`: when this leader sent the assignment. */
 type Answered = Asked & { readonly askedAt: Millis | undefined; readonly now: Millis };
 
-/** A reload of one pod, and its steps. None where it is of no rollout. A pod that is not sampled has a span only if it refused, and no steps. */
+/**
+ * The spans of one pod's reload and its steps. Empty outside a rollout.
+ * A pod that is not sampled has a span only if it refused, and no steps.
+ */
 export function reloadSpans(answered: Answered, { attempt, revision, outcome, tookMs, stepsMs = {} }: Ack): readonly Span[] {
   const { uid, waves, askedAt, pod, now } = answered;
   const { rollout, isBack } = triedIn(attempt);
@@ -51,13 +54,13 @@ export function reloadSpans(answered: Answered, { attempt, revision, outcome, to
   return [reload, ...stepSpans(of, part, reload, steps, steps.findLast(({ name }) => name !== 'back')?.name)];
 }
 
-/** The sidecar reports durations, so no two clocks are compared: the last step ended as the ack came. */
+/** The sidecar reports durations, so no two clocks are compared. The last step is taken to end when the ack arrived. */
 function reloadSteps(stepsMs: StepsMs, now: Millis): readonly Step[] {
   const names = STEPS.filter((name) => stepsMs[name] !== undefined);
   return names.map((name, i) => ({ name, end: names.slice(i + 1).reduce((end, later) => end - (stepsMs[later] ?? 0), now) }));
 }
 
-/** The header by which the app's own spans join that reload's. Null where it is of no rollout. */
+/** The `traceparent` header that puts the app's own spans below the reload's span. Null outside a rollout. */
 export function traceparentOf(asked: Asked, attempt: Attempt): string | null {
   const { rollout } = triedIn(attempt);
   if (rollout === 0) return null;
@@ -65,13 +68,13 @@ export function traceparentOf(asked: Asked, attempt: Attempt): string | null {
   return `00-${traceId}-${spanId}-${isSampled(asked) ? '01' : '00'}`;
 }
 
-/** `7.1`, or `7.r1` on the way back. */
+/** Parses an attempt: `7.1`, or `7.r1` in a rollback. */
 function triedIn(attempt: Attempt): { readonly rollout: number; readonly isBack: boolean } {
   const [, rollout, back] = /^([0-9]+)\.(r?)/.exec(attempt) ?? [];
   return { rollout: Number(rollout ?? 0), isBack: back === 'r' };
 }
 
-/** About 100 of the pods that the open wave reaches: a canary is always sampled, also among 10,000. By the pod's uid, so that each leader picks the same ones. */
+/** Samples about 100 of the pods that the open wave reaches, so a small canary is always sampled. Every leader picks the same pods. */
 function isSampled({ pod, pods, waves }: Asked): boolean {
   const reached = countReached(shareOf(String(waves.at(-1)?.upTo ?? '100%')), pods);
   return Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < PODS_MAX / reached;
@@ -82,7 +85,7 @@ type OldPod = Replacement & { readonly owner: string; readonly at: Millis };
 /** The first pods that a wave has replaced. */
 export type Replaced = { readonly rollout: number; readonly wave: number; readonly pods: readonly OldPod[] };
 
-/** What to remember after a reconcile. Null between rollouts. */
+/** Adds the pods that this reconcile replaces to those of the open wave. Null between rollouts. */
 export function noteReplaced(
   before: Replaced | null,
   { progress, restarts }: Pick<Plan, 'progress' | 'restarts'>,
@@ -101,13 +104,13 @@ export function noteReplaced(
 export type Replacing = {
   readonly policy: Named;
   readonly situation: Situation;
-  /** As `noteReplaced` answered after the reconcile before. */
+  /** The result of `noteReplaced` in the previous reconcile. */
   readonly replaced: Replaced | null;
-  /** By uid. */
+  /** The pods, by uid. */
   readonly pods: ReadonlyMap<string, { readonly scheduledAt?: Millis }>;
 };
 
-/** The pods that the last wave of `progress` has made, each until it was Ready, and their steps. Those that are not Ready come first. */
+/** The spans of the pods that the last wave of `progress` created, each until it was Ready. Pods that are not Ready are sampled first. */
 export function replaceSpans({ policy, situation, replaced, pods }: Replacing, progress: Progress): readonly Span[] {
   const { pods: fleet, now } = situation;
   const { rollout, candidate, waves } = progress;
@@ -140,7 +143,10 @@ export function replaceSpans({ policy, situation, replaced, pods }: Replacing, p
   });
 }
 
-/** By the uid of a new pod: the pod that it replaces. In a StatefulSet that has the same name. Elsewhere Kubernetes does not say, and pods of one owner are paired in order. */
+/**
+ * Maps the uid of a new pod to the pod that it replaces. In a StatefulSet both have the same name.
+ * Other pods of one owner are paired in order.
+ */
 function pairPods(made: readonly TargetPod[], oldPods: readonly OldPod[]): ReadonlyMap<string, OldPod> {
   const left = new Set(oldPods);
   const pairs = new Map<string, OldPod>();

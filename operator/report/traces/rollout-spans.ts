@@ -5,13 +5,13 @@ import { createView } from '../../plan/view.ts';
 import { replaceSpans, type Replacing } from './pod-spans.ts';
 import { idsOf, type Named, NAMESPACE, type Part, type Rollout, type Span } from './traces.ts';
 
-/** `stage`: as `stageOf` answered after the reconcile before. */
+/** `stage` is the result of `stageOf` in the previous reconcile. */
 type Step = Replacing & { readonly after: Progress; readonly stage: Stage | null };
 
-/** For as long as a rollout stands for one reason, such as Baking or AwaitingApproval. `wave`: the open one, from 1; 0 before the first. */
+/** A period in which a rollout has one reason, such as Baking. `wave` is the open wave from 1, or 0 before the first. */
 export type Stage = { readonly rollout: number; readonly wave: number; readonly reason: string; readonly since: Millis };
 
-/** The same object as before where nothing changed. Null between rollouts. A new leader counts from its first reconcile. */
+/** The current stage: `before` itself if nothing changed, and null between rollouts. A new leader counts from its first reconcile. */
 export function stageOf({ rollout, waves, candidate, reasons }: Progress, before: Stage | null, now: Millis): Stage | null {
   if (candidate === null) return null;
   const [wave, reason] = [waves.length, codeOf(reasons)];
@@ -19,7 +19,7 @@ export function stageOf({ rollout, waves, candidate, reasons }: Progress, before
   return isSame ? before : { rollout, wave, reason, since: now };
 }
 
-/** What came to its end in this reconcile: a stage, a wave with its gates and the pods that it replaced, the way back, or the rollout. */
+/** The spans that ended in this reconcile: a stage, a wave with its gates and replaced pods, the rollback, or the rollout. */
 export function rolloutSpans(step: Step): readonly Span[] {
   const { policy, situation, after, stage } = step;
   const { progress: before, now } = situation;

@@ -10,30 +10,30 @@ import {
 } from '../../../lib/pki/authority.ts';
 import type { Log } from '../../../lib/process/process.ts';
 
-/** The CA and the serving certificate: every replica has them, the leader changes the CA in time and puts it where pods mount it. */
+/** The CA and the serving certificate. Every replica has them. The leader rotates the CA, and copies it to the namespaces of policies. */
 type Ca = Pick<Renewal, 'serving' | 'stop'> & {
   /** The CAs that pods trust now. */
   readonly bundle: string;
   readonly lead: () => void;
   readonly follow: () => void;
-  /** As it was looked at in this leadership. */
+  /** The CA and its bundle, read at least once in this leadership. */
   readonly trusted: () => Promise<Trusted>;
-  /** Null, or why pods of that namespace do not get it. Throws where nobody answers. */
+  /** Copies the bundle to the namespace. Returns null, or the reason why it was refused. Throws if the API server does not answer. */
   readonly publish: (namespace: string) => Promise<string | null>;
 };
 
 type CaOptions = Omit<RenewOptions, 'authority'> & {
   readonly kube: CaClient;
-  /** The operator's own. */
+  /** The operator's own namespace. */
   readonly namespace: string;
-  /** How long a CA lives that we make. */
+  /** The lifetime of a CA that the operator creates. */
   readonly caLifeMs?: number | undefined;
 };
 
 export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOptions): Promise<Ca> {
   const { clock } = options;
   let ledSince: number | null = null;
-  /** In this leadership: another leader may have changed the CA since we looked last, and what pods trust must not go back to what it was. */
+  /** The first read of the CA in this leadership. Another leader may have rotated the CA, and pods must not get the old bundle again. */
   let looked: Promise<void> | null = null;
   const renewal = await keepServing({
     ...options,
@@ -82,26 +82,26 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
   };
 }
 
-/** Puts the CA where the pods of a namespace mount it. */
+/** Keeps the CA's ConfigMap in the namespaces of policies, where pods mount it. */
 type CaPublisher = {
-  /** Looks only where somebody, ourselves too, has changed it since; a refusal holds up nothing else. Throws where nobody answers. */
+  /** Writes only if the ConfigMap has changed since the last call. A refusal is only logged. Throws if the API server does not answer. */
   readonly publish: (namespace: string) => Promise<void>;
-  /** There is another CA: look everywhere again. */
+  /** Call this when the CA has changed. Every namespace is then written again. */
   readonly forget: () => void;
 };
 
 type CaPublisherOptions = {
-  /** Null, or why it was refused. */
+  /** Returns null, or the reason why the write was refused. */
   readonly write: (namespace: string) => Promise<string | null>;
-  /** Of the ConfigMap, as the watch knows it; null where there is none. */
+  /** The resourceVersion of the CA's ConfigMap in the watch. Null if there is none. */
   readonly versionOf: (namespace: string) => string | null;
   readonly log: Pick<Log, 'warn'>;
 };
 
 export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions): CaPublisher {
-  /** By namespace: the resourceVersion before we looked last and all was well. */
+  /** The resourceVersion before the last successful write, by namespace. */
   const published = new Map<string, string | null>();
-  /** By namespace: why it was refused last. It is tried in each reconcile, and said once. */
+  /** The last refusal, by namespace. Each reconcile tries again, and each reason is logged once. */
   const refused = new Map<string, string>();
 
   return {

@@ -3,14 +3,17 @@ import { createBucket } from '../../../lib/limits/limiters.ts';
 import type { Cancel, Clock, Log } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 
-/** The first number of what this leader says: the Lease's transitions. */
+/** The first number of this leader's epoch: the Lease's transitions. */
 export type Epoch = {
   readonly value: () => number;
-  /** A sidecar or a status has seen this epoch, and listens to nobody below it: the Lease was deleted, or restored from a backup. */
+  /**
+   * Raises the Lease above an epoch that a sidecar or a status has seen. This is needed after the Lease was deleted or restored.
+   * Throws if `seen` is too high for a Lease.
+   */
   readonly raiseAbove: (seen: number) => Promise<void>;
-  /** Pods may have seen a higher one: looks, and raises the Lease above it, at once or when it is due. */
+  /** Checks whether pods have seen a higher epoch. If so, it raises the Lease as soon as the rate limit allows. */
   readonly hear: () => void;
-  /** The leadership is over: what was put off is not done in the next one, which has an epoch of its own. */
+  /** Cancels a postponed raise. The next leadership has its own epoch. */
   readonly stop: () => void;
 };
 
@@ -18,8 +21,8 @@ export type Epoch = {
 const HIGHEST = 1_000_000_000;
 
 /**
- * What a pod claims is believed so often, and each time up to a hundred above ours: one that lies needs decades to push the Lease to its end,
- * and costs a write a minute. What a status says is our own word, and is followed at once.
+ * The rate at which claims of pods may raise the Lease, each time by at most 100. A lying pod needs decades to reach the limit.
+ * An epoch in a policy's status comes from the operator, so it has no rate limit.
  */
 const HEARD = { perSecond: 1 / 60, burst: 10 };
 const AGAIN_MS = 60_000;
@@ -60,7 +63,7 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
     const seen = link.outrankedBy();
     if (isOver || seen === null || raising !== null || again !== null) return;
     if (mayHear()) {
-      // Who was too far above ours to be believed may be near by now.
+      // An epoch that was too far above ours may be believable after this raise.
       raiseAbove(seen[0]).then(hear, (error: unknown) => log.warn({ message: String(error) }, 'the Lease could not be raised yet'));
       return;
     }

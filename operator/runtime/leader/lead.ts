@@ -11,32 +11,32 @@ import { createCaPublisher } from './ca.ts';
 import { createLeadership, type Reign, type LeadershipOptions } from './leadership.ts';
 
 type LeadOptions = Pick<LeadershipOptions, 'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'traces' | 'log'> & {
-  /** The own pod, which is labelled while it leads; null: none is. */
+  /** The operator's own pod, which gets the leader label. With null, no pod is labelled. */
   readonly podName: string | null;
-  /** Null, or why it was refused. */
+  /** Returns null, or the reason why the write was refused. */
   readonly publishCa: (namespace: string) => Promise<string | null>;
 };
 
 type Begin = Pick<LeadershipOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;
 
-/** Passes on what happens to the present leadership. While another replica leads there is none: the next leadership looks all up in the watches. */
+/** Forwards events to the current Leadership. While another replica leads, events are dropped: a new Leadership starts from the watches. */
 type Lead = {
   readonly listener: Listener;
   readonly linkChanged: (address: string) => void;
   readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
-  /** Pods should trust other CAs from now on. */
+  /** The bundle of CAs that pods should trust has changed. */
   readonly caChanged: () => void;
   readonly begin: (options: Begin) => void;
   readonly end: () => Promise<void>;
-  /** To be called when the Lease was released: other replicas follow our pods, and look at the Lease as the label goes. */
+  /** Removes the leader label. Call this after the Lease is released: other replicas check the Lease when our pod changes. */
   readonly resign: () => Promise<void>;
-  /** What new pods start with; null while another replica leads. */
+  /** The slots for new pods. Null while another replica leads. */
   readonly slots: () => Slots | null;
 };
 
-/** The API server refused the label, or did not answer. No event tells when it would take it. */
+/** The pause before another try to set the label. */
 const LABEL_AGAIN_MS = 2_000;
-/** The copy of all pods has the label a moment after it was set. */
+/** The interval for checking that the pod watch shows the label. */
 const LOOK_MS = 20;
 
 export function createLead({ podName, publishCa, ...options }: LeadOptions): Lead {
@@ -97,7 +97,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
     slots: () => reign?.slots ?? null,
   };
 
-  /** Until the label is set, or the leadership is over. */
+  /** Retries until the label is set, or the leadership ends. */
   async function keepLabelling(during: Reign, name: string): Promise<void> {
     while (reign === during) {
       try {
@@ -112,7 +112,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
     }
   }
 
-  /** All pods' changes come in one stream, in order: after our label, nothing is to come of what the leader before did. */
+  /** The pod watch delivers changes in order. So when it shows our label, it has delivered every change by the previous leader. */
   async function untilLabelled(during: Reign, name: string): Promise<void> {
     while (reign === during && !isLabelled(name)) await sleep(LOOK_MS);
     if (reign === during) during.caughtUp();

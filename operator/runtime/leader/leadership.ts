@@ -38,7 +38,7 @@ import { createWebhookPods } from './own-pods.ts';
 
 export type LeadershipOptions = {
   readonly kube: Kube;
-  /** The operator's own. */
+  /** The operator's own namespace. */
   readonly namespace: string;
   readonly rights: Rights;
   readonly metrics: Metrics;
@@ -55,28 +55,28 @@ export type LeadershipOptions = {
   readonly election: Pick<Election, 'isLeading' | 'raise'>;
 };
 
-/** All that one replica does between taking the Lease and losing it. The next leader knows nothing of it but what the cluster says. */
+/** Everything that one replica runs between taking the Lease and losing it. The next leader knows only what is stored in the cluster. */
 export type Reign = {
   readonly slots: Slots;
-  /** Passes over the policy soon. */
+  /** Queues a reconcile of the policy `namespace/name`. */
   readonly touch: (key: string) => void;
-  /** Passes over all policies of a namespace; null: of all namespaces. */
+  /** Queues a reconcile of all policies of a namespace. Null means all namespaces. */
   readonly touchAll: (namespace: string | null) => void;
-  /** Policies of the namespace came, went or select other pods: finds out again which pods are whose. */
+  /** Matches pods to policies again, after a policy of the namespace was created or deleted, or its selector changed. */
   readonly reclaim: (namespace: string) => void;
   readonly forgetPolicy: (key: string, uid: string) => void;
-  /** The pod is gone, or no policy selects it: what was assigned must not reach it later. */
+  /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
   readonly forgetPod: (pod: Pod) => void;
-  /** Its ReplicaSet has let go of the pod, or no scheduler takes it: somebody has to end that. */
+  /** The pod is detached from its ReplicaSet, or waits at a scheduling gate. The operator must end that state later. */
   readonly podLeftAlone: (key: string) => void;
-  /** The copies have all that the leader before did to pods. */
+  /** The pod watch has delivered every change that the previous leader made. */
   readonly caughtUp: () => void;
   readonly linkChanged: (address: string) => void;
   readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
   readonly end: () => Promise<void>;
 };
 
-/** A reconcile over a policy that is at rest takes about a millisecond. */
+/** The pause after a reclaim, for each policy of the namespace. A reconcile of an idle policy takes about a millisecond. */
 const REST_MS_A_POLICY = 5;
 
 export function createLeadership(options: LeadershipOptions): Reign {
@@ -137,7 +137,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
       raiseAbove: epoch.raiseAbove,
     },
   };
-  // The sidecars hear of this epoch before the first reconcile tells them anything.
+  // The link needs the epoch before the first reconcile sends an assignment.
   link.lead(options.transitions);
   const loop = createLoop(context, forgetPolicy);
   const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
@@ -181,7 +181,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
     },
     acked: ({ uid: address, namespace }, ack, askedAt) => {
       const { outcome, firedAt, tookMs } = ack;
-      // The files were there already, or were there before the app: that is no reload.
+      // The pod already had the files, or got them before the app started. That is not a reload.
       if (outcome.kind === 'applied' && firedAt === null) return;
       const pod = watches.podAt(address);
       if (pod === undefined) return;
@@ -198,7 +198,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
       gates.stop();
       const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
       await Promise.all([loop, claims, collector, released, held, checks, webhookPods, messenger].map((part) => part.stop()));
-      // A replica that does not lead would not hear that a policy is deleted.
+      // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);
     },
   };
@@ -226,7 +226,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
     for (const entry of watches.policies.list(namespace ?? undefined)) if (entry.kind === 'policy') touch(keyOf(entry.policy));
   }
 
-  /** Edits that come one after another are looked at once: each look goes over every pod and every policy of the namespace. */
+  /** The queue of reclaims, by namespace. Edits in a row share one run, because each run compares every pod with every policy. */
   function openClaims(): Queue {
     return createQueue({
       workers: 1,
@@ -240,7 +240,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
     });
   }
 
-  /** Pods that no policy claims any more stay as they are: what was assigned to them must not reach them later. */
+  /** Forgets sidecars that no policy claims any more, so that an old assignment does not reach them later. */
   async function forgetUnclaimed(namespace: string): Promise<void> {
     const turn = createTurns();
     for (const pod of watches.pods.list(namespace)) {
@@ -255,7 +255,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
     return watches.policiesOf(pod).find((key) => sidecarIn(pod, key) === container);
   }
 
-  /** The container of the policy's sidecar in the pod. Null where it has none there. */
+  /** The container of the policy's sidecar in the pod, or null if the pod has none. */
   function sidecarIn(pod: Pod, key: string): string | null {
     const entry = watches.policies.get(key);
     return entry?.kind === 'policy' ? sidecarOf(entry.policy)(pod) : null;

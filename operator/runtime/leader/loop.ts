@@ -5,31 +5,34 @@ import { reconcile } from '../reconcile.ts';
 import type { Context } from '../context.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 
-/** After a reconcile over so many pods, by a leader of that age. */
+/** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */
 export function restMs(pods: number, leadershipMs: number): number {
   return pods * REST_MS_A_POD * (leadershipMs < RETURN_MS ? 2 : 1);
 }
 
 export type Loop = {
   readonly touch: (key: string) => void;
-  /** Resolves when the passes under way have ended. */
+  /** Resolves when the running reconciles have ended. */
   readonly stop: () => Promise<void>;
 };
 
-/** Policies that are passed over at the same time: a reconcile waits for the API server most of its time. */
+/** The number of concurrent reconciles. A reconcile mostly waits for the API server. */
 const WORKERS = 8;
-/** Of one namespace: whoever edits there without end keeps neither the other workers nor the API server busy, which all wait for. */
+/** The limit for one namespace, so that endless edits there cannot occupy all workers or the API server. */
 const WORKERS_A_NAMESPACE = 2;
-/** Both of them for 20 s, and half of one after that. A reconcile makes some six requests, and the API server is everybody's. */
+/** A namespace may use its workers fully for a burst, and half a worker after that. Each reconcile makes about six requests. */
 const ALLOWANCE = { share: 0.5, burstMs: 60_000 };
-/** What comes at once is looked at together. */
+/** Changes within this time share one reconcile. */
 const TOGETHER_MS = 20;
-/** A reconcile over 10,000 pods takes some 100 ms: without a rest, one would follow the other for as long as their acks come. */
+/** A reconcile of 10,000 pods takes about 100 ms. Without a pause, their acks would cause one reconcile after another. */
 const REST_MS_A_POD = 0.1;
-/** While a fleet comes back to a new leader, which decides little before all have reported, it rests twice as long: what a reconcile takes, a handshake lacks. */
+/** A new leader pauses twice as long for this time. That leaves CPU for the TLS handshakes of sidecars that reconnect. */
 const RETURN_MS = 60_000;
 
-/** Level-triggered: whatever happened, the policy is looked at as a whole, once however often it was touched meanwhile. */
+/**
+ * Runs the queue of reconciles, by `namespace/name`.
+ * It is level-triggered: many changes to a policy cause one reconcile of the whole policy.
+ */
 export function createLoop(context: Context, forgetPolicy: (key: string, uid: string) => void): Loop {
   const { log, metrics, now } = context;
   const uidOf = (key: string) => {
@@ -64,7 +67,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
     onError: (key, error, awayMs) => {
       const [namespace, policy] = key.split('/');
       const fields = { namespace, policy, retryInMs: Math.round(awayMs) };
-      // Ordinary: another writer was faster, or the API server is away for a moment.
+      // A conflict and a short outage of the API server are normal, so they are not logged as errors.
       if (isKube(error, 'Conflict')) log.debug(fields, 'status was changed meanwhile: looking again');
       else if (isKube(error, 'NamespaceTerminating'))
         log.info(fields, 'its namespace is being deleted: nothing can be made there any more');
@@ -80,10 +83,10 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
   return { touch: (key) => queue.addAfter(key, TOGETHER_MS), stop: queue.stop };
 }
 
-/** So long a loop over what others wrote has the thread to itself: the Lease is renewed, sidecars are answered, and other namespaces have their pass in between. */
+/** A long loop may block the event loop for this long. Then the Lease, sidecars and other namespaces get their turn. */
 const TURN_MS = 10;
 
-/** To be awaited in each round of such a loop: it lets others go first when our turn is over. */
+/** Returns a function to await in each round of a long loop. It yields to the event loop every 10 ms. */
 export function createTurns(now: () => number = () => performance.now(), next: () => Promise<void> = setImmediate): () => Promise<void> {
   let since = now();
   return async () => {
@@ -94,8 +97,9 @@ export function createTurns(now: () => number = () => performance.now(), next: (
 }
 
 /**
- * Collects pods whose sidecars have news, and calls `touchPolicies` for them a moment later, in turns. To find the policies of a pod may take milliseconds, and
- * thousands of sidecars may speak at once. Pods with the same labels have the same policies, so one of them stands for all.
+ * Collects pods whose sidecars reported a change, and calls `touchPolicies` for them a moment later.
+ * Finding a pod's policies can take milliseconds, and thousands of sidecars may report at once.
+ * So pods with the same labels share one call.
  */
 export function createChangedPods(touchPolicies: (pod: Pod) => void): (pod: Pod) => void {
   const byNamespace = new Map<string, Map<Pod['labels'], Pod>>();

@@ -9,18 +9,24 @@ import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 /** When a container has ended, the kubelet copies this file into the pod's status: the termination message. */
 const TERMINATION_LOG = '/dev/termination-log';
 
-/** To be called before the process can lead. A later process in the same pod has another identity. */
+/**
+ * Writes the process's identity to its termination message. When the process ends, the next leader need not wait for the Lease to expire.
+ * Call this before the process can lead. A later process in the same pod has another identity.
+ */
 export function signProcess(identity: string, file: string = TERMINATION_LOG): void {
   try {
     // Outside a pod there is no such file, and none is made.
     writeFileSync(file, identity, { flag: 'r+' });
   } catch {
-    // The next leader waits until the Lease runs out.
+    // Without the file, the next leader waits until the Lease expires.
   }
 }
 
 export type EndedProcesses = {
-  /** The kubelet says that the container with this process has ended. A pod that is cut off, frozen or deleted by force proves nothing. */
+  /**
+   * Whether the kubelet reports that the container of this process has ended.
+   * It is false for a pod that is cut off, frozen or deleted by force.
+   */
   readonly has: (identity: string) => boolean;
 };
 
@@ -31,7 +37,7 @@ type RawPod = KubeObject & {
 
 type EndedProcessesOptions = {
   readonly kube: Pick<Kube, 'list' | 'watch'>;
-  /** The operator's own. */
+  /** The operator's own namespace. */
   readonly namespace: string;
   readonly onChange: () => void;
   readonly signal: AbortSignal;
@@ -40,7 +46,7 @@ type EndedProcessesOptions = {
 
 const OPERATOR_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
 
-/** Follows the operator's own pods. */
+/** Watches the operator's own pods, to learn early that the leader's process has ended. */
 export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOptions): EndedProcesses {
   const pods = reflect<RawPod, readonly string[]>({
     ...options,
@@ -60,7 +66,7 @@ type PodConditions = { readonly status?: { readonly conditions?: readonly { read
 
 type WebhookPodsOptions = {
   readonly kube: Pick<Kube, 'list'>;
-  /** The operator's own. */
+  /** The operator's own namespace. */
   readonly namespace: string;
   readonly onTurn: () => void;
   readonly log: Pick<Log, 'warn' | 'info'>;
@@ -68,7 +74,7 @@ type WebhookPodsOptions = {
 };
 
 export type WebhookPods = {
-  /** No pod of the webhook is Ready: new pods come without a sidecar or a pin, and read the live objects. */
+  /** No pod of the webhook is Ready. New pods then get no sidecar and no pin, and read the live objects. */
   readonly areAway: () => boolean;
   readonly stop: () => Promise<void>;
 };
@@ -76,7 +82,7 @@ export type WebhookPods = {
 const POLL_MS = 10_000;
 const WEBHOOK_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload-webhook' };
 
-/** Looks after the webhook's own pods. They count as away at the second look: an upgrade may leave none for a moment. */
+/** Polls the webhook's pods. They count as down only after two polls, because an upgrade may leave none Ready for a moment. */
 export function createWebhookPods({ kube, namespace, onTurn, log, time }: WebhookPodsOptions): WebhookPods {
   let looksWithout = 0;
   const areAway = () => looksWithout >= 2;

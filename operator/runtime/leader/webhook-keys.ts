@@ -12,35 +12,35 @@ import type { KubeObject } from '../../../lib/kube/watch-events.ts';
 
 export type WebhookKeysOptions = {
   readonly kube: Pick<Kube, 'get' | 'create' | 'replace'>;
-  /** The operator's own. */
+  /** The operator's own namespace. */
   readonly namespace: string;
-  /** Of the Secret. */
+  /** The name of the Secret. */
   readonly name: string;
-  /** Of the Service that the API server asks. */
+  /** The DNS names of the webhook's Service. */
   readonly dnsNames: readonly string[];
   /** The CA that signs now, and those to trust. */
   readonly trusted: () => Promise<Trusted>;
   readonly token: string;
   readonly lifeMs: number;
-  /** By the clock: a process that was frozen writes nothing old. */
+  /** Checked before each write, so that a process that was frozen does not write old data. */
   readonly isLeading: () => boolean;
   readonly clock: Clock;
   readonly log: Pick<Log, 'info' | 'warn'>;
-  /** Ends with our leadership. */
+  /** Aborts when the leadership ends. */
   readonly signal: AbortSignal;
 };
 
 export type WebhookKeys = {
-  /** The CA is another one. */
+  /** Checks the Secret again. Call this when the CA has changed. */
   readonly look: () => void;
 };
 
-/** Somebody may have deleted the Secret. */
+/** The Secret is checked at this interval, because its certificate ages and somebody may delete it. */
 const LOOK_MS = 60_000;
 
 /**
- * The leader signs the webhook's certificate, and keeps it in a Secret that the webhook reads. So the webhook has no part in the key of our CA: whoever has
- * that key can play the operator.
+ * Signs the webhook's certificate, and keeps it in a Secret that the webhook reads.
+ * So the webhook never has the key of the CA, with which an attacker could pose as the operator.
  */
 export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
   const { kube, namespace, name, dnsNames, trusted, token, lifeMs, isLeading, clock, log, signal } = options;
@@ -57,7 +57,7 @@ export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
         found?.metadata ?? { name, namespace, labels: LABELS },
       );
       if (found === null) await kube.create(pathIn(SECRETS, namespace), secret);
-      // With its resourceVersion: who wrote in between is looked at again.
+      // The Secret has its resourceVersion, so a concurrent write causes a conflict and a retry.
       else await kube.replace(pathOf(SECRETS, { namespace, name }), secret);
       log.info({ secret: name }, 'the webhook has a new certificate');
     },
@@ -79,7 +79,7 @@ export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
 
 type Current = Trusted & { readonly token: string; readonly now: number };
 
-/** Signed by the present CA, and good for a third of its life at least. */
+/** Whether the Secret has the current bundle and token, and a certificate from the current CA with a third of its life left. */
 function isCurrent(texts: Texts, { authority, bundle, token, now }: Current): boolean {
   const serving = servingIn(texts);
   if (serving === null || texts[CA] !== bundle || texts[TOKEN] !== token) return false;
@@ -99,32 +99,32 @@ function secretOf(texts: Texts, metadata: object): object {
   return { apiVersion: 'v1', kind: 'Secret', type: 'Opaque', metadata, data: Object.fromEntries(data) };
 }
 
-/** What is looked at of a MutatingWebhookConfiguration. */
+/** The fields of a MutatingWebhookConfiguration that are read. */
 export type WebhookConfiguration = KubeObject & {
   readonly webhooks?: readonly { readonly clientConfig: { readonly caBundle?: string; readonly service?: object } }[];
 };
 
 export type CaBundleOptions = {
   readonly kube: Pick<Kube, 'list' | 'watch' | 'patch'>;
-  /** Of the configuration. */
+  /** The name of the MutatingWebhookConfiguration. */
   readonly name: string;
   /** The PEMs to trust now: more than one while a CA is changed. */
   readonly trusted: () => Promise<Pick<Trusted, 'bundle'>>;
-  /** By the clock: a process that was frozen writes nothing old. */
+  /** Checked before each write, so that a process that was frozen does not write old data. */
   readonly isLeading: () => boolean;
   readonly log: Log;
-  /** Ends with our leadership. */
+  /** Aborts when the leadership ends. */
   readonly signal: AbortSignal;
 };
 
 export type CaBundle = {
-  /** The bundle is another one. */
+  /** Checks the configuration again. Call this when the bundle has changed. */
   readonly look: () => void;
 };
 
 const CONFIGURATIONS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
 
-/** The API server trusts whom the configuration names: the leader keeps our CA there, whoever else writes to it. */
+/** Keeps our CA in the configuration's `caBundle`, also after others overwrite it. The API server needs it to trust the webhook. */
 export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: CaBundleOptions): CaBundle {
   const queue = createQueue({
     workers: 1,
@@ -151,11 +151,14 @@ export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: Ca
   return { look };
 }
 
-/** Nothing where all is well, or there is no such configuration. Of the version that was looked at: who wrote in between is looked at again. */
+/**
+ * The JSON Patch that sets `caBundle`. It is empty if the bundle is current, or the configuration is missing.
+ * It fails after a concurrent write.
+ */
 export function bundlePatch(configuration: WebhookConfiguration | undefined, bundle: string): readonly Step[] {
   const caBundle = Buffer.from(bundle).toString('base64');
   const steps = (configuration?.webhooks ?? []).flatMap(({ clientConfig }, i): Step[] =>
-    // One by URL is somebody else's.
+    // A webhook that is called by URL is not ours.
     clientConfig.service === undefined || clientConfig.caBundle === caBundle
       ? []
       : [{ op: 'add', path: `/webhooks/${i}/clientConfig/caBundle`, value: caBundle }],
@@ -164,5 +167,4 @@ export function bundlePatch(configuration: WebhookConfiguration | undefined, bun
   return [{ op: 'test', path: '/metadata/resourceVersion', value: configuration.metadata.resourceVersion }, ...steps];
 }
 
-/** Of a JSON patch. */
 type Step = { readonly op: 'add' | 'test'; readonly path: string; readonly value: unknown };

@@ -17,14 +17,14 @@ export type ConcernedPolicies = {
   readonly selecting: (pod: Pod) => Keys;
   /** Policies that select at least one of these pods of the namespace. */
   readonly selectingAny: (namespace: string, pods: readonly Pod[]) => Iterable<string>;
-  /** Policies that have the object for a source, or whose pods start on it. `key`: its `namespace/name`. */
+  /** Policies that have the object as a source, or whose pods start on it. `key` is the object's `namespace/name`. */
   readonly reading: (kind: Source['kind'], key: string) => Keys;
 };
 
-/** Above this number of pairs of a policy and a pod, all policies of the namespace are looked at: that costs less than to compare them. */
+/** Above this number of pairs of a policy and a pod, all policies of the namespace are reconciled. That costs less than the comparisons. */
 const MAX_PAIRS = 10_000;
 
-/** `policies` is called for each question, since the copy of the policies is opened last. */
+/** `policies` is a function, because the watch of policies starts last. */
 export function createConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 'list'>): ConcernedPolicies {
   const matching = (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean): Keys => {
     const keys: string[] = [];
@@ -45,7 +45,7 @@ export function createConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 
     },
     reading: (kind, key) => {
       const [namespace, object = ''] = key.split('/');
-      // The CA is of the whole namespace: one reconcile over any policy puts it right.
+      // A namespace has one CA ConfigMap, so a reconcile of any one policy repairs it.
       if (kind === 'ConfigMap' && object === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);
       const isRead = (source: string | undefined) => source !== undefined && (source === object || isStableOf(source, object));
       // Each edit in a namespace asks this of all its policies, so nothing is allocated for sources that the spec names.

@@ -40,7 +40,7 @@ import { type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts
 import type { Scope, Reflectors } from '../../../lib/kube/reflectors.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
-/** What a change in the cluster means for the leader. */
+/** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
 export type Listener = {
   readonly policyTouched: (key: string) => void;
   /** The policy is new, or selects other pods than before. */
@@ -49,7 +49,7 @@ export type Listener = {
   /** No policy selects the pod any more. */
   readonly podUnclaimed: (pod: Pod) => void;
   readonly podGone: (pod: Pod) => void;
-  /** The pod's ReplicaSet let go of it, or it waits for the first pod of its release. `key`: the pod's `namespace/name`. */
+  /** The pod is detached from its ReplicaSet, or waits for the first pod of its release. */
   readonly podLeftAlone: (key: string) => void;
   /** A freeze of that Namespace begins, ends, or has another reason. */
   readonly freezeTurned: (namespace: string) => void;
@@ -60,7 +60,7 @@ export type Watching = {
   readonly concerned: ConcernedPolicies;
   readonly listener: Listener;
   readonly rights: Rights;
-  /** Keeps one copy of fields that many objects have alike. */
+  /** Shares equal fields between objects, to save memory. */
   readonly once: Interner;
   readonly log: Log;
 };
@@ -79,7 +79,7 @@ export function watchReloads({ reflectors, listener, rights, once }: Watching): 
   });
 }
 
-/** What the pods of a workload have alike. */
+/** Fields that are usually equal in all pods of a workload. */
 const ALIKE = [
   'labels',
   'node',
@@ -94,7 +94,7 @@ const ALIKE = [
   'users',
 ] as const;
 
-/** `byUid` has the pods by their uid. */
+/** Watches pods, and keeps the index `byUid` up to date. */
 export function watchPods(
   { reflectors, concerned, listener, rights, once }: Watching,
   byUid: Map<string, Pod>,
@@ -123,7 +123,7 @@ type Namespace = { readonly freeze: string | null; readonly isLabelled: boolean 
 const UNMARKED: Namespace = { freeze: null, isLabelled: false };
 const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
 
-/** `own`: the operator's namespace. A freeze of it is one of the cluster. */
+/** `own` is the operator's namespace. It is always watched, because a freeze on it applies to the whole cluster. */
 export function watchNamespaces({ reflectors, listener, rights }: Watching, own: string): Copy<Namespace> {
   return reflectors.watch<Metadata, Namespace>({
     name: NAMESPACES.plural,
@@ -139,7 +139,7 @@ export function watchNamespaces({ reflectors, listener, rights }: Watching, own:
   });
 }
 
-/** Nodes are of no namespace: an operator that may look at some namespaces only sees none. */
+/** Nodes are cluster-scoped, so an operator that is limited to some namespaces sees none. */
 export function watchNodes({ reflectors, concerned, listener, rights }: Watching): Copy<Labels> {
   return reflectors.watch<Metadata, Labels>({
     ...listed({ apiVersion: 'v1', plural: 'nodes' }, rights.namespaces === null ? [null] : []),
@@ -167,7 +167,7 @@ export function watchBudgets({ reflectors, concerned, listener, rights }: Watchi
   });
 }
 
-/** What they demand of a container: each new sidecar keeps to it, as the policies' status says. */
+/** New sidecars must fit the LimitRanges of their namespace, so a change concerns all its policies. */
 export function watchLimitRanges({ reflectors, concerned, listener, rights }: Watching): Copy<LimitRange> {
   return reflectors.watch<RawLimitRange, LimitRange>({
     ...listed({ apiVersion: 'v1', plural: 'limitranges' }, watchedNamespaces(rights)),
@@ -180,7 +180,7 @@ export function watchLimitRanges({ reflectors, concerned, listener, rights }: Wa
   });
 }
 
-/** By kind, such as `Deployment`. */
+/** Returns one watch for each kind, such as `Deployment`. */
 export function watchWorkloads({ reflectors, concerned, listener, rights }: Watching): ReadonlyMap<string, Copy<Workload>> {
   return new Map(
     WORKLOADS.map(({ kind, plural }) => [
@@ -217,18 +217,18 @@ export function watchTemplates({ reflectors, concerned, listener, rights, once }
   );
 }
 
-/** A prefix of the resourceVersion, for an object that has the operator's mark. */
+/** The prefix of the stored resourceVersion if the object has KEPT_LABEL. */
 const MARK = '+';
 
 export type Versions = {
   readonly copy: Copy<string>;
-  /** Null where there is no such object. */
+  /** The object's resourceVersion, or null if it does not exist. */
   readonly versionOf: (namespace: string, name: string) => string | null;
-  /** The object is there, and has the operator's mark. */
+  /** Whether the object exists and has KEPT_LABEL. */
   readonly isMarked: (namespace: string, name: string) => boolean;
 };
 
-/** ConfigMaps or Secrets, by their metadata only. A cluster has many, so that one string is kept of each. */
+/** Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept for each. */
 export function watchVersions({ reflectors, concerned, listener, rights }: Watching, kind: Source['kind']): Versions {
   const copy = reflectors.watch<KubeObject, string>({
     ...listed({ apiVersion: 'v1', plural: kinds[kind].plural }, watchedNamespaces(rights, kind)),
@@ -247,7 +247,7 @@ export function watchVersions({ reflectors, concerned, listener, rights }: Watch
   };
 }
 
-/** Opened after all others: when the leader hears of a policy, the policy's pods are known. */
+/** This watch starts last, so that a policy's pods are known before the policy is. */
 export function watchPolicies({ reflectors, listener, rights, once, log }: Watching): Copy<PolicyEntry> {
   const policies: Copy<PolicyEntry> = reflectors.watchLast<KubeObject, PolicyEntry & { readonly uid: string }>({
     ...listed(POLICIES, watchedNamespaces(rights)),
@@ -255,7 +255,7 @@ export function watchPolicies({ reflectors, listener, rights, once, log }: Watch
       const entry = readPolicy(raw, before, policies.list);
       const { namespace, name, uid } = raw.metadata;
       if (entry.kind === 'unreadable') {
-        // The API server checks each policy: the definitions of another version let this one in.
+        // The API server validates each policy, so the CRD of another version must have accepted this one.
         log.error({ namespace, policy: name, message: entry.message }, 'policy is not understood by this version, and left alone');
         return { ...entry, uid };
       }

@@ -34,39 +34,39 @@ export type Watches = {
   readonly policies: Copy<PolicyEntry>;
   readonly reloads: Copy<Reload>;
   readonly pods: Copy<Pod>;
-  /** By name: why it is frozen, or null. */
+  /** The reason for a namespace's freeze, or null, by the namespace's name. */
   readonly freezes: Pick<Copy<string | null>, 'get'>;
-  /** The label on the Namespace has all its pods take part. */
+  /** Whether the Namespace has the inject label, which applies to all its pods. */
   readonly isLabelled: (namespace: string) => boolean;
-  /** By name: its labels. */
+  /** The labels of each node, by its name. */
   readonly nodes: Copy<Labels>;
   readonly budgets: Copy<DisruptionBudget>;
   readonly limitRanges: Copy<LimitRange>;
   readonly podOf: (uid: string) => Pod | undefined;
   /** The pod of a sidecar that the link knows by this address. */
   readonly podAt: (address: string) => Pod | undefined;
-  /** `Deployment web` of that namespace; undefined where there is none, or no right to look. */
+  /** Finds a workload such as `Deployment web`. Undefined if it does not exist, or the operator may not list its kind. */
   readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
-  /** From which workloads make, or made, their pods. */
+  /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
   readonly templatesOf: (namespace: string) => readonly Template[];
-  /** Null where there is no such object. */
+  /** The object's resourceVersion, or null if it does not exist. */
   readonly versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null;
-  /** It is there, and has the operator's mark. */
+  /** Whether the object exists and has KEPT_LABEL. */
   readonly isMarked: (kind: Source['kind'], namespace: string, name: string) => boolean;
-  /** The policies that select the pod. */
+  /** The policies that select the pod, as `namespace/name`. */
   readonly policiesOf: (pod: Pod) => readonly string[];
   readonly stores: Readonly<Record<string, Pick<Copy<unknown>, 'health'>>>;
   readonly sees: Sees;
-  /** All is known that there is a right to. */
+  /** Resolves when every permitted watch has its first list. */
   readonly known: () => Promise<void>;
-  /** What is not known yet, such as `pods in shop`. */
+  /** The watches that still wait for their first list, such as `pods in shop`. */
   readonly missing: () => readonly string[];
 };
 
 type WatchOptions = {
   readonly kube: Kube;
   readonly rights: Rights;
-  /** The operator's own: a freeze of it is one of the cluster. */
+  /** The operator's own namespace. A freeze on it applies to the whole cluster. */
   readonly namespace: string;
   readonly listener: Listener;
   readonly log: Log;
@@ -75,7 +75,7 @@ type WatchOptions = {
   readonly isTraced?: boolean;
 };
 
-/** Copies of all that a reconcile looks at. ConfigMaps and Secrets are copied without their content, which is read by name. */
+/** Starts the watches that reconciles read. For ConfigMaps and Secrets only metadata is watched: their content is read by name. */
 export function createWatches({ kube, rights, namespace: own, listener, log, signal, isTraced = false }: WatchOptions): Watches {
   const reflectors = createReflectors({ kube, log, signal });
   const concerned = createConcernedPolicies(() => policies);

@@ -4,30 +4,27 @@ import type { Given } from './slots.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, request } from 'undici';
 
-/** Of the ConfigMaps and Secrets that a pod refers to, so many are asked about: a policy has no more sources. */
+/** The most ConfigMaps and Secrets in one question. A policy cannot have more sources. */
 export const MAX_REFERENCES = SOURCES_MAX;
 
-/**
- * What the webhook asks the leader about a new pod. Its names have the length that Kubernetes allows, and they are few. So the question is small, whatever
- * the pod says.
- */
+/** The webhook asks the leader which revision a new pod gets. Every field is bounded, so a huge pod still makes a small question. */
 export type SlotQuestion = z.output<typeof SlotQuestion>;
 export const SlotQuestion = z.strictObject({
-  /** Its uid. */
+  /** The policy's uid. */
   policy: z.string().max(64),
-  /** The slot that the pod brings along: another webhook changed the pod, and the API server asks a second time. */
+  /** The slot that the pod already has. The API server calls us a second time if another webhook changed the pod. */
   slot: z.uuid().nullable(),
   /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
   template: z.string().max(253).nullable(),
-  /** Such as `ConfigMap/web`. */
+  /** The pod's references, such as `ConfigMap/web`. */
   refersTo: z.array(z.string().max(264)).max(MAX_REFERENCES),
-  /** Of a dry run: no slot is taken. */
+  /** A dry run takes no slot. */
   isTrial: z.boolean(),
-  /** The webhook is short of memory: the leader answers from its last reconcile, and waits for no other. */
+  /** The webhook is short of memory, so the leader must answer at once, from its last reconcile. */
   isHurried: z.boolean().optional(),
 });
 
-/** What the pod starts with. Null: the policy has no stable revision yet. */
+/** The revision that the pod starts with. Null if the policy has no stable revision yet. */
 export type SlotAnswer = Given | null;
 export const SlotAnswer = z
   .object({
@@ -38,42 +35,45 @@ export const SlotAnswer = z
   })
   .nullable();
 
-/** Whether a new pod waits for the first one of its release. Without a template: whether anybody leads. */
+/** Asks whether a new pod must wait for the first pod of its release. With `template: null`, it only tests that a leader answers. */
 export type HoldQuestion = z.output<typeof HoldQuestion>;
 export const HoldQuestion = SlotQuestion.pick({ policy: true, template: true, isHurried: true });
 export const HoldAnswer = z.boolean();
 
-/** On the leader's port for slots. */
+/** The paths on the leader's slot port. */
 export const SLOT_PATH = '/place';
 export const HOLD_PATH = '/hold';
 
 export type LeaderOptions = {
-  /** The leader's port for slots: `https://fleet-reload.fleet-reload-system.svc:9443`. */
+  /** The leader's slot port, such as `https://fleet-reload.fleet-reload-system.svc:9443`. */
   readonly origin: string;
-  /** The name in its certificate. */
+  /** The DNS name in the leader's certificate. */
   readonly servername: string;
-  /** Who signs that certificate, and the token by which the leader knows the webhook. Null: not known yet. */
+  /** The CA of the leader's certificate in PEM, and the webhook's bearer token. Null until their Secret is read. */
   readonly access: () => { readonly ca: string; readonly token: string } | null;
   readonly timeoutMs: number;
 };
 
-/** The leader's answer; `away` where none comes in time. `isForRollout`: the pod may have a slot in a wave, and waits while the leader changes. */
+/**
+ * Resolves to `away` if the leader does not answer in time or answers 429. It never rejects.
+ * With `isForRollout`, the call retries during a leader change: a pod that starts on stable in a rollout must be replaced again.
+ */
 export type AskSlot = (question: SlotQuestion, isForRollout?: boolean) => Promise<SlotAnswer | 'away'>;
 export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
 
-/** As many pods as wait for a slot at the same time: a new template waits for the leader's next reconcile. */
+/** The most questions in flight. A question about a new template keeps its connection until the leader's next reconcile. */
 const CONNECTIONS = 64;
 
 /**
- * The first pod of a new template waits for the leader's next reconcile: else a release may reach all pods, or begin with old config. In the middle of a rollout a pod waits
- * for another leader, too: a pod that starts on stable is replaced once more. The API server waits longer still.
+ * A slot question gets 3.5 times the base timeout, because the leader may need 3 s to reconcile a new template.
+ * Without that answer, a release may reach all pods or start with old config. The API server waits 5 s.
  */
 const TIMEOUT_FACTOR = 3.5;
-/** Without this answer, a release may reach all pods. */
+/** A hold question gets 2.5 times the base timeout. Without its answer, a release may reach all pods at once. */
 const HOLD_TIMES = 2.5;
-/** Between two tries while no replica leads. */
+/** The pause between two tries while no replica leads. */
 const AGAIN_MS = 100;
-/** If nobody has led for so long, no pod waits for a leader. */
+/** If the leader has been unreachable for this long, pods no longer wait for a new one. */
 const CHANGE_MS = 10_000;
 
 type Asking<T> = {
@@ -81,20 +81,20 @@ type Asking<T> = {
   readonly question: object;
   readonly answers: z.ZodType<T>;
   readonly withinMs: number;
-  /** Asks until somebody leads. */
+  /** The call retries until its timeout. Otherwise it tries twice. */
   readonly isPatient: boolean;
 };
 
 type Line = { readonly ca: string; readonly agent: Agent };
 
-/** Asks the leader, who alone gives slots, and knows which new pods wait. */
+/** The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which new pods must wait. */
 export function createLeaderAsking({ origin, servername, access, timeoutMs }: LeaderOptions): {
   readonly askSlot: AskSlot;
   readonly askHold: AskHold;
 } {
   let line: Line | null = null;
   let awaySince: number | null = null;
-  /** Until then, a review whose first question took all its time may ask the second one. */
+  /** Hold questions get only the base timeout until this time. It is set when a slot question with the long timeout fails. */
   let hurriedUntil = 0;
   return {
     askSlot: (question, isForRollout = false) => {
@@ -110,14 +110,14 @@ export function createLeaderAsking({ origin, servername, access, timeoutMs }: Le
     askHold: (question) => askLeader({ path: HOLD_PATH, question, answers: HoldAnswer, withinMs: holdMs(), isPatient: false }),
   };
 
-  /** One review may ask for a slot and then this, and the API server waits for 5 s in all. */
+  /** The API server waits only 5 s for a review, so a hold question is short right after a failed slot question. */
   function holdMs(): number {
     return timeoutMs * (performance.now() < hurriedUntil ? 1 : HOLD_TIMES);
   }
 
   async function askLeader<T>(asking: Asking<T>): Promise<T | 'away'> {
     const signal = AbortSignal.timeout(asking.withinMs);
-    // The first try may go to a replica that leads no more.
+    // The first try may reach a replica that no longer leads.
     for (let tries = 0; (tries < 2 || asking.isPatient) && !signal.aborted; tries++) {
       const known = access();
       if (known === null) return 'away';
@@ -127,7 +127,7 @@ export function createLeaderAsking({ origin, servername, access, timeoutMs }: Le
         awaySince = null;
         return answer === 'busy' ? 'away' : answer;
       }
-      // Connections stay with the pod that they were made to. New ones go to the leader.
+      // Open connections stay with the old leader's pod. The Service routes new connections to the current leader.
       hangUp(present);
       if (asking.isPatient) await sleep(AGAIN_MS);
     }
@@ -136,7 +136,7 @@ export function createLeaderAsking({ origin, servername, access, timeoutMs }: Le
     return 'away';
   }
 
-  /** `busy`: the leader is there, and the policy's namespace has asked too often. */
+  /** Makes one request. `busy` means that the leader is up, but the policy's namespace is over its rate limit. */
   async function ask<T>(
     { agent }: Line,
     token: string,

@@ -10,10 +10,10 @@ import { createBuckets, createExpiring } from '../../../lib/limits/limiters.ts';
 import type { Slots } from './slots.ts';
 
 type SlotPortOptions = {
-  /** 0 takes a free one. */
+  /** Port 0 picks a free port. */
   readonly port: number;
   readonly serving: Serving;
-  /** Of the webhook: nobody else is answered. */
+  /** The webhook's bearer token. Requests without it get 401. */
   readonly token: string;
   /** Null while another replica leads. */
   readonly slots: () => Slots | null;
@@ -24,12 +24,12 @@ type SlotPortOptions = {
 
 type SlotPort = {
   readonly port: number;
-  /** Another certificate, for connections from now on. */
+  /** Uses another certificate for new connections. */
   readonly serve: (serving: Serving) => void;
   readonly close: () => Promise<void>;
 };
 
-/** Until the first answer: two replicas of the webhook have some connections each, and keep them. */
+/** These limits apply to a connection until its first answer. The webhook's replicas then keep their connections open. */
 const LIMITS: Limits = {
   perSecond: 100,
   burst: 200,
@@ -40,19 +40,19 @@ const LIMITS: Limits = {
   withinMs: 2_000,
   unhurriedMs: 500,
 };
-/** For each namespace. A controller makes some 20 pods a second. A flood of the webhook makes it ask for more. */
+/** The rate of questions for each namespace. A controller creates about 20 pods a second, so only a flood reaches this limit. */
 const QUESTIONS = { perSecond: 200, burst: 2_000 };
-/** So many questions of one namespace may wait for a reconcile. Each one takes one of the webhook's 64 connections. */
+/** The most questions of one namespace that may wait for a reconcile. Each one blocks one of the webhook's 64 connections. */
 const MAX_WAITING = 32;
-/** The namespaces of policies are remembered: to find one takes a search through all policies. */
+/** The namespace of a policy is cached, because a lookup searches all policies. */
 const KNOWN = { most: 10_000, forMs: 60_000 };
-/** The longest names in all fields have 18 KB. */
+/** The largest valid question has 18 KB. */
 const MAX_BYTES = 32 * 1024;
 const TIMES = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 60_000 };
 
 type Answer = { readonly status: number; readonly body: string };
 
-/** `POST /place` and `POST /hold`, for the webhook alone. The leader gives slots, and reads nothing of a pod but the names in a `SlotQuestion`. */
+/** Serves the leader's side of `POST /place` (a SlotQuestion) and `POST /hold` (a HoldQuestion). Only the webhook may call them. */
 export async function serveSlots({ port, serving, token, slots, namespaceOf, clock }: SlotPortOptions): Promise<SlotPort> {
   const mayAsk = createBuckets(QUESTIONS, clock);
   const waiting = new Map<string, number>();
@@ -62,13 +62,13 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   const server = createServer({ ...TIMES, ...tls, ...serving, maxHeaderSize: 4096 }, (request, response) => {
     answer(request).then(
       (answered) => respond(request, response, answered),
-      // The body broke off.
+      // The client closed the connection in the middle of the body.
       () => response.destroy(),
     );
   });
   stopReadingAfter(server, (request) => !isWebhook(request));
   server.on('tlsClientError', (_error, socket) => socket.destroy());
-  // Begins the server's timers, since it does not listen itself.
+  // The server does not listen itself, and only this event starts its timers.
   server.emit('listening');
   const listener = await createListener({ port, limits: LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
   return {
@@ -86,7 +86,7 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
     if (request.method !== 'POST' || (!isHold && request.url !== SLOT_PATH))
       return { status: 404, body: `there is POST ${SLOT_PATH} and POST ${HOLD_PATH}` };
     const own = slots();
-    // The Service leads the next connection to the leader.
+    // The webhook connects again, and the Service routes the new connection to the leader.
     if (own === null) return { status: 503, body: 'this replica does not lead' };
     const text = await read(request);
     if (isHold) {
@@ -122,7 +122,7 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
     }
   }
 
-  /** A connection of the webhook to the leader is kept for the next question. Other namespaces need it, also after a 429. */
+  /** Sends the reply. The connection stays open after a 429 too, because questions of other namespaces share it. */
   function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: Answer): void {
     const isKept = status === 200 || status === 429;
     if (isKept) listener.entered(socket);

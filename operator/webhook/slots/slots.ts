@@ -3,41 +3,41 @@ import type { TemplateRule } from '../../plan/pods/order.ts';
 import type { Renewed } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 
-/** What new pods of a policy may start with, as its last reconcile says. */
+/** The revisions that new pods of a policy may start with. Each reconcile replaces the offer. */
 export type Offer = {
   readonly stable: Content | null;
   readonly candidate: Content | null;
-  /** What machines renew: pods read it live. */
+  /** Sources that a controller renews, such as certificates. Pods read them live. */
   readonly renewed?: readonly Renewed[];
-  /** So many more pods may start on the candidate. */
+  /** The number of further pods that may start on the candidate. */
   readonly room: number;
-  /** The leader is new, and is yet to see what the one before did: there may be room in a moment. */
+  /** The leader is new, and has not yet seen the last changes of the previous leader. `freeSlots` may rise in a moment. */
   readonly isEarly?: boolean;
-  /** Places of the pods that the reconcile has seen: these are counted already. */
+  /** The slots of pods that the reconcile has seen. `freeSlots` already accounts for them. */
   readonly seen: ReadonlySet<string>;
-  /** By ReplicaSet or ControllerRevision: what its pods start with, whatever room there is. `waves`: it depends on the room. */
+  /** The revision that pods of each ReplicaSet or ControllerRevision start with. `waves` means that it depends on `freeSlots`. */
   readonly templates: ReadonlyMap<string, ReturnType<TemplateRule>>;
-  /** What pods may refer to that the reconcile has looked at; null where the policy names its sources. */
+  /** The ConfigMaps and Secrets that the reconcile has examined as possible sources. Null if the policy names its sources. */
   readonly known: ReadonlySet<string> | null;
 };
 
 export type Content = { readonly revision: string; readonly sources: readonly SourceRef[] };
 
-/** What a pod starts with, and the slot by which it is known until a reconcile has seen the pod. */
+/** The revision that a pod starts with. The slot id stands for the pod until a reconcile has seen it. */
 export type Given = Content & { readonly slot: string; readonly renewed?: readonly Renewed[] | undefined };
 
-/** What new pods of a release wait for. `known`: the templates that the reconcile has looked at. `held`: those whose new pods wait. */
+/** `known` has the pod templates that the reconcile has examined. `held` has the templates whose new pods must wait. */
 type Holding = { readonly known: ReadonlySet<string>; readonly held: ReadonlySet<string> };
 
-/** The leader gives each new pod a slot. So a hundred pods that are created at once do not get the candidate beyond the wave's room. */
+/** The leader gives each new pod a slot. So a hundred pods that are created at once cannot get the candidate beyond the wave's size. */
 export type Slots = {
   readonly offer: (policyUid: string, offer: Offer) => void;
-  /** Null where there is no stable yet, or no such policy. */
+  /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
   readonly take: (policyUid: string, asking?: Asking) => Promise<Given | null>;
   readonly hold: (policyUid: string, holding: Holding) => void;
-  /** Whether a new pod of that template waits for the first one. */
+  /** Whether a new pod of that template must wait for the first pod of its release. */
   readonly waits: (policyUid: string, template: string, isHurried?: boolean) => Promise<boolean>;
-  /** What pods refer to that are being made. */
+  /** The references of pods that are being created. The next reconcile examines them as possible sources. */
   readonly expected: (policyUid: string) => ReadonlySet<string>;
   readonly forget: (policyUid: string) => void;
 };
@@ -45,13 +45,13 @@ export type Slots = {
 type Asking = {
   /** The slot that this pod was given before. */
   readonly slot?: string | null;
-  /** Nothing may come of it. */
+  /** A dry run takes no slot. */
   readonly isTrial?: boolean;
   /** The answer does not wait for a reconcile. */
   readonly isHurried?: boolean | undefined;
-  /** The webhook waits for the answer no more: the pod starts on stable, and takes no slot. */
+  /** The webhook has stopped waiting. Its pod starts on stable, and takes no slot. */
   readonly isGivenUp?: () => boolean;
-  /** What the pod refers to, such as `ConfigMap/web`. */
+  /** The pod's references, such as `ConfigMap/web`. */
   readonly refersTo?: readonly string[];
   /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
   readonly template?: string | null;
@@ -60,24 +60,24 @@ type Asking = {
 type Ledger = {
   offer: Offer | null;
   holding: Holding | null;
-  /** Places in the open wave whose pods no reconcile has seen yet: never more than the wave has room for. */
+  /** Slots of the open wave whose pods no reconcile has seen yet. */
   readonly taken: Map<string, { readonly content: Content; readonly at: number; wasAskedAgain: boolean }>;
   readonly expected: Set<string>;
   readonly offered: Set<() => void>;
 };
 
-/** A slot is free again if its pod does not appear in this time. A quota, for one, is checked after the webhooks. */
+/** A slot is free again if its pod does not appear in this time. For example, a quota can refuse the pod after the webhook. */
 const UNSEEN_MS = 60_000;
-/** A pod waits so long for the first reconcile over its policy, since both may be created together. */
+/** How long a pod waits for the first reconcile of its policy. Both may be created together. */
 const FIRST_MS = 800;
-/** A pod of a new template waits so long for the reconcile that looks at it. */
+/** How long a pod of a new template waits for a reconcile that has seen the template. */
 const KNOWN_MS = 3_000;
-/** Of a policy. The next reconcile finds what else its pods refer to, when they are there. */
+/** The limit for each policy. A later reconcile finds further references in the pods themselves. */
 const MAX_EXPECTED = 100;
 
 export type SlotsOptions = {
   readonly now: () => number;
-  /** A pod asks for what no reconcile has looked at yet. False: there is no such policy. */
+  /** Queues a reconcile of the policy. Returns false if there is no such policy. */
   readonly look?: (policyUid: string) => boolean;
   readonly newSlot?: () => string;
 };
@@ -118,7 +118,7 @@ export function createSlots({ now, look = () => true, newSlot = randomUUID }: Sl
       const { offer, taken } = ledger;
       if (offer === null || offer.stable === null) return null;
       const known = slot === null ? undefined : taken.get(slot);
-      // The API server may ask twice about one pod. A third question with the same place comes from a copied annotation, and is treated as a new pod.
+      // The API server may ask twice about one pod. A third question with the same slot comes from a copied annotation: that is a new pod.
       if (slot !== null && known?.wasAskedAgain === false) {
         known.wasAskedAgain = true;
         return { ...known.content, slot, renewed: offer.renewed };
