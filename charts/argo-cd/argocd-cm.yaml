@@ -16,7 +16,7 @@ data:
     return {status = "Progressing", message = obj.spec.because}
   resource.customizations.actions.fleetreload.dev_Reload: |
     discovery.lua: |
-      -- Verbs are said to the record of a rollout, while it runs; retry to one that did not succeed. A person's request takes none.
+      -- A running rollout takes actions, and one that did not succeed takes retry. A person's request takes no action.
       local outcome = obj.status ~= nil and obj.status.outcome or nil
       local isRollout = obj.spec.rollout ~= nil
       local runs = isRollout and outcome == nil
@@ -56,7 +56,7 @@ data:
 
           local reason = given["reason"]
           if reason == nil or reason == "" then reason = "approved in Argo CD" end
-          -- A verb is heard once. Said again, it needs other words.
+          -- The operator handles an action once. To repeat the action, its reason must change.
           local last = obj.spec.approve
           if last ~= nil and last.wave == wave and last.reason == reason then reason = reason .. ", again" end
           obj.spec.approve = {wave = wave, reason = reason}
@@ -80,7 +80,7 @@ data:
 
           local reason = given["reason"]
           if reason == nil or reason == "" then reason = "promoted in Argo CD" end
-          -- A verb is heard once. Said again, it needs other words.
+          -- The operator handles an action once. To repeat the action, its reason must change.
           local last = obj.spec.promote
           if last ~= nil and last.wave == wave and last.reason == reason then reason = reason .. ", again" end
           obj.spec.promote = {wave = wave, reason = reason}

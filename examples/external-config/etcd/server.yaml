@@ -1,4 +1,4 @@
-# An etcd for this test: one pod, without TLS.
+# An etcd for this test: a single member, without TLS.
 apiVersion: v1
 kind: Namespace
 metadata:

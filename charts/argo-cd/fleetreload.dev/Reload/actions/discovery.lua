@@ -1,4 +1,4 @@
--- Verbs are said to the record of a rollout, while it runs; retry to one that did not succeed. A person's request takes none.
+-- A running rollout takes actions, and one that did not succeed takes retry. A person's request takes no action.
 local outcome = obj.status ~= nil and obj.status.outcome or nil
 local isRollout = obj.spec.rollout ~= nil
 local runs = isRollout and outcome == nil

@@ -4,7 +4,7 @@ if wave == nil then error("say which wave may open, such as 2: its policy says w
 
 local reason = given["reason"]
 if reason == nil or reason == "" then reason = "approved in Argo CD" end
--- A verb is heard once. Said again, it needs other words.
+-- The operator handles an action once. To repeat the action, its reason must change.
 local last = obj.spec.approve
 if last ~= nil and last.wave == wave and last.reason == reason then reason = reason .. ", again" end
 obj.spec.approve = {wave = wave, reason = reason}

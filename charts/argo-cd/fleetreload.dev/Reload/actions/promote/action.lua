@@ -8,7 +8,7 @@ end
 
 local reason = given["reason"]
 if reason == nil or reason == "" then reason = "promoted in Argo CD" end
--- A verb is heard once. Said again, it needs other words.
+-- The operator handles an action once. To repeat the action, its reason must change.
 local last = obj.spec.promote
 if last ~= nil and last.wave == wave and last.reason == reason then reason = reason .. ", again" end
 obj.spec.promote = {wave = wave, reason = reason}
