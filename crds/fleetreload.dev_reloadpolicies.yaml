@@ -341,7 +341,7 @@ spec:
                             - HTTPS
                           default: HTTP
                         ca:
-                          description: "The certificates, in PEM, that sign that of the app. The name in its certificate is not checked: the app is asked by its address."
+                          description: "The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address."
                           type: object
                           properties:
                             configMap:
@@ -394,7 +394,7 @@ spec:
                             - rule: has(self.configMap) != has(self.secret)
                               message: ca must be exactly one of configMap, secret
                         auth:
-                          description: The login to send. Only the sidecar gets it. What the app answers is not repeated then, only its status.
+                          description: The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.
                           type: object
                           required:
                             - type
@@ -481,7 +481,7 @@ spec:
                           minimum: 1
                           maximum: 65535
                         grpcPort:
-                          description: TensorFlow Serving's gRPC port, by which it is told its config.
+                          description: TensorFlow Serving's gRPC port, to which the sidecar sends its config.
                           type: integer
                           default: 8500
                           minimum: 1
@@ -686,7 +686,7 @@ spec:
                                 - rule: self.matches("^[1-9][0-9]{0,4}(Mi|Gi)$")
                                   message: most must be a size such as 500Mi or 20Gi
                             ca:
-                              description: "The certificates, in PEM, that sign that of the hosts. Left out: those that browsers trust."
+                              description: "The CA certificates, in PEM, for the hosts. Left out: those that browsers trust."
                               type: object
                               properties:
                                 configMap:
@@ -766,7 +766,7 @@ spec:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: "name must be an object's name: lower case letters, digits, - and ."
                             bucket:
-                              description: "For files in a private bucket of S3, or of what speaks like it: what the sidecar signs each request with."
+                              description: "For files in a private bucket of S3 or a compatible server: the key with which the sidecar signs each request."
                               type: object
                               required:
                                 - secret
@@ -871,7 +871,7 @@ spec:
                                 - HTTPS
                               default: HTTP
                             ca:
-                              description: "The certificates, in PEM, that sign that of the app. The name in its certificate is not checked: the app is asked by its address."
+                              description: "The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address."
                               type: object
                               properties:
                                 configMap:
@@ -924,7 +924,7 @@ spec:
                                 - rule: has(self.configMap) != has(self.secret)
                                   message: ca must be exactly one of configMap, secret
                             auth:
-                              description: The login to send. Only the sidecar gets it. What the app answers is not repeated then, only its status.
+                              description: The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.
                               type: object
                               required:
                                 - type
@@ -1048,7 +1048,7 @@ spec:
                   default: {}
                   properties:
                     jsonSchema:
-                      description: What keys must look like. The reason names the place in the key that does not.
+                      description: What keys must look like. The error names the path that does not match.
                       type: array
                       default: []
                       maxItems: 16
@@ -1079,7 +1079,7 @@ spec:
                       type: object
                       properties:
                         container:
-                          description: "Whose image, user, files and variables the check has. Left out: the first container that reads a source."
+                          description: "The container whose image, user, files and variables the check uses. Left out: the first container that reads a source."
                           type: string
                           maxLength: 63
                         command:
@@ -1284,7 +1284,7 @@ spec:
                               - HTTPS
                             default: HTTP
                           ca:
-                            description: "The certificates, in PEM, that sign that of the app. The name in its certificate is not checked: the app is asked by its address."
+                            description: "The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address."
                             type: object
                             properties:
                               configMap:
@@ -1337,7 +1337,7 @@ spec:
                               - rule: has(self.configMap) != has(self.secret)
                                 message: ca must be exactly one of configMap, secret
                           auth:
-                            description: The login to send. Only the sidecar gets it. What the app answers is not repeated then, only its status.
+                            description: The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.
                             type: object
                             required:
                               - type
@@ -1440,7 +1440,7 @@ spec:
                               - query
                             properties:
                               address:
-                                description: "Where Prometheus, or what answers like it, is: the address that /api/v1/query follows, such as http://prometheus.monitoring:9090."
+                                description: The address of Prometheus or a compatible server, without /api/v1/query, such as http://prometheus.monitoring:9090.
                                 type: string
                                 maxLength: 1024
                                 x-kubernetes-validations:
@@ -1481,7 +1481,7 @@ spec:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               ca:
-                                description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                                description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                                 type: object
                                 required:
                                   - secret
@@ -1656,7 +1656,7 @@ spec:
                     - Finish
                   default: Supersede
                 mode:
-                  description: "Observe: no pod is pinned, replaced or told. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Left out: edits are rolled out."
+                  description: "Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Left out: edits are rolled out."
                   type: string
                   enum:
                     - Observe
@@ -1798,7 +1798,7 @@ spec:
                           type: string
                           maxLength: 300
                       by:
-                        description: The person who wants it so.
+                        description: The person who caused it.
                         type: string
                         maxLength: 253
                       at:
@@ -1825,7 +1825,7 @@ spec:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "stableRevision must be a revision's name: 16 hex digits"
                 stableSince:
-                  description: When it did. Pods that run something older catch up with it; what is younger than it goes back to it.
+                  description: When that revision became stable. Pods on an older revision catch up with it, and pods on a newer one are rolled back to it.
                   type: string
                   format: date-time
                 candidateRevision:
@@ -1874,7 +1874,7 @@ spec:
                       type: string
                       maxLength: 253
                     reason:
-                      description: "Why, as that person said it. Of a workload: the template."
+                      description: The reason that the person gave. For a workload, the name of its template.
                       type: string
                       maxLength: 180
                 startedAt:
@@ -1882,7 +1882,7 @@ spec:
                   type: string
                   format: date-time
                 progressedAt:
-                  description: "The last step forward, or the end of the last hold: from then on spec.deadline counts."
+                  description: The time of the last progress, or the end of the last hold. spec.deadline counts from this time.
                   type: string
                   format: date-time
                 trialStartedAt:
@@ -1925,7 +1925,7 @@ spec:
                         type: string
                         maxLength: 128
                 failed:
-                  description: "Why a gate failed, where onFailure: Pause leaves it to a person what to do."
+                  description: "Why a gate failed, while the rollout waits for a person because of onFailure: Pause."
                   type: string
                   maxLength: 512
                 failedReason:
@@ -2085,7 +2085,7 @@ spec:
                         type: string
                         maxLength: 264
                       digest:
-                        description: Names the content that pods are to have. It is keyed.
+                        description: A keyed digest of the content that pods should have.
                         type: string
                         maxLength: 64
                       at:
@@ -2105,7 +2105,7 @@ spec:
                       - ready
                     properties:
                       revision:
-                        description: What the sources said.
+                        description: The revision of the sources.
                         type: string
                         maxLength: 16
                         x-kubernetes-validations:
@@ -2116,7 +2116,7 @@ spec:
                         type: string
                         format: date-time
                       first:
-                        description: "It is no edit: the sources said so as observing began."
+                        description: True if this is no edit, but the content at the time when observing began.
                         type: boolean
                       pods:
                         description: Pods that started on it.
@@ -2135,11 +2135,11 @@ spec:
                         type: string
                         maxLength: 180
                 request:
-                  description: "The Reload whose request, or retry, was taken up last: its name, and the beginning of its uid."
+                  description: "The Reload whose request or retry was accepted last: its name, and the beginning of its uid."
                   type: string
                   maxLength: 253
                 gates:
-                  description: How the measured gates stand in this bake. As many of them as fit into a status of 16 KiB. Written only along with a transition.
+                  description: The results of the measured gates in this bake, as many as fit into a status of 16 KiB. Updated only when the rollout changes its state.
                   type: array
                   maxItems: 17
                   items:
@@ -2154,7 +2154,7 @@ spec:
                         type: string
                         maxLength: 63
                       verdict:
-                        description: "Whether it holds. Wait: not known yet. Unknown: it could not be measured. Pause: nor will it be, until a person does something."
+                        description: "The result. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something."
                         type: string
                         enum:
                           - Pass
@@ -2238,7 +2238,7 @@ spec:
                         type: string
                         maxLength: 64
                       message:
-                        description: Why it failed, in words; of those that failed long ago, the beginning of it.
+                        description: Why it failed, in words. The messages of older entries are shortened.
                         type: string
                         maxLength: 180
                       rollout:
@@ -2250,7 +2250,7 @@ spec:
                         description: It was a second try. There is no third one by itself.
                         type: boolean
                 pods:
-                  description: Counts of pods, written only along with a transition.
+                  description: Counts of pods. During a rollout, they are updated only when the rollout changes its state.
                   type: object
                   required:
                     - total
@@ -2263,7 +2263,7 @@ spec:
                     - ready
                   properties:
                     total:
-                      description: Pods that the selector matches, less those that have ended or are on their way out.
+                      description: Pods that the selector matches, except those that have ended or are terminating.
                       type: integer
                       minimum: 0
                     managed:
@@ -2283,7 +2283,7 @@ spec:
                       type: integer
                       minimum: 0
                     confirmed:
-                      description: "Those of applied that proved it: by handle.verify, or as they started on it and became Ready."
+                      description: "Those that applied it with proof: handle.verify passed, or they started on it and became Ready."
                       type: integer
                       minimum: 0
                     unknown:
@@ -2299,7 +2299,7 @@ spec:
                       type: integer
                       minimum: 0
                 observedSources:
-                  description: What was read last of each source, in the order of spec.sources. None where even so the status would grow beyond 16 KiB.
+                  description: The version of each source that was read last, in the order of spec.sources. Left out if the status would exceed 16 KiB.
                   type: array
                   maxItems: 64
                   items:
@@ -2316,7 +2316,7 @@ spec:
                           - ConfigMap
                           - Secret
                       name:
-                        description: The name of the source; the beginning of it where the status would grow beyond 16 KiB.
+                        description: The name of the source. It is shortened if the status would exceed 16 KiB.
                         type: string
                         maxLength: 253
                       resourceVersion:
@@ -2336,14 +2336,14 @@ spec:
                     type: string
                     maxLength: 264
                 otherWorkloads:
-                  description: Workloads such as "Rollout web" that make their pods again, though Kubernetes does not bring their kind. New pods of these take part.
+                  description: Workloads such as "Rollout web" that are not built into Kubernetes, but recreate their pods. Their new pods take part in rollouts.
                   type: array
                   maxItems: 20
                   items:
                     type: string
                     maxLength: 300
                 users:
-                  description: As whom containers run of which only the image says it. The sidecars of later pods run as the same user, so that signals reach the app.
+                  description: The users of containers whose user is set only in the image. The sidecars of later pods run as the same user, so that signals reach the app.
                   type: array
                   maxItems: 20
                   items:
@@ -2464,7 +2464,7 @@ spec:
                         type: string
                         maxLength: 180
                 digestKey:
-                  description: Tells which key of the operator named the revisions here, and nothing of the key. An operator with another key cannot check them, and begins anew.
+                  description: A fingerprint of the key with which the operator named these revisions. An operator with another key cannot check the names, and starts over.
                   type: string
                   maxLength: 8
                 epoch:

@@ -69,11 +69,13 @@ export function access() {
     ca: caIn("the policy's")
       .optional()
       .describe(
-        'The certificates, in PEM, that sign that of the app. The name in its certificate is not checked: the app is asked by its address.',
+        'The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address.',
       ),
     auth: authIn("the policy's")
       .optional()
-      .describe('The login to send. Only the sidecar gets it. What the app answers is not repeated then, only its status.'),
+      .describe(
+        'The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.',
+      ),
     expect: Expect.optional().describe('What a good answer looks like. Without it any 2xx is one.'),
   };
 }

@@ -3,7 +3,7 @@ import { durationField } from './duration.ts';
 import { matches, ruled, setOf } from './rule.ts';
 
 /** Changes that preflight rejects unless the policy lists them in `preflight.allow`. */
-export const ALLOWED = ['Empty', 'RemovedKey'] as const;
+const ALLOWED = ['Empty', 'RemovedKey'] as const;
 
 const KeySchema = z.object({
   source: z.string().min(1).max(253).describe('The name of the ConfigMap or Secret.'),
@@ -21,7 +21,7 @@ const Checker = ruled(
       .string()
       .max(63)
       .optional()
-      .describe('Whose image, user, files and variables the check has. Left out: the first container that reads a source.'),
+      .describe('The container whose image, user, files and variables the check uses. Left out: the first container that reads a source.'),
     command: z
       .array(z.string().max(1024))
       .min(1)
@@ -44,11 +44,7 @@ const Checker = ruled(
 export type Checker = z.output<typeof Checker>;
 
 export const Preflight = z.object({
-  jsonSchema: z
-    .array(KeySchema)
-    .max(16)
-    .default([])
-    .describe('What keys must look like. The reason names the place in the key that does not.'),
+  jsonSchema: z.array(KeySchema).max(16).default([]).describe('What keys must look like. The error names the path that does not match.'),
   command: Checker.optional().describe(
     "The app's own checker, or a trial start, in a separate pod. Needs the chart's value jobGate, since the operator makes a Job for it.",
   ),

@@ -23,21 +23,21 @@ export const QUARANTINED_MAX = 20;
 export const OFFENDERS_MAX = 20;
 export const OTHER_WORKLOADS_MAX = 20;
 export const USERS_MAX = 20;
-export const EDITS_MAX = 30;
+const EDITS_MAX = 30;
 export const EXEMPTIONS_MAX = 10;
 
 const count = () => z.int().min(0);
 const words = z.string().max(64);
 
 const PodCounts = z.object({
-  total: count().describe('Pods that the selector matches, less those that have ended or are on their way out.'),
+  total: count().describe('Pods that the selector matches, except those that have ended or are terminating.'),
   managed: count().describe(
     'Those that take part: they have the sidecar, or the policy can replace them. A rollout never waits for the others.',
   ),
   connected: count().describe('Those whose sidecar is connected.'),
   assigned: count().describe('Those to which the candidate is assigned, or stable between rollouts.'),
   applied: count().describe('Those that applied what is assigned.'),
-  confirmed: count().describe('Those of applied that proved it: by handle.verify, or as they started on it and became Ready.'),
+  confirmed: count().describe('Those that applied it with proof: handle.verify passed, or they started on it and became Ready.'),
   unknown: count()
     .optional()
     .describe('Those that read the live objects and started before the last edit of them: whether they run it is not known.'),
@@ -54,7 +54,7 @@ const Quarantined = z.object({
   revision: revisionName('revision').describe('The revision that failed a gate.'),
   at: time().describe('When it failed.'),
   reason: words.describe('Why it failed, as a code, such as MemberRefused.'),
-  message: messageField(LISTED_MESSAGE_MAX).describe('Why it failed, in words; of those that failed long ago, the beginning of it.'),
+  message: messageField(LISTED_MESSAGE_MAX).describe('Why it failed, in words. The messages of older entries are shortened.'),
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe('The rollout in which it failed: on its Reload the quarantine can be lifted, by spec.retry.'),
@@ -63,7 +63,7 @@ const Quarantined = z.object({
 
 const ObservedSource = z.object({
   kind: SourceKind.describe('The kind of the source.'),
-  name: z.string().max(253).describe('The name of the source; the beginning of it where the status would grow beyond 16 KiB.'),
+  name: z.string().max(253).describe('The name of the source. It is shortened if the status would exceed 16 KiB.'),
   resourceVersion: z.string().max(64).describe('The resourceVersion that was read last: tells whether an edit has been seen.'),
 });
 
@@ -83,7 +83,7 @@ const Reason = z.object({
     .max(20)
     .optional()
     .describe('Pods, gates, controllers or budgets that it is about: four of them at most, except for gates.'),
-  by: z.string().max(BY_MAX).optional().describe('The person who wants it so.'),
+  by: z.string().max(BY_MAX).optional().describe('The person who caused it.'),
   at: words.optional().describe('When it ends.'),
   limit: words.optional().describe('The limit that is reached, as the policy says it.'),
   text: messageField(MESSAGE_MAX).optional().describe('What a person, an app or an API said.'),
@@ -96,12 +96,14 @@ const Start = z.object({
       'Edit: the sources changed. Renewal: a machine renewed a source. SecondTry: the first try proved nothing, since pods on stable were unhealthy, too, or a machine has renewed a source since. Retry and Undo: a person asked for it. Rollback: a workload went back to an older template, and gets the config of that time.',
     ),
   by: z.string().max(BY_MAX).optional().describe('Who asked for it: a person, or a workload such as Deployment web.'),
-  reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Why, as that person said it. Of a workload: the template.'),
+  reason: messageField(LISTED_MESSAGE_MAX)
+    .optional()
+    .describe('The reason that the person gave. For a workload, the name of its template.'),
 });
 
 const Renewed = z.object({
   source: z.string().max(264).describe('What a machine renews, such as Secret/app-tls.'),
-  digest: words.describe('Names the content that pods are to have. It is keyed.'),
+  digest: words.describe('A keyed digest of the content that pods should have.'),
   at: time().optional().describe('When pods began to be replaced for it. Absent where it was there when the policy first saw the object.'),
 });
 
@@ -149,9 +151,9 @@ const Exemption = z.object({
 });
 
 const ObservedEdit = z.object({
-  revision: revisionName('revision').describe('What the sources said.'),
+  revision: revisionName('revision').describe('The revision of the sources.'),
   at: time().describe('Since when.'),
-  first: z.boolean().optional().describe('It is no edit: the sources said so as observing began.'),
+  first: z.boolean().optional().describe('True if this is no edit, but the content at the time when observing began.'),
   pods: count().describe('Pods that started on it.'),
   ready: count().describe('Those of them that got Ready.'),
   wave: z.int().min(1).optional().describe('The wave that would have stopped it.'),
@@ -163,7 +165,7 @@ const Gate = z.object({
   verdict: z
     .enum(['Pass', 'Wait', 'Fail', 'Unknown', 'Pause'])
     .describe(
-      'Whether it holds. Wait: not known yet. Unknown: it could not be measured. Pause: nor will it be, until a person does something.',
+      'The result. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something.',
     ),
   message: messageField(LISTED_MESSAGE_MAX).describe('What was measured.'),
 });
@@ -185,7 +187,9 @@ export const ReloadPolicyStatus = z.object({
   stableRevision: revisionName('stableRevision').optional().describe('The last revision that passed its last gate.'),
   stableSince: time()
     .optional()
-    .describe('When it did. Pods that run something older catch up with it; what is younger than it goes back to it.'),
+    .describe(
+      'When that revision became stable. Pods on an older revision catch up with it, and pods on a newer one are rolled back to it.',
+    ),
   candidateRevision: revisionName('candidateRevision').optional().describe('The revision that is rolling out. Absent between rollouts.'),
   rollout: rolloutNumber({ atLeast: 0 })
     .optional()
@@ -198,7 +202,9 @@ export const ReloadPolicyStatus = z.object({
     .describe('The wave of the rollout that is open, or was open last; the first one is 1. Absent while none was.'),
   startedBy: Start.optional().describe('What began the rollout.'),
   startedAt: time().optional().describe('When the rollout began.'),
-  progressedAt: time().optional().describe('The last step forward, or the end of the last hold: from then on spec.deadline counts.'),
+  progressedAt: time()
+    .optional()
+    .describe('The time of the last progress, or the end of the last hold. spec.deadline counts from this time.'),
   trialStartedAt: time()
     .optional()
     .describe(
@@ -206,7 +212,9 @@ export const ReloadPolicyStatus = z.object({
     ),
   bakeStartedAt: time().optional().describe("When the open wave's last pod had applied and was Ready."),
   waves: WaveRecords.optional().describe('The waves that the rollout has opened, first to last.'),
-  failed: messageField(MESSAGE_MAX).optional().describe('Why a gate failed, where onFailure: Pause leaves it to a person what to do.'),
+  failed: messageField(MESSAGE_MAX)
+    .optional()
+    .describe('Why a gate failed, while the rollout waits for a person because of onFailure: Pause.'),
   failedReason: words.optional().describe('The same as a code, such as MemberRefused.'),
   forgiven: count().optional().describe('The number of pod failures that a person skipped with promote.'),
   heard: AcknowledgedActions.optional().describe("The results of abort, pause, promote and approve on the rollout's Reload."),
@@ -237,13 +245,13 @@ export const ReloadPolicyStatus = z.object({
     .string()
     .max(253)
     .optional()
-    .describe('The Reload whose request, or retry, was taken up last: its name, and the beginning of its uid.'),
+    .describe('The Reload whose request or retry was accepted last: its name, and the beginning of its uid.'),
   gates: z
     .array(Gate)
     .max(GATES_MAX)
     .optional()
     .describe(
-      'How the measured gates stand in this bake. As many of them as fit into a status of 16 KiB. Written only along with a transition.',
+      'The results of the measured gates in this bake, as many as fit into a status of 16 KiB. Updated only when the rollout changes its state.',
     ),
   revisions: z.array(Revision).max(4).optional().describe('What the stable and the candidate revision are made of.'),
   quarantined: z
@@ -251,12 +259,12 @@ export const ReloadPolicyStatus = z.object({
     .max(QUARANTINED_MAX)
     .optional()
     .describe('Revisions that failed a gate: never assigned again while their content stays the same.'),
-  pods: PodCounts.optional().describe('Counts of pods, written only along with a transition.'),
+  pods: PodCounts.optional().describe('Counts of pods. During a rollout, they are updated only when the rollout changes its state.'),
   observedSources: z
     .array(ObservedSource)
     .max(SOURCES_MAX)
     .optional()
-    .describe('What was read last of each source, in the order of spec.sources. None where even so the status would grow beyond 16 KiB.'),
+    .describe('The version of each source that was read last, in the order of spec.sources. Left out if the status would exceed 16 KiB.'),
   files: z
     .int()
     .min(0)
@@ -275,14 +283,14 @@ export const ReloadPolicyStatus = z.object({
     .max(OTHER_WORKLOADS_MAX)
     .optional()
     .describe(
-      'Workloads such as "Rollout web" that make their pods again, though Kubernetes does not bring their kind. New pods of these take part.',
+      'Workloads such as "Rollout web" that are not built into Kubernetes, but recreate their pods. Their new pods take part in rollouts.',
     ),
   users: z
     .array(ContainerUser)
     .max(USERS_MAX)
     .optional()
     .describe(
-      'As whom containers run of which only the image says it. The sidecars of later pods run as the same user, so that signals reach the app.',
+      'The users of containers whose user is set only in the image. The sidecars of later pods run as the same user, so that signals reach the app.',
     ),
   exemptions: z
     .array(Exemption)
@@ -302,7 +310,7 @@ export const ReloadPolicyStatus = z.object({
     .max(8)
     .optional()
     .describe(
-      'Tells which key of the operator named the revisions here, and nothing of the key. An operator with another key cannot check them, and begins anew.',
+      'A fingerprint of the key with which the operator named these revisions. An operator with another key cannot check the names, and starts over.',
     ),
   epoch: z
     .int()

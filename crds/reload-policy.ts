@@ -70,7 +70,7 @@ const UnruledSpec = z.object({
     .enum(['Observe'])
     .optional()
     .describe(
-      'Observe: no pod is pinned, replaced or told. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Left out: edits are rolled out.',
+      'Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Left out: edits are rolled out.',
     ),
   releases: z
     .enum(['None', 'Canary'])

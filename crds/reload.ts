@@ -65,12 +65,10 @@ export const ReloadSpec = ruled(
     revision: revisionName('revision').describe('The revision that was rolled out. In a request: the revision that the pods should get.'),
     rollout: rolloutNumber({ atLeast: 1 })
       .optional()
-      .describe(
-        "The number of the rollout that the Reload records, <policy>-<rollout>. The operator's: nobody else makes one with it, and a request has none.",
-      ),
+      .describe('The number of the rollout that the Reload records, <policy>-<rollout>. Only the operator sets it. A request has none.'),
     from: revisionName('from').optional().describe('The stable revision that it came from. Absent for a first one.'),
     fromSources: RevisionSources.optional().describe('The sources of that revision. They are needed to go back to it.'),
-    sources: RevisionSources.optional().describe('What the revision is made of. A request names none: the operator knows.'),
+    sources: RevisionSources.optional().describe('The sources of the revision. A request leaves this field out.'),
     changedBy: z
       .string()
       .max(253)
@@ -109,7 +107,9 @@ const RequestResult = z.object({
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe('The rollout that it became: the Reload <policy>-<rollout>. Absent where it became none.'),
-  reason: messageField(LISTED_MESSAGE_MAX).optional().describe('Of retry: the reason that was answered. Another one is another request.'),
+  reason: messageField(LISTED_MESSAGE_MAX)
+    .optional()
+    .describe('For retry: the reason in the request that was answered. A different reason is a new request.'),
   at: time().describe('When it was answered.'),
 });
 
@@ -122,7 +122,7 @@ export const ReloadStatus = z.object({
   waves: WaveRecords.optional().describe('The waves that it opened, first to last.'),
   podCounts: PodCounts.optional().describe('Counts of pods.'),
   pods: Pods.optional().describe(
-    'Which pods had the revision as its rollout succeeded, failed or was superseded. Absent where another leader saw that.',
+    'The pods that had the revision when its rollout succeeded, failed or was superseded. Absent if the leader changed at that moment.',
   ),
   historyLimit: z
     .int()
@@ -144,7 +144,9 @@ export const ReloadStatus = z.object({
     .record(z.string(), z.string().max(16))
     .meta({ maxProperties: RECEIVERS_MAX })
     .optional()
-    .describe("By receiver, of the chart's value messages: how far it was told of the rollout. Due: of nothing yet."),
+    .describe(
+      "For each receiver in the chart's value messages: how far it has been notified about the rollout. Due: it has got no message yet.",
+    ),
 });
 
 export const reloadKind: Kind = {
@@ -157,8 +159,8 @@ export const reloadKind: Kind = {
   // Kubernetes' own. It bounds what the rules on the name cost.
   nameMax: 253,
   rules: RELOAD_RULES,
-  spec: ReloadSpec.describe('What was rolled out, from where, and why, which does not change; and the actions, which may.'),
-  status: ReloadStatus.describe('How it went.'),
+  spec: ReloadSpec.describe('What was rolled out, and why. Only the actions can be changed.'),
+  status: ReloadStatus.describe('The result.'),
   columns: [
     { name: 'Policy', type: 'string', jsonPath: '.spec.policy' },
     { name: 'Revision', type: 'string', jsonPath: '.spec.revision' },

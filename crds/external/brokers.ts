@@ -23,14 +23,15 @@ export const Exchange = z.object({
   address: socketAddress('tcp://rabbitmq:5672'),
   vhost: z.string().min(1).max(255).default('/').describe('The virtual host.'),
   exchange: z.string().min(1).max(255).describe('The exchange, such as springCloudBus.'),
-  routingKey: z.string().min(1).max(255).default('#').describe('Which of its messages are heard. # stands for all.'),
+  routingKey: z.string().min(1).max(255).default('#').describe('Selects the messages to receive. # stands for all.'),
   contains: contains(),
   login: password(),
   ca: ca(),
 });
 
 const rabbitmq = {
-  describe: 'An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue for it is made, and goes with the connection.',
+  describe:
+    'An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue is created for it, and is deleted when the connection ends.',
   schema: Exchange,
 };
 

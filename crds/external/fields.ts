@@ -26,9 +26,7 @@ export function socketAddress(example: string) {
 const WHOSE = "the ExternalConfig's";
 
 export function ca() {
-  return caIn(WHOSE)
-    .optional()
-    .describe('The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.');
+  return caIn(WHOSE).optional().describe('The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.');
 }
 
 export function auth() {

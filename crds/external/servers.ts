@@ -89,7 +89,7 @@ const springCloudConfig = {
 };
 
 const s3 = {
-  describe: 'One object of a bucket of S3, or of what speaks like it, such as MinIO. Only a changed object is sent again.',
+  describe: 'One object of a bucket of S3, or of a compatible server such as MinIO. Only a changed object is sent again.',
   schema: objectFields({ address: address('https://s3.eu-central-1.amazonaws.com'), region: region(), ca: ca() }, credentials()),
 };
 

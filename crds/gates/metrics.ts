@@ -19,9 +19,7 @@ const Prometheus = z.object({
       ADDRESS,
       'address must be an http or https address without user, query and fragment, such as http://prometheus.monitoring:9090',
     ),
-  ).describe(
-    'Where Prometheus, or what answers like it, is: the address that /api/v1/query follows, such as http://prometheus.monitoring:9090.',
-  ),
+  ).describe('The address of Prometheus or a compatible server, without /api/v1/query, such as http://prometheus.monitoring:9090.'),
   query: z
     .string()
     .min(1)
@@ -32,9 +30,7 @@ const Prometheus = z.object({
   token: InSecret.optional().describe(
     'The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the origin of address, such as http://prometheus.monitoring:9090.',
   ),
-  ca: InSecret.optional().describe(
-    'The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.',
-  ),
+  ca: InSecret.optional().describe('The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.'),
 });
 
 export type MetricsSpec = z.output<typeof MetricsGate>;

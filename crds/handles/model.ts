@@ -28,7 +28,7 @@ const fields = z.object({
       'What the server speaks. Triton: clients ask for the model by its name, and the version behind it changes. V2, for MLServer and other servers with the repository API, and vLLM, for its LoRA adapters: clients ask for NAME-VERSION. TensorFlow: clients ask for the label stable. RayServe: its deployment changes itself. HTTP: the requests in steps.',
     ),
   port: port(),
-  grpcPort: port().default(8500).describe("TensorFlow Serving's gRPC port, by which it is told its config."),
+  grpcPort: port().default(8500).describe("TensorFlow Serving's gRPC port, to which the sidecar sends its config."),
   steps: z
     .object({
       ready: step('GET').describe('Whether a version is loaded: 2xx says so, and any other answer that it is not.'),
@@ -72,7 +72,7 @@ const fields = z.object({
       most: ruled(z.string().max(8), matches(/^[1-9][0-9]{0,4}(Mi|Gi)$/, 'most must be a size such as 500Mi or 20Gi'))
         .default('10Gi')
         .describe('The most bytes that the files of one version may have together.'),
-      ca: ca.describe('The certificates, in PEM, that sign that of the hosts. Left out: those that browsers trust.'),
+      ca: ca.describe('The CA certificates, in PEM, for the hosts. Left out: those that browsers trust.'),
       auth: auth.describe('The login to send to the host of a file. It goes to no other one.'),
       bucket: z
         .object({
@@ -82,7 +82,7 @@ const fields = z.object({
             .describe("A Secret of the policy's namespace, with the keys accessKeyId and secretAccessKey."),
         })
         .optional()
-        .describe('For files in a private bucket of S3, or of what speaks like it: what the sidecar signs each request with.'),
+        .describe('For files in a private bucket of S3 or a compatible server: the key with which the sidecar signs each request.'),
     })
     .optional()
     .describe('Lets the sidecar fetch the files that the key names, over HTTPS. Left out: the server has them.'),

@@ -17,13 +17,13 @@ const NAMESPACE = `${proxy}/api/v1/namespaces/shop`;
 export const REQUESTS_A_SECOND = proxy === undefined ? 100 : 20;
 
 /** Helm arguments that set the registry. The chart's default is `localhost`. */
-export const IMAGE_VALUES: readonly string[] = [
+const IMAGE_VALUES: readonly string[] = [
   '--set',
   `image.repository=${registry}/fleet-reload-operator,sidecar.image.repository=${registry}/fleet-reload-sidecar`,
 ];
 
 /** Runs `kubectl apply`, after it has replaced the registry of the images in the files. */
-export async function applyFiles(...files: readonly string[]): Promise<void> {
+async function applyFiles(...files: readonly string[]): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'fleet-reload-demo-'));
   try {
     const file = join(folder, 'all.yaml');

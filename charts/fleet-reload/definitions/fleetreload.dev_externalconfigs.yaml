@@ -114,7 +114,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -265,7 +265,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -368,7 +368,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -471,7 +471,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -602,7 +602,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -655,7 +655,7 @@ spec:
                             - rule: has(self.configMap) != has(self.secret)
                               message: ca must be exactly one of configMap, secret
                     s3:
-                      description: One object of a bucket of S3, or of what speaks like it, such as MinIO. Only a changed object is sent again.
+                      description: One object of a bucket of S3, or of a compatible server such as MinIO. Only a changed object is sent again.
                       type: object
                       required:
                         - address
@@ -680,7 +680,7 @@ spec:
                             - rule: self.matches("^[a-z0-9-]+$")
                               message: region must be the name of a region, such as eu-central-1
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -822,7 +822,7 @@ spec:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
                               message: address must be an http or https address without user, query and fragment, such as https://storage.googleapis.com
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -1016,7 +1016,7 @@ spec:
                             - rule: has(self.secret) != has(self.serviceAccount)
                               message: credentials must be exactly one of secret, serviceAccount
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -1130,7 +1130,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                           type: object
                           properties:
                             configMap:
@@ -1333,7 +1333,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                           ca:
-                            description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                            description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                             type: object
                             properties:
                               configMap:
@@ -1386,7 +1386,7 @@ spec:
                               - rule: has(self.configMap) != has(self.secret)
                                 message: ca must be exactly one of configMap, secret
                       rabbitmq:
-                        description: An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue for it is made, and goes with the connection.
+                        description: An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue is created for it, and is deleted when the connection ends.
                         type: object
                         required:
                           - address
@@ -1411,7 +1411,7 @@ spec:
                             minLength: 1
                             maxLength: 255
                           routingKey:
-                            description: "Which of its messages are heard. # stands for all."
+                            description: "Selects the messages to receive. # stands for all."
                             type: string
                             default: "#"
                             minLength: 1
@@ -1442,7 +1442,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                           ca:
-                            description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                            description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                             type: object
                             properties:
                               configMap:
@@ -1557,7 +1557,7 @@ spec:
                             minLength: 1
                             maxLength: 256
                           ca:
-                            description: The certificates, in PEM, that sign that of an https address. Without it, those that are publicly trusted.
+                            description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
                             type: object
                             properties:
                               configMap:

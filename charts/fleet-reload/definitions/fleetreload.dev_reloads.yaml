@@ -54,7 +54,7 @@ spec:
                   type: string
                   maxLength: 253
             spec:
-              description: What was rolled out, from where, and why, which does not change; and the actions, which may.
+              description: What was rolled out, and why. Only the actions can be changed.
               type: object
               required:
                 - policy
@@ -77,7 +77,7 @@ spec:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "revision must be a revision's name: 16 hex digits"
                 rollout:
-                  description: "The number of the rollout that the Reload records, <policy>-<rollout>. The operator's: nobody else makes one with it, and a request has none."
+                  description: The number of the rollout that the Reload records, <policy>-<rollout>. Only the operator sets it. A request has none.
                   type: integer
                   minimum: 1
                   maximum: 999999999
@@ -116,7 +116,7 @@ spec:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: digest must be 16 hex digits
                 sources:
-                  description: "What the revision is made of. A request names none: the operator knows."
+                  description: The sources of the revision. A request leaves this field out.
                   type: array
                   maxItems: 64
                   items:
@@ -257,7 +257,7 @@ spec:
                 - rule: has(self.rollout) || (!has(self.abort) && !has(self.pause) && !has(self.promote) && !has(self.approve) && !has(self.retry))
                   message: abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request
             status:
-              description: How it went.
+              description: The result.
               type: object
               properties:
                 outcome:
@@ -333,7 +333,7 @@ spec:
                       type: integer
                       minimum: 0
                 pods:
-                  description: Which pods had the revision as its rollout succeeded, failed or was superseded. Absent where another leader saw that.
+                  description: The pods that had the revision when its rollout succeeded, failed or was superseded. Absent if the leader changed at that moment.
                   type: object
                   required:
                     - applied
@@ -443,7 +443,7 @@ spec:
                       minimum: 1
                       maximum: 999999999
                     reason:
-                      description: "Of retry: the reason that was answered. Another one is another request."
+                      description: "For retry: the reason in the request that was answered. A different reason is a new request."
                       type: string
                       maxLength: 180
                     at:
@@ -451,7 +451,7 @@ spec:
                       type: string
                       format: date-time
                 messages:
-                  description: "By receiver, of the chart's value messages: how far it was told of the rollout. Due: of nothing yet."
+                  description: "For each receiver in the chart's value messages: how far it has been notified about the rollout. Due: it has got no message yet."
                   type: object
                   maxProperties: 64
                   additionalProperties:

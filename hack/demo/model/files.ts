@@ -6,7 +6,7 @@ import { testCa } from '../../../sidecar/testing/certificate.ts';
 import { tritonFiles } from '../../../test/models/servers.ts';
 
 /** The body of each version's Python function. Null is a version with broken code. */
-export const VERSIONS: Readonly<Record<string, string | null>> = {
+const VERSIONS: Readonly<Record<string, string | null>> = {
   1: 'return 1',
   2: 'return 1.05',
   3: null,
