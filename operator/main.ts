@@ -3,7 +3,7 @@ import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHt
 import { type CaBundle, keepCaBundle, keepWebhookKeys, type WebhookKeys } from './runtime/leader/webhook-keys.ts';
 import { connect, LIST_WEIGHT } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
-import { signProcess, watchEndedProcesses } from './runtime/leader/own-pods.ts';
+import { writeTerminationMessage, watchEndedProcesses } from './runtime/leader/own-pods.ts';
 import { createLead } from './runtime/leader/lead.ts';
 import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
 import { createLink } from './link/link.ts';
@@ -13,7 +13,7 @@ import { isUsage } from '../lib/process/flags.ts';
 import { type Options, parseOptions } from './options.ts';
 import { digestKeyOf } from '../lib/sources/content.ts';
 import { sourceReader } from '../lib/sources/read.ts';
-import { createWords } from './runtime/app-log.ts';
+import { createRedactor } from './runtime/app-log.ts';
 import { createRevisions } from '../lib/sources/revisions.ts';
 import { createStables } from '../lib/sources/stable.ts';
 import { serveSlots } from './webhook/slots/serve-slots.ts';
@@ -40,10 +40,10 @@ async function run(options: Options): Promise<void> {
   const { signal } = ending;
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());
 
-  const as = { version: VERSION, kubeconfig: options.kubeconfig ?? undefined, listWeight: LIST_WEIGHT };
-  const kube = await connect(as);
+  const clientOptions = { version: VERSION, kubeconfig: options.kubeconfig ?? undefined, listWeight: LIST_WEIGHT };
+  const kube = await connect(clientOptions);
   // The Lease has its own connections, so that busy reconciles cannot delay its renewal.
-  const kubeOfLease = await connect(as);
+  const kubeOfLease = await connect(clientOptions);
   const namespace = options.namespace ?? kube.namespace;
   const identity = options.podName ?? `pid-${process.pid}`;
   const log = createLog(options.logLevel, identity);
@@ -87,14 +87,14 @@ async function run(options: Options): Promise<void> {
     log,
     onServing: (serving) => {
       link.serve(serving);
-      placePort.serve(serving);
+      slotPort.serve(serving);
       metrics.serves(serving.cert, ca.bundle);
     },
     onBundle: (bundle) => {
       link.trust(bundle);
       lead.caChanged();
-      caBundle?.look();
-      webhookKeys?.look();
+      caBundle?.sync();
+      webhookKeys?.sync();
     },
   });
   const link = await createLink({
@@ -106,7 +106,7 @@ async function run(options: Options): Promise<void> {
       const pod = watches.podAt(address);
       return pod === undefined || pod.managed || pod.sidecars === undefined ? pod : { ...pod, managed: true };
     },
-    wordsOf: createWords(watches, machineClock),
+    redact: createRedactor(watches, machineClock),
     onChange: lead.linkChanged,
     onAck: lead.acked,
     log,
@@ -121,17 +121,17 @@ async function run(options: Options): Promise<void> {
     const missing = watches.missing();
     return missing.length === 0 ? null : `waiting for the first list of ${missing.join(', ')}`;
   };
-  const placePort = await serveSlots({
-    port: options.placePort,
+  const slotPort = await serveSlots({
+    port: options.slotPort,
     serving: ca.serving,
     token,
     slots: lead.slots,
     namespaceOf: (uid) => policyWithUid(watches.policies.list(), uid)?.metadata.namespace,
     clock: machineClock,
   });
-  const metricsPage = metricsEndpoints(metrics, () => performance.now(), options.metricsToken);
+  const metricsHandler = metricsEndpoints(metrics, () => performance.now(), options.metricsToken);
   const served = [
-    await serveHttp(options.httpPort, metricsPage, METRICS_LIMITS, machineClock),
+    await serveHttp(options.httpPort, metricsHandler, METRICS_LIMITS, machineClock),
     await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, machineClock),
   ];
 
@@ -148,7 +148,7 @@ async function run(options: Options): Promise<void> {
     name: options.lease,
     identity,
     durations: { leaseMs: options.leaseDurationMs, renewDeadlineMs: options.renewDeadlineMs, retryMs: options.retryPeriodMs },
-    onLead: (transitions, reign) => {
+    onLead: (transitions, leadership) => {
       ca.lead();
       lead.begin({ transitions, watches, link, sources, revisions, election });
       const { isLeading } = election;
@@ -163,10 +163,10 @@ async function run(options: Options): Promise<void> {
         isLeading,
         clock: machineClock,
         log,
-        signal: reign,
+        signal: leadership,
       });
       const name = options.webhookConfiguration;
-      if (name !== null) caBundle = keepCaBundle({ kube, name, trusted: ca.trusted, isLeading, log, signal: reign });
+      if (name !== null) caBundle = keepCaBundle({ kube, name, trusted: ca.trusted, isLeading, log, signal: leadership });
     },
     onLost: () => {
       caBundle = null;
@@ -178,10 +178,10 @@ async function run(options: Options): Promise<void> {
     signal,
     log,
   });
-  signProcess(election.identity);
+  writeTerminationMessage(election.identity);
   await election.ended;
   ca.stop();
-  await Promise.all([lead.resign(), link.close(), placePort.close()]);
+  await Promise.all([lead.resign(), link.close(), slotPort.close()]);
   for (const http of served) http.close();
   await traces?.stop();
   await Promise.all([kube.close(), kubeOfLease.close()]);

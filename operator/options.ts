@@ -19,7 +19,7 @@ import type { Rights } from './observe/rights.ts';
 const FLAGS = {
   linkPort: flag('--link-port', '8443', port, 'where sidecars connect (TLS)'),
   linkGroups: flag('--link-groups', GROUPS, tlsGroups, 'how sidecars may agree on a key with it, the preferred first, as OpenSSL names it'),
-  placePort: flag('--place-port', '9443', port, 'where the webhook asks what a new pod starts with (TLS)'),
+  slotPort: flag('--place-port', '9443', port, 'where the webhook asks what a new pod starts with (TLS)'),
   webhookService: flag(
     '--webhook-service',
     'fleet-reload-webhook',
@@ -59,7 +59,7 @@ const FLAGS = {
   retryPeriodMs: flag('--retry-period', '2s', millis, 'between two tries to take or renew the Lease'),
   servingLifeMs: flag('--serving-life', '720h', millis, 'how long a serving certificate is good for; renewed when a third is left'),
   caLifeMs: flag('--ca-life', '87600h', millis, 'the same of the CA that signs it, where we made it; pods are told of the next one first'),
-  messages: flag('--messages', '', messages, "who is told of rollouts, as JSON: the chart's value messages"),
+  messages: flag('--messages', '', messages, "the receivers of rollout messages, as JSON: the chart's value messages"),
   ...COMMON_FLAGS,
 };
 

@@ -2,12 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isUsage } from '../lib/process/flags.ts';
 import { injectEach } from '../lib/inject/inject.ts';
-import { createLeaderAsking } from './webhook/slots/ask-slot.ts';
-import { claimants } from './webhook/find-policies.ts';
+import { createLeaderClient } from './webhook/slots/ask-slot.ts';
+import { createPolicyFinder } from './webhook/find-policies.ts';
 import { freeWhileNobodyLeads, createHolding } from './webhook/hold-releases.ts';
-import { CA, followSecret, servingIn, type Texts, TOKEN } from './webhook/keys.ts';
+import { CA, followSecret, servingIn, type SecretTexts, TOKEN } from './webhook/keys.ts';
 import { createPinning } from './webhook/pinning.ts';
-import { type Served, serveWebhook } from './webhook/serve.ts';
+import { type WebhookServer, serveWebhook } from './webhook/serve.ts';
 import { createWebhook } from './webhook/webhook.ts';
 import { connect } from '../lib/kube/client.ts';
 import { pathIn, POLICIES } from '../lib/kube/paths.ts';
@@ -33,12 +33,12 @@ if (isUsage(parsed)) {
 }
 
 /** The timeout for a list of policies. The API server waits only 5 s for the whole review. */
-const LIST_MS = 2_000;
+const LIST_TIMEOUT_MS = 2_000;
 /** The ports of the leader's Service. They do not depend on the operator's flags. */
 const LINK_PORT = 8443;
 const SLOT_PORT = 9443;
 /** The base timeout for questions to the leader. Without an answer, a new pod starts on stable. */
-const LEADER_MS = 1_000;
+const LEADER_TIMEOUT_MS = 1_000;
 
 /**
  * Runs the admission webhook until SIGTERM or SIGINT. It watches policies, and asks the leader for slots.
@@ -60,7 +60,7 @@ async function run(options: WebhookOptions): Promise<void> {
   const policies = reflectors.watch<KubeObject, PolicyEntry>({
     name: POLICIES.plural,
     in: options.namespaces ?? [null],
-    at: (slot) => ({ path: pathIn(POLICIES, slot) }),
+    at: (scope) => ({ path: pathIn(POLICIES, scope) }),
     strip: (raw, before): PolicyEntry => readPolicy(raw, before, policies.list),
     onChange: () => {},
   });
@@ -68,7 +68,7 @@ async function run(options: WebhookOptions): Promise<void> {
   reflectors.known().catch(() => {});
 
   let access: { readonly ca: string; readonly token: string } | null = null;
-  let webhook: Served | null = null;
+  let webhook: WebhookServer | null = null;
   const first = Promise.withResolvers<Serving>();
   const secrets = [options.keys, ...(options.certificate === null ? [] : [options.certificate])];
   for (const name of secrets)
@@ -80,7 +80,7 @@ async function run(options: WebhookOptions): Promise<void> {
     ];
     return missing.length === 0 ? null : `waiting for ${missing.join(', ')}`;
   };
-  const pages = [
+  const servers = [
     await serveHttp(
       options.httpPort,
       metricsEndpoints(metrics, () => performance.now(), options.metricsToken),
@@ -92,19 +92,19 @@ async function run(options: WebhookOptions): Promise<void> {
 
   const origin = `${options.service}.${namespace}.svc`;
   const injected = { image: options.sidecarImage, operator: `${origin}:${LINK_PORT}` };
-  const { askSlot, askHold } = createLeaderAsking({
+  const { askSlot, askHold } = createLeaderClient({
     origin: `https://${origin}:${SLOT_PORT}`,
     servername: origin,
     access: () => access,
-    timeoutMs: LEADER_MS,
+    timeoutMs: LEADER_TIMEOUT_MS,
   });
-  const knownIn = (of?: string) => policies.list(of).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-  const freeing = freeWhileNobodyLeads({ askHold, policies: knownIn, kube, clock, log });
+  const knownPolicies = (of?: string) => policies.list(of).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  const freeing = freeWhileNobodyLeads({ askHold, policies: knownPolicies, kube, clock, log });
   const answer = createWebhook({
-    inject: (pod, its) => injectEach(pod, its, injected),
-    policiesFor: claimants({
-      known: knownIn,
-      list: (of) => listPolicies(kube, of, LIST_MS),
+    inject: (pod, selecting) => injectEach(pod, selecting, injected),
+    policiesFor: createPolicyFinder({
+      known: knownPolicies,
+      list: (of) => listPolicies(kube, of, LIST_TIMEOUT_MS),
       clock,
     }),
     pin: createPinning({ askSlot, newSlot: randomUUID }),
@@ -122,17 +122,17 @@ async function run(options: WebhookOptions): Promise<void> {
     await webhook.close();
   }
   freeing.stop();
-  for (const page of pages) page.close();
+  for (const server of servers) server.close();
   await kube.close();
   log.info({}, 'the webhook ended');
 
-  function trust(texts: Texts): void {
+  function trust(texts: SecretTexts): void {
     const { [CA]: ca, [TOKEN]: token } = texts;
     access = ca && token ? { ca, token } : null;
     if (options.certificate === null) serve(options.keys, texts);
   }
 
-  function serve(secret: string, texts: Texts): void {
+  function serve(secret: string, texts: SecretTexts): void {
     const next = servingIn(texts);
     if (next === null)
       return log.warn({ secret }, 'tls.crt and tls.key of the Secret do not belong together: the certificate stays as it was');

@@ -113,7 +113,7 @@ async function made(pod: PodManifest, restartOn: object): Promise<PodManifest> {
   assert.ok(hasSidecarOf(policy, injection.pod));
   const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
   const stable = { revision: 'r1', sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const] };
-  slots.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
+  slots.offer('web', { stable, candidate: null, freeSlots: 0, seen: new Set(), known: null, templates: new Map() });
   const pin = createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
   const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
   assert.equal(pinning.kind, 'pinned', JSON.stringify(pinning));
@@ -147,7 +147,7 @@ test('a variable of a key that the policy does not take stays as it is', async (
   assert.ok(injection.kind === 'injected');
   const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
   const stable = { revision: 'r1', sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const] };
-  slots.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
+  slots.offer('web', { stable, candidate: null, freeSlots: 0, seen: new Set(), known: null, templates: new Map() });
   const pin = createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
   const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
   assert.deepEqual(pinning.kind === 'pinned' && refsIn(pinning.pod), ['ConfigMap/web', PINNED]);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createAllowance, ALLOWED, createBucket, createBuckets, createExpiring } from './limiters.ts';
-import type { Pod } from '../../operator/link/authenticate.ts';
+import type { LinkPod } from '../../operator/link/authenticate.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
 
-const pod = (n: number, namespace = 'shop'): Pod => ({ uid: `${namespace}-${n}`, namespace, name: `web-${n}` });
+const pod = (n: number, namespace = 'shop'): LinkPod => ({ uid: `${namespace}-${n}`, namespace, name: `web-${n}` });
 
 test('a pod that talks and talks is over its own bounds, and nobody else is', () => {
   const { hear } = createAllowance(turnedClock());

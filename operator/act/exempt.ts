@@ -84,7 +84,7 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
 export async function removeFailed({ selected }: Observed, { remove }: ExemptionPlan, context: Context): Promise<void> {
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);
-    if (pod === undefined || !context.lead.holds()) continue;
+    if (pod === undefined || !context.lead.isLeading()) continue;
     const at = pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: pod.namespace, name: pod.name });
     await tryTo('delete', pod, async () => void (await context.kube.remove(at, { preconditions: { uid } })), context);
   }

@@ -38,7 +38,7 @@ for (const [policies, starts, why] of CASES)
       policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
       templatesOf: () => [{ name: 'web-b', spec: 'v2' }],
       kube: { patch: async (_: string, body: object) => void patches.push(body) },
-      lead: { holds: () => true },
+      lead: { isLeading: () => true },
       log: { info: () => {}, warn: () => {} },
     };
     createHeld(context as unknown as Parameters<typeof createHeld>[0], clock.time);

@@ -33,7 +33,7 @@ export async function holdPods(
   let isDone = true;
   for (const { uid, what, run } of steps) {
     const pod = selected.find((it) => it.uid === uid);
-    if (!context.lead.holds()) return null;
+    if (!context.lead.isLeading()) return null;
     if (pod === undefined) continue;
     const { kind } = await tryTo(what, pod, () => run(pod), context);
     if (kind !== 'done') isDone = false;
@@ -71,7 +71,7 @@ export function createHeld(
     ...(time !== undefined && { time }),
     work: async (key) => {
       const pod = pods.get(key);
-      if (pod?.isHeld !== true || pod.terminating || !lead.holds()) return;
+      if (pod?.isHeld !== true || pod.terminating || !lead.isLeading()) return;
       const inNamespace = policies.list(pod.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
       const spec = createTemplateLookup(context.templatesOf(pod.namespace))(pod)?.spec;
       if (waitsInVain(pod, spec, inNamespace)) await tryTo('start', pod, () => letStart(pod, context), context);

@@ -52,7 +52,7 @@ export async function publish(
   for (const { uid, revision, attempt } of toSend) {
     if (written > AT_ONCE_BYTES) {
       await nextTurn();
-      if (!lead.holds()) return;
+      if (!lead.isLeading()) return;
       written = 0;
     }
     const payload = known.get(revision);

@@ -50,7 +50,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
       },
     },
     slots: { offer() {} },
-    lead: { holds: () => true },
+    lead: { isLeading: () => true },
     log: { info() {} },
     now: () => 1_000,
     cache,
@@ -202,7 +202,7 @@ function open() {
     pods: { get: () => state.old, list: () => [state.old, state.successor] },
     policies: { list: () => state.entries.map((policy) => ({ kind: 'policy', policy })) },
     workloadOf: () => state.workload,
-    lead: { holds: () => true },
+    lead: { isLeading: () => true },
     log: { info: () => {}, warn: () => {} },
     now: clock.time.now,
   };

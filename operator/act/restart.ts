@@ -44,7 +44,7 @@ export function offer(
     stable: contentOf(progress.stable),
     candidate: contentOf(progress.candidate),
     ...(situation.renewed !== undefined && { renewed: situation.renewed }),
-    room: slots,
+    freeSlots: slots,
     ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
     seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
     known: references,
@@ -73,7 +73,7 @@ export async function restart(
   let isDone = true;
   for (const step of steps) {
     const pod = podOf(step.uid);
-    if (!context.lead.holds()) return null;
+    if (!context.lead.isLeading()) return null;
     if (pod === undefined) continue;
     const tried = await tryTo(step.what, pod, () => step.run(pod), context);
     if (tried.kind !== 'done') isDone = false;
@@ -184,7 +184,7 @@ export function createDetached(context: DetachedContext, time?: Time): Detached 
     ...(time !== undefined && { time }),
     work: async (key) => {
       const pod = pods.get(key);
-      if (pod === undefined || !isWaiting(pod) || !lead.holds()) return;
+      if (pod === undefined || !isWaiting(pod) || !lead.isLeading()) return;
       const ownerUid = adopterUid(pod, context);
       const adopted = ownerUid === undefined ? null : await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
       if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, context)) {

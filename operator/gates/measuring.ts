@@ -46,8 +46,8 @@ type MeasuringOptions = {
 };
 
 /** The gates of one bake. `spec` is the JSON of the gates as they were started. */
-type Measuring = { bake: Bake; spec: string; readonly gates: Map<string, Begun> };
-type Begun = { readonly gate: Gate; readonly rounds: Rounds };
+type Measuring = { bake: Bake; spec: string; readonly gates: Map<string, RunningGate> };
+type RunningGate = { readonly gate: Gate; readonly rounds: Rounds };
 
 export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions): Gates {
   const byUid = new Map<string, Measuring>();
@@ -92,10 +92,10 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
   function begin(measuring: Measuring, wanted: readonly Gate[]): void {
     const { gates } = measuring;
     const kept = new Map(wanted.map((gate) => [gate.name, JSON.stringify(gate.spec)]));
-    for (const [name, begun] of gates) {
-      if (kept.get(name) === JSON.stringify(begun.gate.spec)) continue;
+    for (const [name, running] of gates) {
+      if (kept.get(name) === JSON.stringify(running.gate.spec)) continue;
       gates.delete(name);
-      end(begun, measuring.bake);
+      end(running, measuring.bake);
     }
     for (const gate of wanted) {
       if (gates.has(gate.name)) continue;
@@ -114,10 +114,10 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
     const measuring = byUid.get(uid);
     if (!measuring) return;
     byUid.delete(uid);
-    for (const begun of measuring.gates.values()) end(begun, measuring.bake);
+    for (const running of measuring.gates.values()) end(running, measuring.bake);
   }
 
-  function end({ gate, rounds }: Begun, bake: Bake): void {
+  function end({ gate, rounds }: RunningGate, bake: Bake): void {
     rounds.end();
     gate.leave?.(bake).catch((error: unknown) => {
       const { namespace, name: policy } = bake.policy.metadata;
@@ -137,7 +137,7 @@ type Rounds = {
 };
 
 /** A gate's `failures` can refer to at most this many measurements. */
-const KEPT = 10;
+const MAX_MEASUREMENTS = 10;
 /** The least pause after a measurement with an unknown result. */
 const UNKNOWN_MS = 10_000;
 
@@ -161,13 +161,13 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
     void outcomeOf(gate, bakeOf(), ending.signal).then((outcome) => {
       if (ending.signal.aborted) return;
       const measurement = { ...outcome, at: clock.now() };
-      const runsOn = isRunning(measurement) && isRunning(measurements.at(-1));
-      measurements = [...(runsOn ? measurements.slice(0, -1) : measurements), measurement].slice(-KEPT);
+      const isStillRunning = isRunning(measurement) && isRunning(measurements.at(-1));
+      measurements = [...(isStillRunning ? measurements.slice(0, -1) : measurements), measurement].slice(-MAX_MEASUREMENTS);
       const everyMs = measurement.kind === 'unknown' ? Math.max(gate.everyMs, UNKNOWN_MS) : gate.everyMs;
       if (measurement.kind !== 'job' || isRunning(measurement))
         cancel = clock.after(bounded(startedAt + everyMs - clock.now(), everyMs), begin);
       // A Job that is still running needs no reconcile.
-      if (!runsOn) onNews();
+      if (!isStillRunning) onNews();
     });
   }
 }
@@ -197,10 +197,10 @@ const LOOKUPS = 2;
 /** The most large measurements of one namespace in flight. Each may keep 4 MB. */
 const LARGE_MEASUREMENTS = 16;
 /** After slow work, such as an expression, the namespace pauses nine times as long. So it gets at most a tenth of the leader's time. */
-const REST_TIMES = 9;
+const REST_FACTOR = 9;
 const SLOW_MS = 5;
 /** The pause is limited, because the clock may have jumped. */
-const LONGEST_REST_MS = 10_000;
+const MAX_REST_MS = 10_000;
 
 /** Gives the gates of each namespace a share of the operator's requests, and of its time for expressions and answers. */
 export function createShares(
@@ -220,7 +220,7 @@ export function createShares(
           const startedAt = clock.now();
           return { result: await work(), tookMs: clock.now() - startedAt };
         });
-        if (tookMs > SLOW_MS) await new Promise<void>((resolve) => clock.after(Math.min(tookMs * REST_TIMES, LONGEST_REST_MS), resolve));
+        if (tookMs > SLOW_MS) await new Promise<void>((resolve) => clock.after(Math.min(tookMs * REST_FACTOR, MAX_REST_MS), resolve));
         return result;
       }),
   });

@@ -12,7 +12,7 @@ import { LISTENER_LIMITS } from '../../lib/http/listener.ts';
 import type { Review } from './authenticate.ts';
 import { GOODBYE_MS } from './pod-stream.ts';
 import { aLink, anAssignment, aPod, aSidecar, managed, refusal, tokenOf, until } from './testing/a-link.ts';
-import { complainer } from './accept.ts';
+import { createRefusalLog } from './accept.ts';
 import { turnedClock } from './testing/turned-clock.ts';
 
 const noBytes = () => Buffer.alloc(0);
@@ -437,5 +437,5 @@ test('what is dialled again and goes well is no line', () => {
 function aComplainer() {
   const clock = turnedClock();
   const lines: object[] = [];
-  return { clock, lines, complain: complainer({ warn: (fields) => void lines.push(fields) }, clock) };
+  return { clock, lines, complain: createRefusalLog({ warn: (fields) => void lines.push(fields) }, clock) };
 }

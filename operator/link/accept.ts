@@ -3,7 +3,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
-import { type Authenticate, linkAddress, type Pod } from './authenticate.ts';
+import { type Authenticate, linkAddress, type LinkPod } from './authenticate.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
@@ -25,8 +25,8 @@ export type AcceptOptions = {
   readonly authenticate: Authenticate;
   readonly log: Pick<Log, 'warn'>;
   /** The reason to refuse a pod that has a valid token and connects from that IP address, or null to accept it. */
-  readonly objection: (pod: Pod, from: string) => Refusal | null;
-  readonly onStream: (stream: WebSocket, pod: Pod, from: string) => void;
+  readonly objection: (pod: LinkPod, from: string) => Refusal | null;
+  readonly onStream: (stream: WebSocket, pod: LinkPod, from: string) => void;
 };
 
 export type Acceptor = {
@@ -45,7 +45,7 @@ export const GROUPS = 'X25519:P-256';
 /** Listens for sidecars over TLS, and upgrades authenticated requests to WebSockets. Every other request gets an HTTP error. */
 export async function accept(options: AcceptOptions): Promise<Acceptor> {
   const { counters } = options;
-  const complain = complainer(options.log, options.clock);
+  const logRefusal = createRefusalLog(options.log, options.clock);
   // ALPN is off: Node would keep its nine bytes for each stream, and with them the 64 KiB buffer that contains them.
   const tls = { minVersion: 'TLSv1.2', ecdhCurve: options.groups ?? GROUPS, ALPNProtocols: undefined } as const;
   const https = createHttpsServer({ ...tls, ...options.serving }, (_request, response) => {
@@ -59,7 +59,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     // Headers that are too long count as a token that is too long.
     const reason = error.code === 'HPE_HEADER_OVERFLOW' ? 'no_token' : 'bad_request';
     counters.refused(reason);
-    turnAway(socket, reason);
+    sendRefusal(socket, reason);
   });
   https.on('tlsClientError', (_error, socket) => socket.destroy());
   const upgrades = new WebSocketServer({
@@ -74,10 +74,10 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
   const upgrade = async (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     socket.on('error', cut);
     const from = addressOf(request.socket);
-    const refuse = (reason: Refusal, pod?: Pod) => {
+    const refuse = (reason: Refusal, pod?: LinkPod) => {
       counters.refused(reason);
-      complain(reason, from, pod);
-      turnAway(socket, reason);
+      logRefusal(reason, from, pod);
+      sendRefusal(socket, reason);
     };
     const container = containerIn(request);
     if (container === undefined) return refuse('bad_request');
@@ -95,7 +95,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
   https.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     upgrade(request, socket, head).catch(() => {
       counters.refused('review_failed');
-      turnAway(socket, 'review_failed');
+      sendRefusal(socket, 'review_failed');
     });
   });
 
@@ -133,7 +133,7 @@ function cut(this: Duplex): void {
   this.destroy();
 }
 
-function turnAway(socket: Duplex, reason: Refusal): void {
+function sendRefusal(socket: Duplex, reason: Refusal): void {
   const { status, says } = REFUSALS[reason];
   const body = `${says}\n`;
   const head = ['connection: close', 'content-type: text/plain', `content-length: ${body.length}`].join('\r\n');
@@ -142,19 +142,19 @@ function turnAway(socket: Duplex, reason: Refusal): void {
 }
 
 /** Logs a refused connection. `pod` is given only if its token is valid: the claims of a bad token are not logged. */
-export type Complain = (reason: Refusal, from: string, pod?: Pod) => void;
+export type LogRefusal = (reason: Refusal, from: string, pod?: LinkPod) => void;
 
 /** Each address is logged once a minute for each reason, and the total is limited too. So an attacker cannot fill the log. */
 const EACH = { perSecond: 1 / 60, burst: 1 };
 const ALL = { perSecond: 5, burst: 50 };
 
-export function complainer(log: Pick<Log, 'warn'>, clock: Pick<Clock, 'now'>): Complain {
+export function createRefusalLog(log: Pick<Log, 'warn'>, clock: Pick<Clock, 'now'>): LogRefusal {
   const each = createBuckets(EACH, clock);
   const all = createBucket(ALL, clock);
   return (reason, from, pod) => {
     // A 503 is normal: the sidecar tries again soon.
     if (REFUSALS[reason].status === 503 || !each(`${reason} ${from}`) || !all()) return;
-    const targetPod = pod && { namespace: pod.namespace, pod: pod.name };
-    log.warn({ ...targetPod, from, reason, message: REFUSALS[reason].says }, 'stream refused');
+    const podFields = pod && { namespace: pod.namespace, pod: pod.name };
+    log.warn({ ...podFields, from, reason, message: REFUSALS[reason].says }, 'stream refused');
   };
 }

@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { authenticator, type Pod, read, type Review, type Reviewed, type TokenReview, tokenReview } from './authenticate.ts';
+import {
+  createAuthenticator,
+  type LinkPod,
+  parseTokenReview,
+  type Review,
+  type Reviewed,
+  type TokenReview,
+  tokenReview,
+} from './authenticate.ts';
 import { aPod, tokenOf } from './testing/a-link.ts';
 import { turnedClock } from './testing/turned-clock.ts';
 
@@ -133,10 +141,10 @@ for (const authorization of [undefined, '', 'Basic dXNlcjpwYXNz', 'Bearer', 'Bea
 /** Answers every review with pod 1, unless told otherwise. */
 function aGate() {
   const clock = turnedClock();
-  const pods = new Map<string, Pod & { readonly phase?: string }>([['1', aPod('1')]]);
+  const pods = new Map<string, LinkPod & { readonly phase?: string }>([['1', aPod('1')]]);
   const reviews: string[] = [];
   const answer: { review: Review } = { review: async () => ({ kind: 'pod', pod: aPod('1') }) };
-  const authenticate = authenticator({
+  const authenticate = createAuthenticator({
     review: (token) => {
       reviews.push(token);
       return answer.review(token);
@@ -171,7 +179,7 @@ const table: [why: string, status: TokenReview['status'], answer: Reviewed['kind
 ];
 for (const [why, given, answer] of table)
   test(`a token review of ${why} is ${answer}`, () => {
-    assert.equal(read({ ...(given && { status: given }) }).kind, answer);
+    assert.equal(parseTokenReview({ ...(given && { status: given }) }).kind, answer);
   });
 
 test('the review asks for our audience, and names the pod by the API server alone', async () => {

@@ -6,16 +6,16 @@ import type { Counters, Refusal } from './counters.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
 
 /** A refusal has `pod` only if the API server confirmed that the token belongs to that pod. */
-export type Verdict =
-  | { readonly kind: 'pod'; readonly pod: Pod }
-  | { readonly kind: 'refused'; readonly reason: Refusal; readonly pod?: Pod };
+export type AuthResult =
+  | { readonly kind: 'pod'; readonly pod: LinkPod }
+  | { readonly kind: 'refused'; readonly reason: Refusal; readonly pod?: LinkPod };
 
-export type Authenticate = (authorization: string | undefined) => Promise<Verdict>;
+export type Authenticate = (authorization: string | undefined) => Promise<AuthResult>;
 
 export type AuthenticateOptions = {
   readonly review: Review;
   /** Looks in our own cache of pods: a token is good only as long as its pod is there. */
-  readonly podOf: (uid: string) => (Omit<Pod, 'uid'> & { readonly phase?: string }) | undefined;
+  readonly podOf: (uid: string) => (Omit<LinkPod, 'uid'> & { readonly phase?: string }) | undefined;
   readonly clock: Pick<Clock, 'now'>;
   readonly counters: Pick<Counters, 'reviewed'>;
 };
@@ -37,12 +37,12 @@ const REVIEWS_OF_UNKNOWN = { perSecond: 20, burst: 100 };
  * Authenticates sidecars with one TokenReview for each new token. The result is cached by the token's hash until the token expires.
  * A token whose claims name another audience is refused without a review. The function rejects if the API server does not answer.
  */
-export function authenticator({ review, podOf, clock, counters }: AuthenticateOptions): Authenticate {
+export function createAuthenticator({ review, podOf, clock, counters }: AuthenticateOptions): Authenticate {
   const take = createBucket(REVIEWS, clock);
   const takeUnknown = createBucket(REVIEWS_OF_UNKNOWN, clock);
   const accepted: Expiring<Reviewed> = createExpiring(MAX_ACCEPTED, clock.now);
   const refused: Expiring<Reviewed> = createExpiring(MAX_REFUSED, clock.now);
-  const asking = new Map<string, Promise<Reviewed>>();
+  const inFlight = new Map<string, Promise<Reviewed>>();
 
   const ask = async (token: string, hash: string, { expiresAt }: Claims): Promise<Reviewed> => {
     counters.reviewed();
@@ -54,12 +54,12 @@ export function authenticator({ review, podOf, clock, counters }: AuthenticateOp
 
   const lookUp = async (token: string, claims: Claims, isKnown: boolean): Promise<Reviewed | { kind: 'refused'; reason: Refusal }> => {
     const hash = createHash('sha256').update(token).digest('base64');
-    const known = accepted.get(hash) ?? refused.get(hash) ?? asking.get(hash);
+    const known = accepted.get(hash) ?? refused.get(hash) ?? inFlight.get(hash);
     if (known) return known;
     if (!isKnown && !takeUnknown()) return { kind: 'refused', reason: 'unknown_pod' };
     if (!take()) return { kind: 'refused', reason: 'busy' };
-    const answer = ask(token, hash, claims).finally(() => asking.delete(hash));
-    asking.set(hash, answer);
+    const answer = ask(token, hash, claims).finally(() => inFlight.delete(hash));
+    inFlight.set(hash, answer);
     return answer;
   };
 
@@ -80,13 +80,13 @@ export function authenticator({ review, podOf, clock, counters }: AuthenticateOp
       case 'not a pod':
         return { kind: 'refused', reason: 'not_a_pod' };
       case 'pod':
-        return present(found.pod, podOf);
+        return checkPod(found.pod, podOf);
     }
   };
 }
 
 /** Checks the token's pod against the pod watch. An unknown pod is refused only for now, because the watch may be late. */
-function present(pod: Pod, podOf: AuthenticateOptions['podOf']): Verdict {
+function checkPod(pod: LinkPod, podOf: AuthenticateOptions['podOf']): AuthResult {
   const ours = podOf(pod.uid);
   if (!ours) return { kind: 'refused', reason: 'unknown_pod', pod };
   if (ours.namespace !== pod.namespace || ours.name !== pod.name) return { kind: 'refused', reason: 'other_pod', pod };
@@ -127,10 +127,10 @@ function parseJson(text: string): unknown {
 }
 
 /** The pod of a stream. Only the token decides which pod it is, and nothing that the sidecar sends. */
-export type Pod = { readonly uid: string; readonly namespace: string; readonly name: string };
+export type LinkPod = { readonly uid: string; readonly namespace: string; readonly name: string };
 
 /** The API server's answer about a token. An outage throws. */
-export type Reviewed = { readonly kind: 'pod'; readonly pod: Pod } | { readonly kind: 'invalid' } | { readonly kind: 'not a pod' };
+export type Reviewed = { readonly kind: 'pod'; readonly pod: LinkPod } | { readonly kind: 'invalid' } | { readonly kind: 'not a pod' };
 
 export type Review = (token: string) => Promise<Reviewed>;
 
@@ -146,11 +146,11 @@ export type TokenReview = {
 export function tokenReview(kube: { create<T>(path: string, body: object): Promise<T> }): Review {
   return async (token) => {
     const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token, audiences: [AUDIENCE] } };
-    return read(await kube.create<TokenReview>('/apis/authentication.k8s.io/v1/tokenreviews', body));
+    return parseTokenReview(await kube.create<TokenReview>('/apis/authentication.k8s.io/v1/tokenreviews', body));
   };
 }
 
-export function read({ status }: TokenReview): Reviewed {
+export function parseTokenReview({ status }: TokenReview): Reviewed {
   // A server that does not know audiences leaves them out: then the token may be for anybody.
   if (!status?.authenticated || !status.audiences?.includes(AUDIENCE)) return { kind: 'invalid' };
   const extra = (name: string) => status.user?.extra?.[`authentication.kubernetes.io/${name}`]?.[0];

@@ -14,29 +14,29 @@ export type Heartbeat = {
   readonly stop: () => void;
 };
 
-type Watched = { readonly turn: number; isAsked: boolean; readonly lost: (why: 'silent' | 'slow') => void };
+type Watched = { readonly batch: number; isPinged: boolean; readonly lost: (why: 'silent' | 'slow') => void };
 
-const TURNS = 10;
+const BATCHES = 10;
 
 export function createHeartbeat(clock: Clock): Heartbeat {
   const watched = new Map<WebSocket, Watched>();
-  let turn = 0;
+  let batch = 0;
   let next = 0;
 
-  const stop = clock.every(PING_MS / TURNS, () => {
-    turn = (turn + 1) % TURNS;
-    const asked = (turn + TURNS / 2) % TURNS;
+  const stop = clock.every(PING_MS / BATCHES, () => {
+    batch = (batch + 1) % BATCHES;
+    const overdue = (batch + BATCHES / 2) % BATCHES;
     for (const [stream, state] of watched) {
-      if (state.turn === asked && state.isAsked) lose(stream, state, 'silent');
-      if (state.turn === turn) ask(stream, state);
+      if (state.batch === overdue && state.isPinged) lose(stream, state, 'silent');
+      if (state.batch === batch) ping(stream, state);
     }
   });
 
-  function ask(stream: WebSocket, state: Watched): void {
+  function ping(stream: WebSocket, state: Watched): void {
     if (stream.bufferedAmount > MAX_WAITING_BYTES) return lose(stream, state, 'slow');
     if (stream.readyState !== stream.OPEN) return;
     stream.ping();
-    state.isAsked = true;
+    state.isPinged = true;
   }
 
   function lose(stream: WebSocket, { lost }: Watched, why: 'silent' | 'slow'): void {
@@ -45,21 +45,21 @@ export function createHeartbeat(clock: Clock): Heartbeat {
   }
 
   // One function serves all streams, since there are thousands.
-  function heard(this: WebSocket): void {
+  function onActivity(this: WebSocket): void {
     const state = watched.get(this);
-    if (state) state.isAsked = false;
+    if (state) state.isPinged = false;
   }
-  function gone(this: WebSocket): void {
+  function onClose(this: WebSocket): void {
     watched.delete(this);
   }
 
   return {
     stop,
     watch: (stream, lost) => {
-      next = (next + 1) % TURNS;
-      watched.set(stream, { turn: next, isAsked: false, lost });
+      next = (next + 1) % BATCHES;
+      watched.set(stream, { batch: next, isPinged: false, lost });
       // Any message counts as an answer: behind a long file, a pong comes late.
-      stream.on('pong', heard).on('message', heard).on('close', gone);
+      stream.on('pong', onActivity).on('message', onActivity).on('close', onClose);
     },
   };
 }

@@ -3,19 +3,19 @@ import type { WebSocket } from 'ws';
 import type { Ack, Epoch } from '../../lib/protocol/protocol.ts';
 import { accept } from './accept.ts';
 import { createAllowance } from '../../lib/limits/limiters.ts';
-import { authenticator, type Pod, type Review } from './authenticate.ts';
+import { createAuthenticator, type LinkPod, type Review } from './authenticate.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import { type Clock, type Log, machineClock } from '../../lib/process/process.ts';
 import { type Counters, NO_COUNTERS, type Refusal } from './counters.ts';
 import type { Limits } from '../../lib/http/listener.ts';
-import { type BytesOf, createFileLists, createTurns } from './send-files.ts';
+import { type BytesOf, createFileLists, createTransferTurns } from './send-files.ts';
 import { createHeartbeat } from './heartbeat.ts';
 import { createQuestions, createRoster, type Questions } from './roster.ts';
 import type { Report } from './report.ts';
 import type { Assignment } from './pod-state.ts';
-import { converse, GOODBYE_MS } from './pod-stream.ts';
+import { createSession, GOODBYE_MS } from './pod-stream.ts';
 
-export type { Pod } from './authenticate.ts';
+export type { LinkPod } from './authenticate.ts';
 export type { Counters } from './counters.ts';
 export type { Report } from './report.ts';
 export { tokenReview } from './authenticate.ts';
@@ -73,18 +73,18 @@ export type LinkOptions = {
   /** Looks for a sidecar's pod in our own cache. `managed`: the pod has a sidecar of ours. */
   readonly podOf: (uid: string) => SeenPod | undefined;
   /** Removes text that could contain a Secret from a refusal's message. Default: nothing is removed. */
-  readonly wordsOf?: ((podUid: string, because: string) => string) | undefined;
+  readonly redact?: ((podUid: string, because: string) => string) | undefined;
   /** A pod's report has changed, also by an assignment that was sent. Must not throw. */
   readonly onChange: (uid: string) => void;
   /** Called once for each attempt that ended, for metrics. If `firedAt` is null, the app was not told to reload. */
-  readonly onAck?: ((pod: Pod, ack: Ack, askedAt: number | undefined) => void) | undefined;
+  readonly onAck?: ((pod: LinkPod, ack: Ack, askedAt: number | undefined) => void) | undefined;
   readonly log: Log;
   readonly counters?: Counters | undefined;
   readonly clock?: Clock | undefined;
   readonly limits?: Limits | undefined;
 };
 
-export type SeenPod = Omit<Pod, 'uid'> & { readonly managed: boolean; readonly phase?: string; readonly ip?: string | null };
+export type SeenPod = Omit<LinkPod, 'uid'> & { readonly managed: boolean; readonly phase?: string; readonly ip?: string | null };
 
 /** The most pods that receive files at once. For each, one frame of 256 KiB waits in memory. */
 const TRANSFERS = { ofAll: 256, ofNamespace: 64 };
@@ -97,7 +97,7 @@ export async function createLink(options: LinkOptions): Promise<Link> {
     log,
     counters,
     isManaged: (uid) => podOf(uid)?.managed ?? false,
-    wordsOf: options.wordsOf,
+    redact: options.redact,
     onChange: options.onChange,
     onAck: (pod, ack, askedAt) => {
       counters.acked(ack.outcome.kind === 'applied' ? ack.outcome.proof : 'refused');
@@ -106,7 +106,7 @@ export async function createLink(options: LinkOptions): Promise<Link> {
   });
   const questions = createQuestions(pods.ask, clock);
   const beats = createHeartbeat(clock);
-  const turn = createTurns(TRANSFERS);
+  const turn = createTransferTurns(TRANSFERS);
   const listOf = createFileLists();
   const allowed = createAllowance(clock);
   const open = new Set<WebSocket>();
@@ -114,7 +114,7 @@ export async function createLink(options: LinkOptions): Promise<Link> {
   const addresses = new Map<string, { readonly stream: WebSocket; readonly from: string }>();
 
   /** A second stream replaces the first only if it comes from the same IP address, or from the pod's. Otherwise the token was stolen. */
-  const objection = (pod: Pod, from: string): Refusal | null => {
+  const objection = (pod: LinkPod, from: string): Refusal | null => {
     // The sidecar named a container that its pod does not have.
     if (podOf(pod.uid) === undefined) return 'unknown_pod';
     const present = addresses.get(pod.uid);
@@ -122,7 +122,7 @@ export async function createLink(options: LinkOptions): Promise<Link> {
     return allowed.mayDial(pod) ? null : 'busy';
   };
 
-  const welcome = (stream: WebSocket, pod: Pod, from: string) => {
+  const welcome = (stream: WebSocket, pod: LinkPod, from: string) => {
     open.add(stream);
     counters.accepted();
     addresses.set(pod.uid, { stream, from });
@@ -133,7 +133,7 @@ export async function createLink(options: LinkOptions): Promise<Link> {
       counters.streams(open.size);
     });
     pods.welcome(pod, (events) => {
-      const session = converse({
+      const session = createSession({
         pod,
         stream,
         clock,
@@ -164,7 +164,7 @@ export async function createLink(options: LinkOptions): Promise<Link> {
     isLeading: pods.isLeading,
     log,
     objection,
-    authenticate: authenticator({ review: options.review, podOf, clock, counters }),
+    authenticate: createAuthenticator({ review: options.review, podOf, clock, counters }),
     onStream: welcome,
   });
 

@@ -1,15 +1,15 @@
 import { type Ack, type Assign, type Epoch, type Hello, MAX_REVISION_FILES, MAX_TEXT_BYTES } from '../../lib/protocol/protocol.ts';
 import type { Session } from './pod-stream.ts';
-import { answered, greeted, isNews, isSameTry, left, type Report, stated, type Try } from './report.ts';
+import { afterAck, afterHello, isNews, isSameTry, afterDisconnect, type Report, afterAssign, type Try } from './report.ts';
 import type { SeenEpochs } from './seen-epochs.ts';
 import { type BytesOf, isLong } from './send-files.ts';
-import type { Pod } from './authenticate.ts';
+import type { LinkPod } from './authenticate.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 
 export type Assignment = Omit<Assign, 'type' | 'epoch'>;
 
 /** The link's state of one sidecar, connected or not. */
-export type TargetPod = {
+export type PodState = {
   report: Report | undefined;
   session: Session | null;
   /** The highest epoch that its sidecar has seen. */
@@ -20,7 +20,7 @@ export type TargetPod = {
   unanswered: Try | null;
 };
 
-export function newTargetPod(): TargetPod {
+export function newPodState(): PodState {
   return { report: undefined, session: null, seen: null, assigned: null, unanswered: null };
 }
 
@@ -28,7 +28,7 @@ export function newTargetPod(): TargetPod {
  * Sends the pod its assignment, once for each stream and attempt. Returns true if the report has changed.
  * A repeated assignment causes no reload, but its epoch makes the sidecar refuse earlier leaders.
  */
-export function assignPod(pod: TargetPod, epochs: SeenEpochs, now: number): boolean {
+export function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
   const { session, report, assigned } = pod;
   if (!epochs.isLeading() || !session?.isGreeted() || !report || !assigned) return false;
   const { assignment } = assigned;
@@ -43,7 +43,7 @@ export function assignPod(pod: TargetPod, epochs: SeenEpochs, now: number): bool
   const assign: Assign = { type: 'assign', epoch, ...assignment, ...(isThere && { enclosed: undefined }) };
   if (!session.state(assign, assigned.since ?? epoch, assigned.bytes)) return false;
   assigned.since ??= epoch;
-  pod.report = stated(report, assign, now);
+  pod.report = afterAssign(report, assign, now);
   if (pod.report.asked) pod.unanswered = pod.report.asked;
   return pod.report !== report;
 }
@@ -77,25 +77,31 @@ function assertFits(assign: Assign): void {
   if (bytes > MAX_TEXT_BYTES) throw new RangeError(`the assignment of ${revision} is ${bytes} bytes; the link carries ${MAX_TEXT_BYTES}`);
 }
 
-export type Hearing = {
+export type FrameContext = {
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
   readonly epochs: SeenEpochs;
   /** Removes text that could contain a Secret from a refusal's message. */
-  readonly wordsOf: (uid: string, because: string) => string;
+  readonly redact: (uid: string, because: string) => string;
   readonly onChange: (uid: string) => void;
   /** `askedAt`: when this leader sent the assignment that the ack answers. */
-  readonly onAck?: ((pod: Pod, ack: Ack, askedAt: number | undefined) => void) | undefined;
+  readonly onAck?: ((pod: LinkPod, ack: Ack, askedAt: number | undefined) => void) | undefined;
 };
 
 /** Handles a sidecar's hello. `trust` sends the CA if the sidecar trusts another one. */
-export function hearHello(pod: Pod, targetPod: TargetPod, said: Hello, trust: (digest: Hello['trusts']) => void, hearing: Hearing): void {
-  const { clock, log, epochs, onChange } = hearing;
-  const hello = { ...said, refused: said.refused && repeatable(pod, said.refused, hearing) };
-  const before = targetPod.report;
-  targetPod.report = greeted(before, hello, clock.now());
-  targetPod.seen = hello.epoch;
-  const isChanged = isNews(before, targetPod.report);
+export function handleHello(
+  pod: LinkPod,
+  state: PodState,
+  frame: Hello,
+  trust: (digest: Hello['trusts']) => void,
+  context: FrameContext,
+): void {
+  const { clock, log, epochs, onChange } = context;
+  const hello = { ...frame, refused: frame.refused && redacted(pod, frame.refused, context) };
+  const before = state.report;
+  state.report = afterHello(before, hello, clock.now());
+  state.seen = hello.epoch;
+  const isChanged = isNews(before, state.report);
   if (isChanged)
     log.info(
       { namespace: pod.namespace, pod: pod.name, revision: hello.running?.revision ?? null, sidecar: hello.sidecar },
@@ -103,26 +109,26 @@ export function hearHello(pod: Pod, targetPod: TargetPod, said: Hello, trust: (d
     );
   const isOutranked = epochs.hear(pod, hello.epoch, 'hello');
   trust(hello.trusts);
-  if (assignPod(targetPod, epochs, clock.now()) || isChanged || isOutranked) onChange(pod.uid);
+  if (assignPod(state, epochs, clock.now()) || isChanged || isOutranked) onChange(pod.uid);
 }
 
 /** Handles a sidecar's answer to its assignment. */
-export function hearAck(pod: Pod, targetPod: TargetPod, said: Ack, hearing: Hearing): void {
-  const { clock, log, epochs, onChange, onAck } = hearing;
-  const ack = said.outcome.kind === 'refused' ? { ...said, outcome: repeatable(pod, said.outcome, hearing) } : said;
-  const before = targetPod.report;
+export function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameContext): void {
+  const { clock, log, epochs, onChange, onAck } = context;
+  const ack = frame.outcome.kind === 'refused' ? { ...frame, outcome: redacted(pod, frame.outcome, context) } : frame;
+  const before = state.report;
   if (!before) return;
   const seen = ack.outcome.kind === 'refused' ? ack.outcome.seen : undefined;
   // The sidecar refused our epoch, and not the revision. It gets the assignment again when the Lease is raised.
   if (seen) {
-    targetPod.seen = seen;
+    state.seen = seen;
     epochs.hear(pod, seen, 'ack');
     return onChange(pod.uid);
   }
-  targetPod.report = answered(before, ack, clock.now());
-  const wasAwaited = targetPod.unanswered !== null && isSameTry(targetPod.unanswered, ack);
-  const isChanged = targetPod.report !== before;
-  if (wasAwaited) targetPod.unanswered = null;
+  state.report = afterAck(before, ack, clock.now());
+  const wasAwaited = state.unanswered !== null && isSameTry(state.unanswered, ack);
+  const isChanged = state.report !== before;
+  if (wasAwaited) state.unanswered = null;
   if (wasAwaited || isChanged) {
     logAck(log, pod, ack);
     onAck?.(pod, ack, before.asked !== null && isSameTry(before.asked, ack) ? before.asked.at : undefined);
@@ -131,21 +137,21 @@ export function hearAck(pod: Pod, targetPod: TargetPod, said: Ack, hearing: Hear
 }
 
 /** Handles the end of a stream that the roster did not dismiss. */
-export function hearEnd(pod: Pod, targetPod: TargetPod, { clock, log, onChange }: Hearing): void {
-  targetPod.session = null;
-  if (!targetPod.report) return;
-  targetPod.report = left(targetPod.report, clock.now());
+export function handleEnd(pod: LinkPod, state: PodState, { clock, log, onChange }: FrameContext): void {
+  state.session = null;
+  if (!state.report) return;
+  state.report = afterDisconnect(state.report, clock.now());
   log.info({ namespace: pod.namespace, pod: pod.name }, 'pod away');
   onChange(pod.uid);
 }
 
 /** Every refusal must pass through here before it is stored, logged or reported. */
-function repeatable<T extends { readonly because: string }>({ uid }: Pod, refusal: T, { wordsOf }: Hearing): T {
-  return { ...refusal, because: wordsOf(uid, refusal.because) };
+function redacted<T extends { readonly because: string }>({ uid }: LinkPod, refusal: T, { redact }: FrameContext): T {
+  return { ...refusal, because: redact(uid, refusal.because) };
 }
 
 /** `firedAt` is the pod's clock, for reports only. */
-function logAck(log: Log, { namespace, name }: Pod, { revision, attempt, outcome, firedAt, tookMs }: Ack): void {
+function logAck(log: Log, { namespace, name }: LinkPod, { revision, attempt, outcome, firedAt, tookMs }: Ack): void {
   const fields = { namespace, pod: name, revision, attempt, firedAt, tookMs };
   switch (outcome.kind) {
     case 'applied':

@@ -11,11 +11,11 @@ import {
   type GateQuestion,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import type { Pod } from './authenticate.ts';
+import type { LinkPod } from './authenticate.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Ending, ENDINGS } from './counters.ts';
 import { compareEpochs } from './seen-epochs.ts';
-import { type BytesOf, type FileList, frameOf, framesOf, type ListOf, piecesOf, transfer, type Turn } from './send-files.ts';
+import { type BytesOf, type FileList, frameOf, framesOf, type ListOf, piecesOf, transfer, type TransferTurn } from './send-files.ts';
 import { parseFrame } from './sidecar-frames.ts';
 import { isSameTry } from './report.ts';
 
@@ -36,16 +36,16 @@ export type Session = {
 };
 
 /** There are thousands of streams, so functions that they can share are passed in. */
-export type Conversation = {
-  readonly pod: Pod;
+export type SessionOptions = {
+  readonly pod: LinkPod;
   readonly stream: WebSocket;
   readonly clock: Clock;
   readonly log: Log;
   readonly counters: Counters;
   /** Counts a frame against the rate limits. Returns the limit that is reached, or null. */
-  readonly hear: (pod: Pod, bytes: number) => Ending | null;
+  readonly hear: (pod: LinkPod, bytes: number) => Ending | null;
   /** Waits for a turn to send files: few pods are sent files at once. */
-  readonly turn: Turn;
+  readonly turn: TransferTurn;
   readonly listOf: ListOf;
   readonly hello: (hello: Hello) => void;
   /** Called with the ack of the assignment in flight. Before the first assignment, it is called for the attempt that the hello named. */
@@ -77,8 +77,8 @@ type Stated = {
   answered: boolean;
 };
 
-export function converse(conversation: Conversation): Session {
-  const { pod, stream, clock, log, counters } = conversation;
+export function createSession(options: SessionOptions): Session {
+  const { pod, stream, clock, log, counters } = options;
   let hellos = 0;
   let lateFrames = 0;
   /** The attempt that the last hello reported as running. An earlier stream assigned it. */
@@ -107,7 +107,7 @@ export function converse(conversation: Conversation): Session {
     expectNoHello();
     inFlight = null;
     counters.ended(ended ?? 'closed');
-    conversation.left();
+    options.left();
   }
 
   stream.on('error', (error) => {
@@ -129,7 +129,7 @@ export function converse(conversation: Conversation): Session {
       if (++lateFrames > MAX_LATE_FRAMES) stream.pause();
       return false;
     }
-    const over = conversation.hear(pod, data.length);
+    const over = options.hear(pod, data.length);
     if (over !== null) end(over);
     return over === null;
   }
@@ -138,14 +138,14 @@ export function converse(conversation: Conversation): Session {
   stream.on('message', (data: Buffer, isBinary: boolean) => {
     if (!count(data)) return;
     if (isBinary) return end('binary');
-    const heard = parseFrame(data);
-    switch (heard.kind) {
+    const parsed = parseFrame(data);
+    switch (parsed.kind) {
       case 'unreadable':
-        return end('unreadable', heard.because);
+        return end('unreadable', parsed.because);
       case 'other version':
-        return end('other_version', `protocol ${heard.theirs} is not ours`.slice(0, 100));
+        return end('other_version', `protocol ${parsed.theirs} is not ours`.slice(0, 100));
       case 'frame':
-        return hear(heard.frame);
+        return hear(parsed.frame);
     }
   });
 
@@ -157,13 +157,13 @@ export function converse(conversation: Conversation): Session {
         hellos += 1;
         trying = frame.trying;
         if (hellos > MAX_HELLOS) return end('too_many_frames', `more than ${MAX_HELLOS} hellos`);
-        return conversation.hello(frame);
+        return options.hello(frame);
       case 'want':
         return want(frame);
       case 'ack':
         return ack(frame);
       case 'answer':
-        return conversation.answer(frame);
+        return options.answer(frame);
     }
   }
 
@@ -178,13 +178,13 @@ export function converse(conversation: Conversation): Session {
     // A policy may send nothing now, for example in a conflict. It still needs the result of its last assignment.
     if (!stated && trying && isSameTry(trying, frame) && !isOfEpoch(frame)) {
       trying = null;
-      return conversation.ack(frame);
+      return options.ack(frame);
     }
     if (!stated || stated.answered || !isSameTry(stated.assign, frame) || !isWithin(frame.epoch, stated)) return counters.ignored('ack');
     // A refusal of an epoch applies to one frame only. The assignment may have been sent again since.
     if (isOfEpoch(frame) && compareEpochs(frame.epoch, stated.assign.epoch) !== 0) return counters.ignored('ack');
     stated.answered = true;
-    conversation.ack(frame);
+    options.ack(frame);
   }
 
   function want(frame: Want): void {
@@ -197,7 +197,7 @@ export function converse(conversation: Conversation): Session {
       return void send(stated, framesOf(list.bytes));
     }
     if (stated.wanted) return counters.ignored('want');
-    const files = list === null ? namedIn(assign.files, frame.files) : placedIn(list.files, frame.files);
+    const files = list === null ? namedIn(assign.files, frame.files) : indexedIn(list.files, frame.files);
     if (!files) return end('not_its_file');
     stated.wanted = true;
     void send(stated, piecesOf(files, bytesOf, list !== null));
@@ -206,20 +206,20 @@ export function converse(conversation: Conversation): Session {
   async function send(stated: Stated, pieces: Parameters<typeof transfer>[1]): Promise<void> {
     // A newer assignment stops the files of the old one: after its `assign`, all binary frames are its own.
     const isCurrent = () => stated === inFlight && stream.readyState === stream.OPEN;
-    const done = await conversation.turn(pod);
+    const done = await options.turn(pod);
     try {
       if (isCurrent()) counters.sentBytes(await transfer(stream, pieces, clock, isCurrent, () => end('slow')));
     } catch (error) {
       if (!isCurrent()) return;
-      const { namespace, name: targetPod } = pod;
-      log.error({ namespace, pod: targetPod, error: String(error), revision: stated.assign.revision }, 'files could not be sent');
+      const { namespace, name: podName } = pod;
+      log.error({ namespace, pod: podName, error: String(error), revision: stated.assign.revision }, 'files could not be sent');
       end('no_files');
     } finally {
       done();
     }
   }
 
-  function say(frame: FromOperator): void {
+  function sendFrame(frame: FromOperator): void {
     if (stream.bufferedAmount > MAX_WAITING_BYTES) return end('slow');
     stream.send(JSON.stringify(frame));
   }
@@ -229,17 +229,17 @@ export function converse(conversation: Conversation): Session {
     state: (assign, since, bytesOf) => {
       if (ended) return false;
       // The assignment is kept until the next one, without the bytes that it encloses.
-      const list = conversation.listOf(assign.files);
+      const list = options.listOf(assign.files);
       inFlight = { assign: { ...assign, enclosed: undefined }, since, bytesOf, list, listed: false, wanted: false, answered: false };
-      say(frameOf(assign, list));
+      sendFrame(frameOf(assign, list));
       return !ended;
     },
     stated: () => inFlight?.assign ?? null,
     trust: (pem) => {
-      if (!ended) say({ type: 'ca', pem });
+      if (!ended) sendFrame({ type: 'ca', pem });
     },
     ask: (question) => {
-      if (!ended) say(question);
+      if (!ended) sendFrame(question);
     },
     end,
   };
@@ -253,7 +253,7 @@ function namedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntr
   return allOf(wanted, (it) => (typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`)));
 }
 
-function placedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
+function indexedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
   return allOf(wanted, (it) => (typeof it === 'number' ? files[it] : undefined));
 }
 

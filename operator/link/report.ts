@@ -21,7 +21,7 @@ export function isSameTry(a: Try, b: Try): boolean {
 }
 
 /** The report after a hello. An assignment that was sent and has not arrived is kept, because the sidecar does not know it. */
-export function greeted(before: Report | undefined, hello: Hello, now: number): Report {
+export function afterHello(before: Report | undefined, hello: Hello, now: number): Report {
   const { running, refused } = hello;
   const report: Report = {
     link: { kind: 'connected' },
@@ -40,13 +40,13 @@ export function greeted(before: Report | undefined, hello: Hello, now: number): 
  * The report after an assignment was sent. If the pod has answered the same assignment before, no ack is awaited.
  * While another assignment is in flight, the pod may have applied that one, so its old answer does not count.
  */
-export function stated(report: Report, assignment: Assign, now: number): Report {
+export function afterAssign(report: Report, assignment: Assign, now: number): Report {
   if (report.asked === null ? isSettled(report, assignment) : isSameTry(report.asked, assignment)) return report;
   return { ...report, asked: { ...tryOf(assignment), at: now } };
 }
 
 /** The report after the ack of the assignment in flight. Returns the same object if the ack changes nothing. */
-export function answered(report: Report, ack: Ack, now: number): Report {
+export function afterAck(report: Report, ack: Ack, now: number): Report {
   const after = withOutcome(report, ack, now);
   return after.asked === report.asked && after.running === report.running && after.refused === report.refused ? report : after;
 }
@@ -75,7 +75,7 @@ function isSameRun(a: Report['running'], b: NonNullable<Report['running']>): boo
   return a?.content === b.content && a.proof === b.proof && Math.abs(a.at - b.at) < 1000;
 }
 
-export function left(report: Report, now: number): Report {
+export function afterDisconnect(report: Report, now: number): Report {
   return { ...report, link: { kind: 'away', since: now } };
 }
 

@@ -5,14 +5,14 @@ import {
   type Assignment,
   assignPod,
   createFitCheck,
-  hearAck,
-  hearEnd,
-  hearHello,
-  type Hearing,
-  newTargetPod,
-  type TargetPod,
+  handleAck,
+  handleEnd,
+  handleHello,
+  type FrameContext,
+  newPodState,
+  type PodState,
 } from './pod-state.ts';
-import type { Pod } from './authenticate.ts';
+import type { LinkPod } from './authenticate.ts';
 import { type Counters, type Ending, NO_COUNTERS } from './counters.ts';
 import type { Session } from './pod-stream.ts';
 import { isSameTry, type Report } from './report.ts';
@@ -26,9 +26,9 @@ export type RosterOptions = {
   /** Whether the pod has our sidecar. Default: true. */
   readonly isManaged?: ((uid: string) => boolean) | undefined;
   /** Removes text that could contain a Secret from a refusal's message. Default: nothing is removed. */
-  readonly wordsOf?: Hearing['wordsOf'] | undefined;
+  readonly redact?: FrameContext['redact'] | undefined;
   readonly onChange: (uid: string) => void;
-  readonly onAck?: Hearing['onAck'];
+  readonly onAck?: FrameContext['onAck'];
 };
 
 /** The callbacks of one stream. */
@@ -49,29 +49,29 @@ export type Roster = {
   /** Returns false if the pod is not connected. */
   readonly ask: (uid: string, question: GateQuestion) => boolean;
   /** The pod has a new stream, which replaces an older one. */
-  readonly welcome: (pod: Pod, open: (events: StreamEvents) => Session) => void;
+  readonly welcome: (pod: LinkPod, open: (events: StreamEvents) => Session) => void;
 };
 
 export function createRoster(options: RosterOptions): Roster {
-  const { clock, log, counters = NO_COUNTERS, isManaged = () => true, wordsOf = (_, because) => because, onChange, onAck } = options;
-  const pods = new Map<string, TargetPod>();
+  const { clock, log, counters = NO_COUNTERS, isManaged = () => true, redact = (_, because) => because, onChange, onAck } = options;
+  const pods = new Map<string, PodState>();
   const epochs = createSeenEpochs({ log, counters, isManaged });
-  const hearing: Hearing = { clock, log, epochs, wordsOf, onChange, onAck };
+  const context: FrameContext = { clock, log, epochs, redact, onChange, onAck };
   const checkFits = createFitCheck();
   let ca: { readonly pem: string; readonly digest: string } | null = null;
 
-  const targetPodOf = (uid: string): TargetPod => {
-    const pod = pods.get(uid) ?? newTargetPod();
+  const stateOf = (uid: string): PodState => {
+    const pod = pods.get(uid) ?? newPodState();
     pods.set(uid, pod);
     return pod;
   };
 
-  const sendAssignment = (uid: string, pod: TargetPod) => {
+  const sendAssignment = (uid: string, pod: PodState) => {
     if (assignPod(pod, epochs, clock.now())) onChange(uid);
   };
 
   /** Ends the pod's stream. Since we end it, the pod does not count as away. */
-  const dismiss = (pod: TargetPod | undefined, ending: Ending) => {
+  const dismiss = (pod: PodState | undefined, ending: Ending) => {
     const session = pod?.session;
     if (pod) pod.session = null;
     session?.end(ending);
@@ -81,7 +81,7 @@ export function createRoster(options: RosterOptions): Roster {
     isLeading: epochs.isLeading,
     report: (uid) => pods.get(uid)?.report,
     assign: (uid, assignment, bytes) => {
-      const pod = targetPodOf(uid);
+      const pod = stateOf(uid);
       const { assigned } = pod;
       const isSame = assigned !== null && isSameTry(assigned.assignment, assignment);
       if (!isSame) checkFits(assignment);
@@ -122,19 +122,19 @@ export function createRoster(options: RosterOptions): Roster {
       return true;
     },
     welcome: (pod, open) => {
-      const targetPod = targetPodOf(pod.uid);
-      dismiss(targetPod, 'replaced');
+      const state = stateOf(pod.uid);
+      dismiss(state, 'replaced');
       const trust = (digest: Hello['trusts']) => {
-        if (ca !== null && digest !== ca.digest) targetPod.session?.trust(ca.pem);
+        if (ca !== null && digest !== ca.digest) state.session?.trust(ca.pem);
       };
       const session = open({
-        hello: (hello) => hearHello(pod, targetPod, hello, trust, hearing),
-        ack: (ack) => hearAck(pod, targetPod, ack, hearing),
+        hello: (hello) => handleHello(pod, state, hello, trust, context),
+        ack: (ack) => handleAck(pod, state, ack, context),
         left: () => {
-          if (targetPod.session === session) hearEnd(pod, targetPod, hearing);
+          if (state.session === session) handleEnd(pod, state, context);
         },
       });
-      targetPod.session = session;
+      state.session = session;
     },
   };
 }

@@ -1,5 +1,5 @@
 import type { Epoch } from '../../lib/protocol/protocol.ts';
-import type { Pod } from './authenticate.ts';
+import type { LinkPod } from './authenticate.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Counters } from './counters.ts';
 
@@ -16,7 +16,7 @@ export type SeenEpochs = {
   /** True means that a later leader has sent the pod an assignment, or that the pod lies. */
   readonly isAboveOurs: (seen: Epoch | null) => boolean;
   /** Records the epoch that a pod has seen. Returns true, and logs a warning, if it is above ours. */
-  readonly hear: (pod: Pod, seen: Epoch | null, by: 'hello' | 'ack') => boolean;
+  readonly hear: (pod: LinkPod, seen: Epoch | null, by: 'hello' | 'ack') => boolean;
   /** Call this for each pod after `lead`: an epoch that was too far above ours may be believable now. */
   readonly hearAgain: (uid: string, seen: Epoch | null) => void;
   readonly highest: () => Epoch | null;
@@ -81,11 +81,11 @@ export function compareEpochs(a: Epoch, b: Epoch): number {
 const BELIEVABLE = { transitions: 1_000_000_000, aboveOurs: 100 };
 
 /** A sidecar that lies must not push the Lease's transitions to the end of their int32. `leader/epoch.ts` limits how often they are raised. */
-export function isBelievable(heard: Epoch | null, ours: Epoch | null): boolean {
-  return heard === null || heard[0] <= Math.min(BELIEVABLE.transitions, (ours?.[0] ?? 0) + BELIEVABLE.aboveOurs);
+export function isBelievable(seen: Epoch | null, ours: Epoch | null): boolean {
+  return seen === null || seen[0] <= Math.min(BELIEVABLE.transitions, (ours?.[0] ?? 0) + BELIEVABLE.aboveOurs);
 }
 
-export function higherEpoch(known: Epoch | null, heard: Epoch | null): Epoch | null {
-  if (heard === null) return known;
-  return known === null || compareEpochs(heard, known) > 0 ? heard : known;
+export function higherEpoch(known: Epoch | null, seen: Epoch | null): Epoch | null {
+  if (seen === null) return known;
+  return known === null || compareEpochs(seen, known) > 0 ? seen : known;
 }

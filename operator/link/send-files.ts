@@ -105,13 +105,13 @@ export function frameOf(assign: Assign, list: FileList | null): Assign {
 }
 
 /** Waits for a pod's turn to be sent files. The caller ends the turn by calling the function that it gets. */
-export type Turn = (pod: { readonly uid: string; readonly namespace: string }) => Promise<() => void>;
+export type TransferTurn = (pod: { readonly uid: string; readonly namespace: string }) => Promise<() => void>;
 
 /**
  * Gives turns in the order of the requests. A pod has one turn at a time, however often it dials. A namespace has fewer turns than all together, so pods
  * that stall do not hold up other namespaces.
  */
-export function createTurns({ ofAll, ofNamespace }: { readonly ofAll: number; readonly ofNamespace: number }): Turn {
+export function createTransferTurns({ ofAll, ofNamespace }: { readonly ofAll: number; readonly ofNamespace: number }): TransferTurn {
   const [pods, namespaces, all] = [slotsByKey(1), slotsByKey(ofNamespace), slots(ofAll)];
   return ({ uid, namespace }) =>
     new Promise((begin) => {

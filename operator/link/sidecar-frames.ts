@@ -50,7 +50,7 @@ function parseJson(bytes: Buffer): unknown {
 const MAX_MESSAGE = 1024;
 
 const whole = z.int().min(0);
-const words = z.string().transform((text) => escapedStart(text, MAX_MESSAGE));
+const safeText = z.string().transform((text) => escapedStart(text, MAX_MESSAGE));
 const agoMs = z.number().min(0);
 const stepMs = whole.optional();
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
@@ -71,7 +71,7 @@ const aHello = z.object({
   sidecar: z.string().max(64).transform(escaped),
   epoch: epoch.nullable(),
   running: z.object({ content: sha256, revision: revision.nullable(), proof, agoMs }).nullable(),
-  refused: z.object({ content: sha256, revision, attempt, because: words, agoMs }).nullable(),
+  refused: z.object({ content: sha256, revision, attempt, because: safeText, agoMs }).nullable(),
   trying: z.object({ content: sha256, revision, attempt }).nullable(),
   booted: z.boolean(),
   trusts: sha256.nullable(),
@@ -95,7 +95,7 @@ const anAck = z.object({
   attempt,
   outcome: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('applied'), proof, agoMs }),
-    z.object({ kind: z.literal('refused'), because: words, agoMs, seen: epoch.optional() }),
+    z.object({ kind: z.literal('refused'), because: safeText, agoMs, seen: epoch.optional() }),
   ]),
   running: sha256.nullable(),
   firedAt: z.number().nullable(),
@@ -103,6 +103,6 @@ const anAck = z.object({
   stepsMs: z.object({ assign: stepMs, swap: stepMs, fire: stepMs, verify: stepMs, back: stepMs }).optional(),
 }) satisfies z.ZodType<Ack>;
 
-const anAnswer = z.object({ type: z.literal('answer'), id: whole, wrong: words.nullable() }) satisfies z.ZodType<GateAnswer>;
+const anAnswer = z.object({ type: z.literal('answer'), id: whole, wrong: safeText.nullable() }) satisfies z.ZodType<GateAnswer>;
 
 const aFrame: z.ZodType<FromSidecar> = z.discriminatedUnion('type', [aHello, aWant, anAck, anAnswer]);

@@ -131,7 +131,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
       source: (isObserving ? null : held) ?? sourceOf(reading, isRenewal),
       ...(renewed !== undefined && { renewed }),
       ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
-      ...(context.webhookPods.areAway() && { isWebhookAway: true }),
+      ...(context.webhookPods.areDown() && { isWebhookAway: true }),
       progress,
       lastReload: lastReloadOf(policy, reloads, progress?.rollout ?? null),
       leaderSince,

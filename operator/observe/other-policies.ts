@@ -18,9 +18,9 @@ import type { Turns } from '../runtime/leader-cache.ts';
 export async function findConflict(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  { policies, turns }: Pick<Context, 'policies' | 'turns'>,
+  { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
 ): Promise<string | null> {
-  const turn = turns();
+  const turn = createYielder();
   // A namespace with 1,000 policies and 1,000 pods has a million pairs.
   for (const entry of policies.list(policy.metadata.namespace)) {
     await turn();
@@ -35,9 +35,9 @@ export async function findConflict(
 export async function sourcesOfYounger(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  { policies, turns }: Pick<Context, 'policies' | 'turns'>,
+  { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
 ): Promise<readonly Source[]> {
-  const turn = turns();
+  const turn = createYielder();
   const found: Source[] = [];
   for (const entry of policies.list(policy.metadata.namespace)) {
     await turn();
@@ -52,9 +52,9 @@ export async function sourcesOfYounger(
 export async function reloadedIn(
   pods: readonly Pod[],
   namespace: string,
-  { policies, turns }: Pick<Context, 'policies' | 'turns'>,
+  { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
 ): Promise<ReadonlySet<string>> {
-  const turn = turns();
+  const turn = createYielder();
   const reloaded = new Set<string>();
   for (const entry of policies.list(namespace)) {
     await turn();

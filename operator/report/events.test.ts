@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import type { Acknowledged, Progress } from '../plan/situation.ts';
-import { tellLeftOut, transitionsOf } from './events.ts';
+import { emitLeftOut, transitionsOf } from './events.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 
@@ -122,9 +122,9 @@ function aLeader() {
       told.push(`${reason}: ${message}`);
     },
   };
-  const context = { kube, now: () => clock.now, cache: { saidLeftOut: new Map() }, lead: { transitions: () => 1 } };
+  const context = { kube, now: () => clock.now, cache: { leftOutEvents: new Map() }, lead: { transitions: () => 1 } };
   const pass = (...pods: readonly ReturnType<typeof odd>[]) =>
-    tellLeftOut(policy, pods, context as unknown as Parameters<typeof tellLeftOut>[2]);
+    emitLeftOut(policy, pods, context as unknown as Parameters<typeof emitLeftOut>[2]);
   return { clock, told, pass, away: (yes: boolean) => (isAway = yes) };
 }
 

@@ -23,7 +23,7 @@ export function transitionsOf(
 ): readonly Event[] {
   const last = before ?? INITIAL_PROGRESS;
   const event =
-    rolloutEvent(last, after, changedBy) ?? spokenEvent(last, after, answer) ?? failedEvent(last, after) ?? holdEvent(last, after);
+    rolloutEvent(last, after, changedBy) ?? actionEvent(last, after, answer) ?? failedEvent(last, after) ?? holdEvent(last, after);
   return event === null ? [] : [event];
 }
 
@@ -52,11 +52,11 @@ function rolloutEvent(before: Progress, after: Progress, changedBy: string | nul
 }
 
 /** The Event for a person's action or request. A pause gets its Event only when the rollout is paused. */
-function spokenEvent(before: Progress, after: Progress, answer: Plan['answer']): Event | null {
+function actionEvent(before: Progress, after: Progress, answer: Plan['answer']): Event | null {
   if (answer !== null && answer.refused !== null)
     return warning('RequestRefused', `${sayRequest(answer.reload)} is refused: ${answer.refused}`);
   const [acknowledged] = newlyAcknowledged(before, after);
-  if (acknowledged !== undefined) return heardEvent(after, acknowledged);
+  if (acknowledged !== undefined) return acknowledgedEvent(after, acknowledged);
   const gone =
     before.rollout === after.rollout
       ? before.heard.find(({ verb }) => verb !== 'pause' && !after.heard.some((it) => it.verb === verb))
@@ -70,7 +70,7 @@ function spokenEvent(before: Progress, after: Progress, answer: Plan['answer']):
   return normal('RequestTaken', `${sayRequest(answer.reload)} is taken up: ${sayWhat(before, after)}`);
 }
 
-function heardEvent({ rollout, phase }: Progress, acknowledged: Acknowledged): Event | null {
+function acknowledgedEvent({ rollout, phase }: Progress, acknowledged: Acknowledged): Event | null {
   const { verb, wave, refused } = acknowledged;
   const what = wave === null ? verb : `${verb} wave ${wave}`;
   if (refused !== null) return warning('VerbRefused', `rollout ${rollout}: ${sayAction(what, acknowledged)} is refused: ${refused}`);
@@ -141,12 +141,12 @@ function warning(reason: string, message: string): Event {
 }
 
 /** The API server keeps an Event for this long. */
-const SAID_FOR_MS: Millis = 3_600_000;
+const EVENT_TTL_MS: Millis = 3_600_000;
 /** The limit for one policy in that time. Reasons quote names that users choose, so there can be any number of them. */
-const MAX_SAID = 10;
+const MAX_EVENTS = 10;
 
-type Telling = Pick<Context, 'kube' | 'now'> & {
-  readonly cache: Pick<Context['cache'], 'saidLeftOut'>;
+type EventContext = Pick<Context, 'kube' | 'now'> & {
+  readonly cache: Pick<Context['cache'], 'leftOutEvents'>;
   readonly lead: Pick<Context['lead'], 'transitions'>;
 };
 
@@ -154,15 +154,15 @@ type Telling = Pick<Context, 'kube' | 'now'> & {
  * Emits one Event on the policy for each reason why pods have no sidecar. The webhook wrote the reason on the pod.
  * An Event for each pod would be too many, because a ReplicaSet creates pods again and again.
  */
-export async function tellLeftOut(policy: ReloadPolicy, pods: readonly Pod[], { kube, now, cache, lead }: Telling): Promise<void> {
+export async function emitLeftOut(policy: ReloadPolicy, pods: readonly Pod[], { kube, now, cache, lead }: EventContext): Promise<void> {
   const { uid } = policy.metadata;
-  const said = new Map([...(cache.saidLeftOut.get(uid) ?? [])].filter(([, at]) => now() < at + SAID_FOR_MS));
+  const emitted = new Map([...(cache.leftOutEvents.get(uid) ?? [])].filter(([, at]) => now() < at + EVENT_TTL_MS));
   for (const pod of pods) {
     const reason = isTargetPod(pod) ? whyWithoutSidecar(policy, pod) : null;
-    if (reason === null || said.has(reason) || said.size >= MAX_SAID) continue;
+    if (reason === null || emitted.has(reason) || emitted.size >= MAX_EVENTS) continue;
     const message = `pod ${pod.name} runs without the sidecar: ${reason}`;
     await emitEvent(kube, policy, { type: 'Warning', reason: 'InjectionRefused', message }, now(), `epoch-${lead.transitions()}`);
-    said.set(reason, now());
-    cache.saidLeftOut.set(uid, said);
+    emitted.set(reason, now());
+    cache.leftOutEvents.set(uid, emitted);
   }
 }

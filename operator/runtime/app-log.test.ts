@@ -7,7 +7,7 @@ import type { Observed } from '../observe/observe.ts';
 import type { TargetPod } from '../plan/situation.ts';
 import { createLeaderCache } from './leader-cache.ts';
 import type { Context } from './context.ts';
-import { createWords, withAppLogs } from './app-log.ts';
+import { createRedactor, withAppLogs } from './app-log.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 
 const NOW = 100_000;
@@ -146,7 +146,10 @@ test('a pod is quoted where every policy that selects it lets it, and not where 
   const saidBy = (pod: object, ...of: readonly ReloadPolicy[]) => {
     const policies = { get: (key: string) => ({ kind: 'policy', policy: of[Number(key)] }), list: () => of };
     const watches = { podAt: () => pod, policiesOf: () => of.map((_, i) => String(i)), policies };
-    return createWords(watches as unknown as Parameters<typeof createWords>[0], { now: () => 0 })('u', 'POST :80/ answered 500: hunter2');
+    return createRedactor(watches as unknown as Parameters<typeof createRedactor>[0], { now: () => 0 })(
+      'u',
+      'POST :80/ answered 500: hunter2',
+    );
   };
   const [plain, secret] = [policy({ configMap: { name: 'web' } }), policy({ secret: { name: 'db' } })];
   assert.equal(said(plain), 'POST :80/ answered 500: hunter2');
@@ -158,8 +161,8 @@ test('in a flood of refusals among a thousand policies, only the first hundred a
   const entry = { kind: 'policy', policy: policy({ configMap: { name: 'web' } }) };
   const policies = { get: () => entry, list: () => Array(1_000).fill(entry) };
   const watches = { podAt: (namespace: string) => ({ namespace }), policiesOf: () => ['web'], policies };
-  const wordsOf = createWords(watches as unknown as Parameters<typeof createWords>[0], { now: () => 0 });
-  const isQuoted = (namespace: string) => wordsOf(namespace, 'POST :80/ answered 500: why').endsWith('why');
+  const redact = createRedactor(watches as unknown as Parameters<typeof createRedactor>[0], { now: () => 0 });
+  const isQuoted = (namespace: string) => redact(namespace, 'POST :80/ answered 500: why').endsWith('why');
   assert.equal(Array<string>(500).fill('flood').filter(isQuoted).length, 100);
   assert.ok(isQuoted('shop'));
 });

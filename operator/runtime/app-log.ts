@@ -16,9 +16,9 @@ import type { Watches } from './watches/watches.ts';
 /** The most pods whose log is read in one reconcile. The other pods usually logged the same error. */
 const MAX_READ = 3;
 const MAX_BYTES = 64 * 1024;
-const LONGEST_LINE = 200;
+const MAX_LINE_LENGTH = 200;
 const TIMEOUT_MS = 2000;
-const TROUBLE = /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
+const ERROR_WORDS = /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
 /** Lines of an access log are skipped, because a request's path may contain such a word. */
 const REQUEST = /"[A-Z]+ \S+ HTTP\//;
 /** `stripVTControlCharacters` is not used: it takes seconds for 64 KiB of escapes that never end. */
@@ -41,13 +41,13 @@ export async function withAppLogs(observed: Observed, context: Pick<Context, 'ku
   }
   const before = context.cache.appLogs.get(uid);
   let mayRead = MAX_READ;
-  const words = await Promise.all(
+  const hints = await Promise.all(
     refusing.map(async (pod) => {
       const key = keyOf(pod);
-      return [key, before?.get(key) ?? (await wordsFor(pod, observed, mayRead-- > 0, context))] as const;
+      return [key, before?.get(key) ?? (await logHintFor(pod, observed, mayRead-- > 0, context))] as const;
     }),
   );
-  const known = new Map(words);
+  const known = new Map(hints);
   // The log is read once for each attempt, so that the message stays the same between reconciles.
   context.cache.appLogs.set(uid, known);
   const pods = situation.pods.map((pod) => {
@@ -61,7 +61,7 @@ function keyOf({ uid, refused }: TargetPod): string {
   return `${uid} ${refused?.revision} ${refused?.attempt}`;
 }
 
-async function wordsFor(
+async function logHintFor(
   { uid, name, refused }: TargetPod,
   { policy, pods }: Observed,
   mayRead: boolean,
@@ -73,7 +73,7 @@ async function wordsFor(
   const path = `/api/v1/namespaces/${policy.metadata.namespace}/pods/${name}/log`;
   const mayRepeat = () =>
     pod !== undefined && !hasSecret(pod) && policies.list(policy.metadata.namespace).every((entry) => givesNoSecret(entry, pod.labels));
-  const line = mayRead && askedAt !== undefined && mayRepeat() ? await troubleIn(kube, path, container, now() - askedAt) : null;
+  const line = mayRead && askedAt !== undefined && mayRepeat() ? await findErrorLine(kube, path, container, now() - askedAt) : null;
   return line === null ? `kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} may say why` : `its log says: ${line}`;
 }
 
@@ -85,20 +85,20 @@ function givesNoSecret(entry: PolicyEntry, labels: Pod['labels']): boolean {
 }
 
 /** The first log line that looks like an error, or null. It also reads the previous container's log: the edit may have crashed the app. */
-async function troubleIn(kube: Pick<Kube, 'watch'>, path: string, container: string, agoMs: Millis): Promise<string | null> {
+async function findErrorLine(kube: Pick<Kube, 'watch'>, path: string, container: string, agoMs: Millis): Promise<string | null> {
   // `sinceSeconds` is relative, so the node's clock may differ from ours.
   const query = { container, sinceSeconds: Math.ceil(agoMs / 1000) + 1, limitBytes: MAX_BYTES };
   for (const previous of [false, true]) {
     // The log line is optional, so a missing right, a missing container or a timeout is ignored.
-    const text = await logOf(kube, path, { ...query, previous }).catch(() => '');
-    const line = text.split('\n').find((it) => TROUBLE.test(it) && !REQUEST.test(it));
-    if (line !== undefined) return firstLine(line.replace(TIME, ''), LONGEST_LINE);
+    const text = await readLog(kube, path, { ...query, previous }).catch(() => '');
+    const line = text.split('\n').find((it) => ERROR_WORDS.test(it) && !REQUEST.test(it));
+    if (line !== undefined) return firstLine(line.replace(TIME, ''), MAX_LINE_LENGTH);
   }
   return null;
 }
 
 /** Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw stream. */
-async function logOf(kube: Pick<Kube, 'watch'>, path: string, query: Query): Promise<string> {
+async function readLog(kube: Pick<Kube, 'watch'>, path: string, query: Query): Promise<string> {
   const log = await kube.watch(path, { query: { ...query, watch: undefined }, signal: AbortSignal.timeout(TIMEOUT_MS) });
   return (await textOf(log)).replaceAll(COLOUR, '');
 }
@@ -110,15 +110,15 @@ const COMPARED = { perSecond: 20_000, burst: 100_000 };
  * Returns a function that removes the app's own words from a refusal's message, if they could contain a Secret.
  * It also removes them if no policy is known for the pod, and during a flood of refusals.
  */
-export function createWords(
+export function createRedactor(
   { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,
   clock: Pick<Clock, 'now'>,
 ): (address: string, message: string) => string {
   const mayCompare = createBuckets(COMPARED, clock);
   const isQuoted = (pod: Pod) => {
     if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length)) return false;
-    const its = policiesOf(pod).map((key) => policies.get(key));
-    return its.length > 0 && its.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy));
+    const selecting = policiesOf(pod).map((key) => policies.get(key));
+    return selecting.length > 0 && selecting.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy));
   };
   return (address, message) => {
     const pod = podAt(address);

@@ -53,7 +53,7 @@ export type Context = {
   /** Whether the Namespace has the inject label. Then its pods need no such label of their own. */
   readonly isLabelled: (namespace: string) => boolean;
   readonly gates: Pick<Gates, 'keep' | 'measured'>;
-  readonly webhookPods: Pick<WebhookPods, 'areAway'>;
+  readonly webhookPods: Pick<WebhookPods, 'areDown'>;
   readonly checks: Pick<Checks, 'verdictOn'>;
   readonly link: Pick<Link, 'report' | 'assign' | 'withdraw'>;
   readonly sources: Pick<SourceReader, 'read'>;
@@ -68,7 +68,7 @@ export type Context = {
   readonly log: Log;
   readonly now: () => Millis;
   /** Returns a function to await in each round of a long loop. It yields to the event loop, so one large policy does not block the others. */
-  readonly turns: () => () => Promise<void>;
+  readonly createYielder: () => () => Promise<void>;
   /** The current leadership. */
   readonly lead: {
     /** The Lease's transitions, which are the first number of the epoch. */
@@ -77,7 +77,7 @@ export type Context = {
     /** Whether the pod watch has delivered every change that the previous leader made. */
     readonly hasCaughtUp: () => boolean;
     /** Whether the Lease is still ours. It checks the clock, so it is false at once in a process that was frozen for too long. */
-    readonly holds: () => boolean;
+    readonly isLeading: () => boolean;
     /** Raises the Lease's transitions above `epoch`. This is needed after the Lease was deleted, or restored from a backup. */
     readonly raiseAbove: (epoch: number) => Promise<void>;
   };

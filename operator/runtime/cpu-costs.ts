@@ -5,11 +5,11 @@ import type { Millis, Progress } from '../plan/situation.ts';
 const COSTLY_MS: Millis = 200;
 /** After this many costly reconciles in a row, the policy's reconciles are delayed. */
 const IN_A_ROW = 3;
-const FIRST_MS: Millis = 5_000;
+const FIRST_DELAY_MS: Millis = 5_000;
 /** The longest delay between rollouts. A late reaction to an edit does no harm. */
-const LONGEST_MS: Millis = 600_000;
+const MAX_DELAY_MS: Millis = 600_000;
 /** The longest delay during a rollout. An unhealthy canary must be rolled back soon. */
-const LONGEST_IN_ROLLOUT_MS: Millis = 10_000;
+const MAX_DELAY_IN_ROLLOUT_MS: Millis = 10_000;
 
 /** The CPU time that reconciles take, by the policy's uid. */
 export type CpuCosts = {
@@ -41,8 +41,8 @@ export function createCpuCosts(cpuMs: () => Millis = threadCpuMs): CpuCosts {
     settle: (uid, progress) => {
       const cost = costOf(uid);
       const times = cost.ms > COSTLY_MS ? cost.times + 1 : 0;
-      const wait = times < IN_A_ROW ? 0 : FIRST_MS * 2 ** Math.min(times - IN_A_ROW, 10);
-      const awayMs = Math.min(wait, longestFor(progress));
+      const wait = times < IN_A_ROW ? 0 : FIRST_DELAY_MS * 2 ** Math.min(times - IN_A_ROW, 10);
+      const awayMs = Math.min(wait, maxDelayFor(progress));
       costs.set(uid, { ms: 0, times, awayMs });
       return awayMs > 0;
     },
@@ -52,9 +52,9 @@ export function createCpuCosts(cpuMs: () => Millis = threadCpuMs): CpuCosts {
 }
 
 /** Pods that go back to stable never wait. */
-function longestFor(progress: Progress): Millis {
+function maxDelayFor(progress: Progress): Millis {
   if (isReturning(progress)) return 0;
-  return progress.candidate === null ? LONGEST_MS : LONGEST_IN_ROLLOUT_MS;
+  return progress.candidate === null ? MAX_DELAY_MS : MAX_DELAY_IN_ROLLOUT_MS;
 }
 
 function threadCpuMs(): Millis {

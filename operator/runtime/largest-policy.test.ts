@@ -23,7 +23,7 @@ import { lastReloadOf, MAX_RELOADS, reloadsOf, rolloutOf } from '../../lib/polic
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { sourceReader } from '../../lib/sources/read.ts';
 import { MAX_KEYS } from '../../lib/sources/source-kinds.ts';
-import { createTurns } from './leader/loop.ts';
+import { createYielder } from './leader/loop.ts';
 
 const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
 const many = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
@@ -209,10 +209,10 @@ test('a policy is compared with a thousand others in turns: whoever else waits g
   const mine = { ...aPolicy({}), metadata: { ...metadata, uid: 'mine', name: 'z' } };
   let [clock, turns] = [0, 0];
   // Each look at the clock finds it a millisecond later.
-  const turn = createTurns(
+  const turn = createYielder(
     () => clock++,
     async () => void turns++,
   );
-  await findConflict(mine, [], { policies: { get: () => undefined, list: () => policies }, turns: () => turn });
+  await findConflict(mine, [], { policies: { get: () => undefined, list: () => policies }, createYielder: () => turn });
   assert.ok(turns >= 80, `${turns} turns`);
 });

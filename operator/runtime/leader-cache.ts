@@ -43,7 +43,7 @@ export type LeaderCache = {
   /** For each pod's uid: why the API server refused the last try to replace the pod. */
   readonly unreplaced: Map<string, ReadonlyMap<string, string>>;
   /** For each reason why a pod has no sidecar: the time of the last Event. */
-  readonly saidLeftOut: Map<string, ReadonlyMap<string, Millis>>;
+  readonly leftOutEvents: Map<string, ReadonlyMap<string, Millis>>;
   /** The pods that had the candidate when the last rollout ended or began to roll back. */
   readonly turnedPods: Map<string, TurnedPods>;
   /** The current stage of the rollout, for its trace. */
@@ -79,7 +79,7 @@ export function createLeaderCache(): LeaderCache {
     unbootable: new Map<string, string>(),
     appLogs: new Map<string, ReadonlyMap<string, string>>(),
     unreplaced: new Map<string, ReadonlyMap<string, string>>(),
-    saidLeftOut: new Map<string, ReadonlyMap<string, Millis>>(),
+    leftOutEvents: new Map<string, ReadonlyMap<string, Millis>>(),
     turnedPods: new Map<string, TurnedPods>(),
     stages: new Map<string, Stage | null>(),
     replaced: new Map<string, Replaced | null>(),

@@ -9,7 +9,7 @@ import { ALL_RIGHTS, SEES_ALL } from '../observe/rights.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
-import { createLoop, createTurns } from './leader/loop.ts';
+import { createLoop, createYielder } from './leader/loop.ts';
 import type { Context } from './context.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
@@ -314,7 +314,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     limitRanges: { list: () => [] },
     templatesOf: () => [],
     gates: { keep() {}, measured: () => null },
-    webhookPods: { areAway: () => false },
+    webhookPods: { areDown: () => false },
     checks: { verdictOn: () => ({ kind: 'passed' }) },
     link: { report: () => undefined, assign() {}, withdraw() {} },
     sources: { read: async () => ({ kind: 'present', revision: r1, observed: [], changedBy: null, editedAt: new Map() }) },
@@ -335,14 +335,14 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     metrics: { stands() {}, heard() {}, rolledOut: (_: string, name: string, outcome: string) => void counted.push(`${name} ${outcome}`) },
     log: { debug() {}, info() {}, warn() {}, error() {} },
     now: () => NOW,
-    turns: createTurns,
+    createYielder,
     scales: { workloadFor: async () => null },
     isLabelled: () => false,
     refusals: { completed: async (workload: unknown) => workload },
     lead: {
       transitions: () => 1,
       since: NOW - 600_000,
-      holds: () => true,
+      isLeading: () => true,
       hasCaughtUp: () => false,
       raiseAbove: async (seen: number) => void raised.push(seen),
     },

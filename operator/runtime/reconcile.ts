@@ -13,7 +13,7 @@ import { withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
 import { codeOf, sayReasons } from '../plan/reasons.ts';
 import type { Millis, Plan, Progress } from '../plan/situation.ts';
-import { newlyAcknowledged, tellLeftOut, transitionsOf } from '../report/events.ts';
+import { newlyAcknowledged, emitLeftOut, transitionsOf } from '../report/events.ts';
 import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
@@ -41,7 +41,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const exempting = context.cache.cpuCosts.count(observed.policy.metadata.uid, () => planExemptions(observed, planned, context));
 
   // This process may have been frozen since the reconcile began, and another replica may lead by now.
-  if (!context.lead.holds()) return null;
+  if (!context.lead.isLeading()) return null;
   const isNews = !isLeft(observed.situation);
   if (hasLeft && isNews && !(await forgetKept(observed.policy, context))) return observed.situation.now + FORGET_AGAIN_MS;
   // The CA comes before the status: once the status is written, new pods get their sidecar, and the sidecar needs the CA.
@@ -49,11 +49,11 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace);
   // Record comes before publish: a crash between them repeats an assignment, and never forgets a wave.
   const { policy, requeueAt } = await record(observed, planned, exempting.exemptions, context);
-  if (!context.lead.holds()) return null;
+  if (!context.lead.isLeading()) return null;
   // Holds come before slots, because the webhook waits for both answers.
   const holdAgainAt = await holdPods(observed, planned.holding, context);
   const tryAgainAt = isObserving ? null : await assign(observed, planned, context);
-  if (!context.lead.holds()) return null;
+  if (!context.lead.isLeading()) return null;
   context.gates.keep(policy, planned.measure);
   // If the policy was deleted meanwhile, nothing would remove its metrics again.
   if (context.policies.get(key) !== undefined) updateMetrics(observed, planned, context);
@@ -66,7 +66,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   await removeFailed(observed, exempting, context);
   await keepHistory(observed, policy, planned, context);
   if (!isObserving) await makeBootable(observed, planned.progress, context);
-  await tellLeftOut(observed.policy, observed.selected, context);
+  await emitLeftOut(observed.policy, observed.selected, context);
   return earliest([planned.wakeAt, requeueAt, holdAgainAt, tryAgainAt, exempting.wakeAt]);
 }
 
@@ -136,11 +136,11 @@ function updateMetrics({ policy, situation }: Observed, planned: Plan, { metrics
   const { namespace, name } = policy.metadata;
   const before = situation.progress;
   const { progress } = planned;
-  metrics.stands(namespace, name, standingOf(situation, planned));
+  metrics.setPolicy(namespace, name, standingOf(situation, planned));
   if (before !== null && before.candidate !== null && progress.rollout > before.rollout) metrics.rolledOut(namespace, name, 'Superseded');
   if (progress.outcome !== null && before?.outcome === null && before.rollout === progress.rollout)
     metrics.rolledOut(namespace, name, progress.outcome);
-  for (const heard of newlyAcknowledged(before, progress)) metrics.heard(namespace, name, heard);
+  for (const action of newlyAcknowledged(before, progress)) metrics.acknowledged(namespace, name, action);
 }
 
 /** Writes the changes of this reconcile to the log, and as Events. */

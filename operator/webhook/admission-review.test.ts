@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import jsonPatch, { type Operation } from 'fast-json-patch';
-import { answerTo, askedIn, patchOf } from './admission-review.ts';
+import { buildResponse, parseReview, patchOf } from './admission-review.ts';
 import { answerIn, aPod, aReview } from '../../lib/inject/testing/a-review.ts';
 
 test('the namespace is that of the request: a pod that a controller makes does not say its own', () => {
-  assert.deepEqual(askedIn(aReview()), { uid: 'review-1', namespace: 'shop', dryRun: false, pod: aPod });
+  assert.deepEqual(parseReview(aReview()), { uid: 'review-1', namespace: 'shop', dryRun: false, pod: aPod });
 });
 
 const malformed: [body: string, says: string, message: string][] = [
@@ -26,7 +26,7 @@ const malformed: [body: string, says: string, message: string][] = [
 
 for (const [body, says, message] of malformed) {
   test(`a review is not understood: ${message}`, () => {
-    const asked = askedIn(body);
+    const asked = parseReview(body);
     assert.ok(typeof asked === 'string', 'it was understood');
     assert.ok(asked.startsWith(`no review of a new pod: ${says}`), asked);
   });
@@ -34,21 +34,21 @@ for (const [body, says, message] of malformed) {
 
 test('thousands of wrong containers are one fault', () => {
   const object = { metadata: {}, spec: { containers: Array(5_000).fill(0) } };
-  assert.equal(askedIn(aReview({ object })), 'no review of a new pod: request.object.spec.containers');
+  assert.equal(parseReview(aReview({ object })), 'no review of a new pod: request.object.spec.containers');
 });
 
 test('what is said of a malformed review quotes nothing of the pod', () => {
   const secret = { spec: { containers: [{ name: 'a', env: [{ name: 'PASSWORD', value: 'hunter2' }] }] } };
-  assert.doesNotMatch(JSON.stringify(askedIn(aReview({ operation: 'hunter2', object: secret }))), /hunter2/);
+  assert.doesNotMatch(JSON.stringify(parseReview(aReview({ operation: 'hunter2', object: secret }))), /hunter2/);
 });
 
 test('without a change there is neither a patch nor its type, which the API server would refuse without the other', () => {
-  const answer = JSON.parse(answerTo({ uid: '1', namespace: 'shop', dryRun: false, pod: {} }, [], null));
+  const answer = JSON.parse(buildResponse({ uid: '1', namespace: 'shop', dryRun: false, pod: {} }, [], null));
   assert.deepEqual(answer, { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: { uid: '1', allowed: true } });
 });
 
 test('a long warning is cut, and the pod is let in', () => {
-  const { allowed, warnings } = answerIn(answerTo({ uid: '1', namespace: 'shop', dryRun: false, pod: {} }, [], 'x'.repeat(5000)));
+  const { allowed, warnings } = answerIn(buildResponse({ uid: '1', namespace: 'shop', dryRun: false, pod: {} }, [], 'x'.repeat(5000)));
   assert.equal(allowed, true);
   assert.equal(warnings?.[0]?.length, 1024);
 });

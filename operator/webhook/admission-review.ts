@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { cut } from '../../lib/text/cut.ts';
 
 /** The fields of an AdmissionReview that the webhook uses. The pod is as it was sent. */
-export type Asked = {
+export type PodReview = {
   readonly uid: string;
   /** The request's namespace: the pod itself often has none yet. */
   readonly namespace: string;
@@ -35,28 +35,28 @@ const Review = z.object({
 });
 
 /** Parses a review, or returns an error message. The message quotes nothing, because the pod may have secrets in its environment. */
-export function askedIn(body: string): Asked | string {
-  const parsed = Review.safeParse(jsonIn(body));
+export function parseReview(body: string): PodReview | string {
+  const parsed = Review.safeParse(parseJson(body));
   if (!parsed.success) return `no review of a new pod: ${parsed.error.issues.map(({ path }) => path.join('.') || 'the body').join(', ')}`;
   const { uid, namespace, dryRun = false, object } = parsed.data.request;
   return { uid, namespace, dryRun, pod: object };
 }
 
 /** The most characters in a warning. */
-const WARNING_MAX = 1024;
+const MAX_WARNING_LENGTH = 1024;
 
 /** Builds the AdmissionReview response as JSON. It always allows the pod, because a pod can run without a sidecar. */
-export function answerTo({ uid }: Asked, patch: readonly Operation[], warning: string | null): string {
+export function buildResponse({ uid }: PodReview, patch: readonly Operation[], warning: string | null): string {
   const response = {
     uid,
     allowed: true,
     ...(patch.length > 0 && { patchType: 'JSONPatch', patch: Buffer.from(JSON.stringify(patch)).toString('base64') }),
-    ...(warning !== null && { warnings: [cut(warning, WARNING_MAX)] }),
+    ...(warning !== null && { warnings: [cut(warning, MAX_WARNING_LENGTH)] }),
   };
   return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
 }
 
-function jsonIn(body: string): unknown {
+function parseJson(body: string): unknown {
   try {
     return JSON.parse(body);
   } catch {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { heldBytes } from '../../test/support/held-bytes.ts';
 import { turnedClock } from '../link/testing/turned-clock.ts';
-import { createPatience } from './find-policies.ts';
+import { createBoundedWait } from './find-policies.ts';
 
 test('a wait in vain keeps nothing of a long name', async () => {
-  const wait = createPatience(turnedClock());
+  const wait = createBoundedWait(turnedClock());
   const before = heldBytes();
   for (let i = 0; i < 40; i++) await wait('shop', `${'h'.repeat(1_000_000)}-a-name-of-some-length-${i}`.slice(1_000_000), 0, () => false);
   const grownMb = (heldBytes() - before) / 1e6;

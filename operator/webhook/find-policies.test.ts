@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { turnedClock } from '../link/testing/turned-clock.ts';
-import { claimants, createPatience } from './find-policies.ts';
+import { createPolicyFinder, createBoundedWait } from './find-policies.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 
@@ -18,7 +18,7 @@ const itsJob: PodManifest = { ...its, spec: { ...its.spec, restartPolicy: 'Never
 function made(known: readonly ReloadPolicy[], ...lists: readonly (() => Promise<readonly ReloadPolicy[]>)[]) {
   let listed = 0;
   const list = () => (lists[listed++] ?? assert.fail('one list too many'))();
-  const policiesFor = claimants({ known: () => known, list, clock: turnedClock() });
+  const policiesFor = createPolicyFinder({ known: () => known, list, clock: turnedClock() });
   return { policiesFor, listed: () => listed };
 }
 
@@ -66,7 +66,7 @@ test('who asks for namespaces that nobody has costs ten lists a second; then the
     listed++;
     return [];
   };
-  const policiesFor = claimants({ known: () => known, list, clock });
+  const policiesFor = createPolicyFinder({ known: () => known, list, clock });
   const asked = Array.from({ length: 1000 }, (_, i) => policiesFor(`made-up-${i}`, itsJob));
   const late = policiesFor('shop', its);
   await Promise.all(asked.slice(0, 50));
@@ -91,7 +91,7 @@ test('a pod of a chart waits for the policy that Helm makes last, and for others
   const clock = turnedClock();
   const known: ReloadPolicy[] = [];
   let answer: readonly ReloadPolicy[] | null = null;
-  const policiesFor = claimants({ known: () => known, list: async () => [], clock });
+  const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
   void policiesFor('shop', its).then((policies) => (answer = policies));
   await pass(clock, 1000);
   const now = new Date(clock.now()).toISOString();
@@ -107,7 +107,7 @@ test('a pod waits until the operator has looked once at its new policy: then it 
   const clock = turnedClock();
   const seen = (observedGeneration: number) => ({ ...policy, status: { observedGeneration, files: 5_000 } });
   let known = [seen(0)];
-  const policiesFor = claimants({ known: () => known, list: async () => [], clock });
+  const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;
   void policiesFor('shop', its).then((policies) => (answer = policies));
   await pass(clock, 1000);
@@ -119,7 +119,7 @@ test('a pod waits until the operator has looked once at its new policy: then it 
 
 test('where no policy comes, the first pod of a Deployment is let in after three seconds, and those after it at once, also of another template', async () => {
   const clock = turnedClock();
-  const policiesFor = claimants({ known: () => [], list: async () => [], clock });
+  const policiesFor = createPolicyFinder({ known: () => [], list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;
   void policiesFor('shop', its).then((policies) => (answer = policies));
   await pass(clock, 2900);
@@ -132,7 +132,7 @@ test('where no policy comes, the first pod of a Deployment is let in after three
 
 test('the pods of one namespace leave room for the pods of others to wait', async () => {
   const clock = turnedClock();
-  const wait = createPatience(clock);
+  const wait = createBoundedWait(clock);
   const over: string[] = [];
   for (const [i, namespace] of [...Array<string>(100).fill('flood'), 'shop'].entries())
     void wait(namespace, `${i}`, clock.now() + 3_000, () => false).then(() => over.push(namespace));

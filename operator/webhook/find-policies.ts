@@ -8,9 +8,9 @@ import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 
 /** Finds the policies of a new pod's namespace. Throws if they cannot be read: then the webhook's failurePolicy decides. */
-export type Claimants = (namespace: string, pod: PodManifest, isHurried?: boolean) => Promise<readonly ReloadPolicy[]>;
+export type FindPolicies = (namespace: string, pod: PodManifest, isHurried?: boolean) => Promise<readonly ReloadPolicy[]>;
 
-export type ClaimantsOptions = {
+export type PolicyFinderOptions = {
   /** The policies that the watch knows. */
   readonly known: (namespace: string) => readonly ReloadPolicy[];
   /** The policies that the API server has now. Null where they are too many to list. */
@@ -21,7 +21,7 @@ export type ClaimantsOptions = {
 /** One rate limit covers the lists of all namespaces, because any client can send reviews. */
 const LISTS = { perSecond: 10, burst: 50 };
 /** The watch almost always brings a new policy within this time. */
-const MOMENT_MS = 300;
+const WATCH_LAG_MS = 300;
 /** The API server waits 5 s for the webhook. After this wait there must be time to ask the leader. */
 const TIMEOUT_MS = 3_000;
 /** A policy counts as new for this long. Its creationTimestamp has only whole seconds. */
@@ -35,14 +35,14 @@ const NEW_MS = 3_000;
  * - The policy's first reconcile. It copies the CA into the namespace, and measures the size of the sources.
  * Without the CA, the sidecar could not connect for a minute.
  */
-export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
+export function createPolicyFinder({ known, list, clock }: PolicyFinderOptions): FindPolicies {
   const mayList = createBucket(LISTS, clock);
-  const wait = createPatience(clock);
-  const moment = () => new Promise<void>((resolve) => clock.after(MOMENT_MS, resolve));
+  const wait = createBoundedWait(clock);
+  const waitForWatch = () => new Promise<void>((resolve) => clock.after(WATCH_LAG_MS, resolve));
   const listed = oneAtATime(async (namespace) => {
     const found = mayList() ? await list(namespace) : null;
     if (found !== null) return found;
-    await moment();
+    await waitForWatch();
     return known(namespace);
   });
   const isNew = ({ metadata }: ReloadPolicy) => clock.now() - Date.parse(metadata.creationTimestamp ?? '') < NEW_MS;
@@ -53,12 +53,12 @@ export function claimants({ known, list, clock }: ClaimantsOptions): Claimants {
     let policies = known(namespace);
     if (selecting(policies).length === 0) policies = await listed(namespace);
     if (selecting(policies).length === 0 && !isJob(pod.spec)) {
-      await wait(namespace, makerOf(pod), end, () => selecting(known(namespace)).length > 0);
+      await wait(namespace, namePrefixOf(pod), end, () => selecting(known(namespace)).length > 0);
       policies = known(namespace);
     }
     // A new policy may be the first of several that are created together.
     while (selecting(policies).some(isNew) && clock.now() < end) {
-      await moment();
+      await waitForWatch();
       if (selecting(known(namespace)).length <= selecting(policies).length) break;
       policies = known(namespace);
     }
@@ -82,10 +82,10 @@ function newest(policies: readonly ReloadPolicy[], known: readonly ReloadPolicy[
 }
 
 /** The name prefix that all pods of a workload share, such as `web-`, without the template's hash. */
-function makerOf({ metadata: { name, generateName, labels } = {} }: PodManifest): string {
+function namePrefixOf({ metadata: { name, generateName, labels } = {} }: PodManifest): string {
   const hash = labels?.[TEMPLATE_HASH];
-  const maker = generateName ?? name ?? '';
-  return hash === undefined ? maker : maker.replace(`${hash}-`, '');
+  const prefix = generateName ?? name ?? '';
+  return hash === undefined ? prefix : prefix.replace(`${hash}-`, '');
 }
 
 /**
@@ -106,11 +106,11 @@ function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Prom
     return result;
   };
   return (key) => {
-    const under = running.get(key);
-    if (under === undefined) return begin(key);
+    const current = running.get(key);
+    if (current === undefined) return begin(key);
     const shared =
       next.get(key) ??
-      under.then(() => {
+      current.then(() => {
         next.delete(key);
         return begin(key);
       });
@@ -120,27 +120,27 @@ function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Prom
 }
 
 /** Waits until `isDone` is true, or until `end` (ms since 1970). After a timeout, the same `subject` does not wait again for an hour. */
-export type Patience = (namespace: string, whose: string, end: number, holds: () => boolean) => Promise<void>;
+export type BoundedWait = (namespace: string, subject: string, end: number, isDone: () => boolean) => Promise<void>;
 
-const STEP_MS = 50;
+const POLL_MS = 50;
 /** Each wait blocks one of the API server's connections, and other reviews need some too. */
 const MAX_AT_ONCE = { ofAll: 64, ofNamespace: 32 };
-const IN_VAIN = { most: 10_000, forMs: 3_600_000 };
+const TIMED_OUT = { most: 10_000, forMs: 3_600_000 };
 /** A real namespace and name fit in this length. Only a forged review has longer ones. */
-const LONGEST = 512;
+const MAX_KEY_LENGTH = 512;
 
-export function createPatience(clock: Pick<Clock, 'now' | 'after'>): Patience {
-  const inVain = createExpiring<true>(IN_VAIN.most, clock.now);
+export function createBoundedWait(clock: Pick<Clock, 'now' | 'after'>): BoundedWait {
+  const timedOut = createExpiring<true>(TIMED_OUT.most, clock.now);
   const waiting: string[] = [];
   const isFull = (namespace: string) =>
     waiting.length >= MAX_AT_ONCE.ofAll || waiting.filter((it) => it === namespace).length >= MAX_AT_ONCE.ofNamespace;
-  return async (namespace, whose, end, holds) => {
-    const key = `${namespace}/${whose}`;
-    if (holds() || isFull(namespace) || key.length > LONGEST || inVain.get(key)) return;
+  return async (namespace, subject, end, isDone) => {
+    const key = `${namespace}/${subject}`;
+    if (isDone() || isFull(namespace) || key.length > MAX_KEY_LENGTH || timedOut.get(key)) return;
     waiting.push(namespace);
-    while (clock.now() < end && !holds()) await new Promise<void>((resolve) => clock.after(STEP_MS, resolve));
+    while (clock.now() < end && !isDone()) await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
     waiting.splice(waiting.indexOf(namespace), 1);
     // `subject` may be a slice of a long string. Without a copy, the whole string would stay in memory.
-    if (!holds()) inVain.set(copyOf(key), true, clock.now() + IN_VAIN.forMs);
+    if (!isDone()) timedOut.set(copyOf(key), true, clock.now() + TIMED_OUT.forMs);
   };
 }

@@ -56,9 +56,9 @@ type FreeingOptions = {
 };
 
 const NOT_FREED = 'pods that wait for a release could not be freed yet';
-const EVERY_MS = 10_000;
+const POLL_MS = 10_000;
 /** A normal leader change takes much less time. */
-const AWAY_MS = 120_000;
+const LEADERLESS_MS = 120_000;
 
 /**
  * Deletes the waiting pods after two minutes without a leader. No node runs them yet, and their ReplicaSet creates pods that do not wait.
@@ -72,8 +72,8 @@ export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: Fr
   const namespaces = new Set<string>();
   let awaySince: number | null = null;
   let isStopped = false;
-  let cancel = clock.after(EVERY_MS, look);
-  const nobodyLeads = () => awaySince !== null && clock.now() >= awaySince + AWAY_MS;
+  let cancel = clock.after(POLL_MS, poll);
+  const nobodyLeads = () => awaySince !== null && clock.now() >= awaySince + LEADERLESS_MS;
   return {
     nobodyLeads,
     stop: () => {
@@ -82,15 +82,15 @@ export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: Fr
     },
   };
 
-  function look(): void {
-    void lookOnce()
+  function poll(): void {
+    void pollOnce()
       .catch((error: unknown) => log.warn({ message: String(error) }, NOT_FREED))
       .then(() => {
-        if (!isStopped) cancel = clock.after(EVERY_MS, look);
+        if (!isStopped) cancel = clock.after(POLL_MS, poll);
       });
   }
 
-  async function lookOnce(): Promise<void> {
+  async function pollOnce(): Promise<void> {
     const proving = policies().filter(provesReleases);
     for (const { metadata } of proving) namespaces.add(metadata.namespace);
     if (namespaces.size === 0) return;

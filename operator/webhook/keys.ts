@@ -7,7 +7,7 @@ import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Log } from '../../lib/process/process.ts';
 
 /** The decoded values of a Secret, by key. */
-export type Texts = Readonly<Record<string, string | undefined>>;
+export type SecretTexts = Readonly<Record<string, string | undefined>>;
 export type Secret = KubeObject & { readonly data?: Readonly<Record<string, string>> };
 
 export const SECRETS = { apiVersion: 'v1', plural: 'secrets' };
@@ -21,12 +21,12 @@ export function webhookToken(digestKey: Buffer): string {
   return createHmac('sha256', digestKey).update('the webhook asks the leader').digest('base64url');
 }
 
-export function textsIn({ data = {} }: Secret): Texts {
+export function decodeSecret({ data = {} }: Secret): SecretTexts {
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]));
 }
 
 /** The certificate and its key. Null if one is missing, or if they do not belong together. */
-export function servingIn({ 'tls.crt': cert, 'tls.key': key }: Texts): Serving | null {
+export function servingIn({ 'tls.crt': cert, 'tls.key': key }: SecretTexts): Serving | null {
   try {
     return cert && key && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)) ? { cert, key } : null;
   } catch {
@@ -39,18 +39,18 @@ type FollowOptions = {
   readonly namespace: string;
   readonly name: string;
   /** Called when the Secret is first read, and on each change. */
-  readonly onTexts: (texts: Texts) => void;
+  readonly onTexts: (texts: SecretTexts) => void;
   readonly log: Log;
   readonly signal: AbortSignal;
 };
 
 /** Watches one Secret, so that a renewed certificate is served at once. A deletion of the Secret is ignored. */
-export function followSecret({ kube, namespace, name, onTexts, log, signal }: FollowOptions): Pick<Store<Texts>, 'health'> {
-  return reflect<Secret, Texts>({
+export function followSecret({ kube, namespace, name, onTexts, log, signal }: FollowOptions): Pick<Store<SecretTexts>, 'health'> {
+  return reflect<Secret, SecretTexts>({
     kube,
     path: pathIn(SECRETS, namespace),
     query: { fieldSelector: `metadata.name=${name}` },
-    strip: textsIn,
+    strip: decodeSecret,
     onChange: ({ kind, object }) => {
       if (kind !== 'removed') onTexts(object);
     },

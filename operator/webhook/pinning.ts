@@ -20,10 +20,15 @@ export type Pinning =
   | { readonly kind: 'refused'; readonly message: string }
   | { readonly kind: 'none'; readonly message: string };
 
-export type Asking = { readonly policy: ReloadPolicy; readonly pod: PodManifest; readonly dryRun: boolean; readonly isHurried?: boolean };
+export type PinRequest = {
+  readonly policy: ReloadPolicy;
+  readonly pod: PodManifest;
+  readonly dryRun: boolean;
+  readonly isHurried?: boolean;
+};
 
 /** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the pod gets stable. */
-export function createPinning({ askSlot, newSlot }: PinningOptions): (asking: Asking) => Promise<Pinning> {
+export function createPinning({ askSlot, newSlot }: PinningOptions): (request: PinRequest) => Promise<Pinning> {
   return async ({ policy, pod, dryRun, isHurried = false }) => {
     const { restartOn } = policy.spec.handle;
     const isPinned = ({ kind, name, live }: Source) =>
@@ -47,14 +52,14 @@ export function createPinning({ askSlot, newSlot }: PinningOptions): (asking: As
 /** Builds the question for the leader. Names that are too long for Kubernetes are left out: the API server refuses such a pod later. */
 function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isTrial: boolean): SlotQuestion {
   const { slot, template, refersTo } = SlotQuestion.shape;
-  const itsSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
-  const itsTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
+  const parsedSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
+  const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
   // The leader needs the pod's references only if the policy names no sources.
   const references = spec.sources.length > 0 ? [] : referencesIn(pod.spec as Referring);
   return {
     policy: metadata.uid,
-    slot: itsSlot.data ?? null,
-    template: itsTemplate.data ?? null,
+    slot: parsedSlot.data ?? null,
+    template: parsedTemplate.data ?? null,
     refersTo: references.filter((ref) => refersTo.element.safeParse(ref).success).slice(0, MAX_REFERENCES),
     isTrial,
   };

@@ -12,7 +12,7 @@ import { type Clock, machineClock } from '../../lib/process/process.ts';
 import { until } from '../link/testing/a-link.ts';
 import { turnedClock } from '../link/testing/turned-clock.ts';
 
-import { bodies, type Body, serveWebhook } from './serve.ts';
+import { createBodyReader, type Body, serveWebhook } from './serve.ts';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 
 const authority = await makeAuthority(Date.now());
@@ -62,7 +62,7 @@ test('who says nothing sensible, breaks off, or hangs up in the middle harms nob
 });
 
 test('of bodies that are too much together the one that has been coming for longest is cut off, and the others are read', async () => {
-  const whileHeld = bodies(100, 150);
+  const whileHeld = createBodyReader(100, 150);
   const read = (request: Parameters<typeof whileHeld>[0]) => whileHeld(request, async (body) => body);
   const [slow, quick, next] = [gated('x'.repeat(90)), gated('x'.repeat(90)), gated('x'.repeat(60))];
   const [, readsQuick, readsNext] = [read(slow.request).catch(() => null), read(quick.request), read(next.request)];
@@ -79,7 +79,7 @@ test('of bodies that are too much together the one that has been coming for long
 });
 
 test('reviews that wait take half of the room at most: the next ones are answered without a wait', async () => {
-  const whileHeld = bodies(100, 400);
+  const whileHeld = createBodyReader(100, 400);
   const hurried: boolean[] = [];
   const waitIfAllowed = async (body: Body) => {
     assert.equal(body.kind, 'whole');

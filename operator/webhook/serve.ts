@@ -6,7 +6,7 @@ import { createWeighing } from '../../lib/kube/json-weight.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { type Limits, createListener } from '../../lib/http/listener.ts';
-import type { Answer } from './webhook.ts';
+import type { ReviewReply } from './webhook.ts';
 
 export type ServeOptions = {
   /** Port 0 picks a free port. */
@@ -15,13 +15,13 @@ export type ServeOptions = {
   /** CAs in PEM. The API server must show a client certificate from one of them. With null, every client is answered. */
   readonly clientCa: string | null;
   /** `isHurried`: the review must not wait for a policy or for a reconcile of the leader. */
-  readonly answer: (body: string, isHurried: boolean) => Promise<Answer> | Answer;
+  readonly answer: (body: string, isHurried: boolean) => Promise<ReviewReply> | ReviewReply;
   /** The reason why reviews cannot be answered yet, or null if they can. */
   readonly unready: () => string | null;
   readonly clock: Clock;
 };
 
-export type Served = {
+export type WebhookServer = {
   readonly port: number;
   /** Uses another certificate for new connections. */
   readonly serve: (serving: Serving) => void;
@@ -47,7 +47,7 @@ export const WEBHOOK_LIMITS: Limits = {
 /** The most keep-alive connections, in all and from one address. An API server keeps 25, and reconnects if we close one. */
 const KEPT = { most: 300, fromOne: 100 };
 /** The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be lost. */
-const TIMES = { headersTimeout: 5_000, requestTimeout: 5_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 120_000 };
+const TIMEOUTS = { headersTimeout: 5_000, requestTimeout: 5_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 120_000 };
 const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: 5_000 } as const;
 /** After this time no node sends connections to a pod that ends. */
 const LINGER_MS = 3_000;
@@ -56,14 +56,14 @@ const LINGER_MS = 3_000;
  * Serves `POST /inject` for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
  * gets in without a sidecar while the policies are not read yet.
  */
-export async function serveWebhook({ port, serving, clientCa, answer, unready, clock }: ServeOptions): Promise<Served> {
-  const whileHeld = bodies();
+export async function serveWebhook({ port, serving, clientCa, answer, unready, clock }: ServeOptions): Promise<WebhookServer> {
+  const withBody = createBodyReader();
   let isEnding = false;
   const tls = { ...TLS, ...(clientCa !== null && { ca: clientCa, requestCert: true, rejectUnauthorized: false }) };
-  const server = createServer({ ...TIMES, ...tls, ...serving }, (request, response) => {
+  const server = createServer({ ...TIMEOUTS, ...tls, ...serving }, (request, response) => {
     if (clientCa !== null && !(request.socket as TLSSocket).authorized) return void request.socket.destroy();
     respond(request).then(
-      (answered) => say(request, response, answered),
+      (answered) => send(request, response, answered),
       // The body was cut off.
       () => response.destroy(),
     );
@@ -71,7 +71,7 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   // The server does not listen itself, and only this event starts its timers.
   server.emit('listening');
-  const kept = keeper(KEPT);
+  const keptAlive = createKeepAlive(KEPT);
   const listener = await createListener({ port, limits: WEBHOOK_LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
   return {
     port: listener.port,
@@ -89,18 +89,18 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
     if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
     const message = unready();
     if (message !== null) return { status: 503, body: message };
-    return await whileHeld(request, async (body) =>
+    return await withBody(request, async (body) =>
       body.kind === 'whole' ? await answer(body.text, body.isHurried) : { status: body.status, body: body.message },
     );
   }
 
   /** Sends the answer. The connection is kept for the next review, unless there was an error, we are ending, or too many are kept. */
-  function say(
+  function send(
     { socket }: IncomingMessage,
     response: ServerResponse,
     { status, body }: { readonly status: number; readonly body: string },
   ) {
-    const isKept = status === 200 && !isEnding && kept(socket);
+    const isKept = status === 200 && !isEnding && keptAlive(socket);
     if (isKept) response.once('finish', () => listener.entered(socket));
     const close = isKept ? {} : { connection: 'close' };
     response.writeHead(status, { 'content-type': status === 200 ? 'application/json' : 'text/plain', ...close }).end(body);
@@ -108,14 +108,14 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
 }
 
 /** Returns a function that says whether a connection may stay open, and counts it until it closes. */
-function keeper({ most, fromOne }: typeof KEPT): (socket: Socket) => boolean {
-  const kept = new Map<Socket, string>();
+function createKeepAlive({ most, fromOne }: typeof KEPT): (socket: Socket) => boolean {
+  const keptAlive = new Map<Socket, string>();
   return (socket) => {
-    if (kept.has(socket)) return true;
+    if (keptAlive.has(socket)) return true;
     const from = socket.remoteAddress ?? '';
-    if (kept.size >= most || [...kept.values()].filter((other) => other === from).length >= fromOne) return false;
-    kept.set(socket, from);
-    socket.once('close', () => kept.delete(socket));
+    if (keptAlive.size >= most || [...keptAlive.values()].filter((other) => other === from).length >= fromOne) return false;
+    keptAlive.set(socket, from);
+    socket.once('close', () => keptAlive.delete(socket));
     return true;
   };
 }
@@ -125,9 +125,9 @@ export type Body =
   | { readonly kind: 'refused'; readonly status: 413 | 503; readonly message: string };
 
 /** The limit for one body, in bytes of memory as `weighJson` counts. A pod with 3,000 variables needs about 1 MiB. */
-const MAX = 4 << 20;
+const MAX_BODY_BYTES = 4 << 20;
 /** The limit for all bodies in memory. Any client can send some, and a body stays while its answer waits for the leader. */
-const MAX_HELD = 16 << 20;
+const MAX_HELD_BYTES = 16 << 20;
 
 type Held = { readonly isRead: boolean; readonly size: number };
 
@@ -136,7 +136,7 @@ type Held = { readonly isRead: boolean; readonly size: number };
  * Over the budget, the oldest unfinished upload is cut off. That may be the new request, which then gets 503.
  * Over half of the budget, reviews are hurried: otherwise four large reviews that wait could keep all others out.
  */
-export function bodies(max = MAX, maxHeld = MAX_HELD) {
+export function createBodyReader(max = MAX_BODY_BYTES, maxHeld = MAX_HELD_BYTES) {
   /** The oldest request comes first. */
   const held = new Map<IncomingMessage, Held>();
   const heldBytes = () => [...held.values()].reduce((sum, { size }) => sum + size, 0);

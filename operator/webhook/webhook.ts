@@ -3,24 +3,24 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
-import type { Asking, Pinning } from './pinning.ts';
+import type { PinRequest, Pinning } from './pinning.ts';
 import { isMadeAgain, isReplacing, replacingPolicy } from '../../lib/inject/claim.ts';
-import type { Claimants } from './find-policies.ts';
+import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import { heldPod } from './hold-releases.ts';
-import { answerTo, type Asked, askedIn, patchOf } from './admission-review.ts';
+import { buildResponse, type PodReview, parseReview, patchOf } from './admission-review.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { INJECT_LABEL, LEFT_OUT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 
-export type WebhookOptions = {
+export type ReviewOptions = {
   readonly inject: (pod: PodManifest, policies: readonly ReloadPolicy[]) => readonly Injection[];
-  readonly policiesFor: Claimants;
+  readonly policiesFor: FindPolicies;
   /** Pins a pod for a policy that replaces its pods. */
-  readonly pin: (asking: Asking) => Promise<Pinning>;
+  readonly pin: (asking: PinRequest) => Promise<Pinning>;
   /** Whether the pod must wait for the first pod of its release. */
   readonly holds: (pod: PodManifest, policies: readonly ReloadPolicy[], isHurried: boolean) => Promise<boolean>;
-  readonly onAnswer: (result: Result, tookMs: number) => void;
+  readonly onAnswer: (result: ReviewResult, tookMs: number) => void;
   readonly log: Log;
   /** A monotonic clock, in ms. */
   readonly now: () => number;
@@ -34,16 +34,16 @@ export type WebhookOptions = {
  * - `malformed`: the request is not a review of a new pod.
  * - `failed`: the webhook threw an error.
  */
-export type Result = 'injected' | 'pinned' | 'unchanged' | 'refused' | 'none' | 'malformed' | 'failed';
+export type ReviewResult = 'injected' | 'pinned' | 'unchanged' | 'refused' | 'none' | 'malformed' | 'failed';
 
-export type Answer = { readonly status: 200 | 400 | 500; readonly body: string };
+export type ReviewReply = { readonly status: 200 | 400 | 500; readonly body: string };
 
 /** Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or the reason why the pod stays as it is. */
-export function createWebhook(options: WebhookOptions): (body: string, isHurried?: boolean) => Promise<Answer> {
+export function createWebhook(options: ReviewOptions): (body: string, isHurried?: boolean) => Promise<ReviewReply> {
   const { log, onAnswer, now } = options;
   return async (body, isHurried = false) => {
     const since = now();
-    const { answer, result, level, fields } = await verdictOn(body, isHurried, options);
+    const { answer, result, level, fields } = await reviewBody(body, isHurried, options);
     const tookMs = now() - since;
     onAnswer(result, tookMs);
     log[level]({ result, ...fields, tookMs: Math.round(tookMs * 10) / 10 }, 'pod reviewed');
@@ -51,27 +51,32 @@ export function createWebhook(options: WebhookOptions): (body: string, isHurried
   };
 }
 
-type Verdict = { readonly answer: Answer; readonly result: Result; readonly level: 'info' | 'warn' | 'error'; readonly fields: object };
+type Verdict = {
+  readonly answer: ReviewReply;
+  readonly result: ReviewResult;
+  readonly level: 'info' | 'warn' | 'error';
+  readonly fields: object;
+};
 
-async function verdictOn(body: string, isHurried: boolean, options: WebhookOptions): Promise<Verdict> {
-  const asked = askedIn(body);
+async function reviewBody(body: string, isHurried: boolean, options: ReviewOptions): Promise<Verdict> {
+  const asked = parseReview(body);
   if (typeof asked === 'string')
     return { answer: { status: 400, body: asked }, result: 'malformed', level: 'warn', fields: { message: asked } };
   const { namespace, dryRun } = asked;
   const pod = nameOf(asked);
   const fields = { namespace, pod, ...(dryRun && { dryRun }) };
   try {
-    return await injected(asked, isHurried, fields, options);
+    return await reviewPod(asked, isHurried, fields, options);
   } catch (err) {
     return { answer: { status: 500, body: 'injection failed' }, result: 'failed', level: 'error', fields: { ...fields, err } };
   }
 }
 
-async function injected(
-  asked: Asked,
+async function reviewPod(
+  asked: PodReview,
   isHurried: boolean,
   fields: object,
-  { inject, pin, policiesFor, holds }: WebhookOptions,
+  { inject, pin, policiesFor, holds }: ReviewOptions,
 ): Promise<Verdict> {
   const newPod = asked.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
@@ -89,36 +94,36 @@ async function injected(
     mayWait && holds(newPod, policies, isHurried),
   ]);
 
-  const steps = [...(replacing && pinning ? [pinnedBy(replacing, pinning)] : []), ...injections.filter(isOfPolicy).map(injectedBy)];
-  const refused = steps.filter(({ result }) => result === 'refused');
-  const done = steps.find(({ result }) => result === 'pinned' || result === 'injected');
-  const none = steps.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
-  const left = [...none, ...steps.flatMap(({ message }) => message ?? [])];
-  const made = marked(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refused);
-  const pod = isHeld ? heldPod(made) : made;
+  const results = [...(replacing && pinning ? [pinnedBy(replacing, pinning)] : []), ...injections.filter(isOfPolicy).map(injectedBy)];
+  const refused = results.filter(({ result }) => result === 'refused');
+  const done = results.find(({ result }) => result === 'pinned' || result === 'injected');
+  const none = results.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
+  const messages = [...none, ...results.flatMap(({ message }) => message ?? [])];
+  const annotated = annotateRefusals(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refused);
+  const pod = isHeld ? heldPod(annotated) : annotated;
   const patch = patchOf(asked.pod, pod);
   return {
-    answer: { status: 200, body: answerTo(asked, patch, done ? besides(refused, newPod, pod) : whyNone()) },
+    answer: { status: 200, body: buildResponse(asked, patch, done ? warningsFor(refused, newPod, pod) : unchangedWarning()) },
     result: refused.length > 0 ? 'refused' : done === undefined ? 'none' : patch.length > 0 ? done.result : 'unchanged',
     level: refused.length > 0 ? 'warn' : 'info',
     fields: {
       ...fields,
-      ...(steps.length > 0 && { policy: steps.map(({ policy }) => policy).join(', ') }),
+      ...(results.length > 0 && { policy: results.map(({ policy }) => policy).join(', ') }),
       ...(pinning?.kind === 'pinned' && { revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION] }),
       ...(isHeld && { waits: true }),
-      ...(left.length > 0 && { message: left.join('; ') }),
+      ...(messages.length > 0 && { message: messages.join('; ') }),
     },
   };
 
   /** Only a pod with our label, or one that a policy selects, gets a warning. Most pods of a namespace are neither. */
-  function whyNone(): string | null {
-    const isAsking = labels[INJECT_LABEL] === 'true' || refused.length > 0;
-    return isAsking ? `fleet-reload leaves this pod as it is: ${left.join('; ')}` : null;
+  function unchangedWarning(): string | null {
+    const wantsWarning = labels[INJECT_LABEL] === 'true' || refused.length > 0;
+    return wantsWarning ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}` : null;
   }
 }
 
 /** The result of one policy for the pod. */
-type Step = {
+type PolicyResult = {
   readonly policy: string;
   /** True if the policy reloads the pod through a sidecar. False if it pins the pod. */
   readonly reloads: boolean;
@@ -126,9 +131,9 @@ type Step = {
   readonly message?: string;
 };
 
-function pinnedBy({ metadata: { name: policy } }: ReloadPolicy, pinning: Pinning): Step {
-  const step = { policy, reloads: false, result: pinning.kind };
-  return pinning.kind === 'pinned' ? step : { ...step, message: cut(escaped(pinning.message), LONGEST_REASON) };
+function pinnedBy({ metadata: { name: policy } }: ReloadPolicy, pinning: Pinning): PolicyResult {
+  const base = { policy, reloads: false, result: pinning.kind };
+  return pinning.kind === 'pinned' ? base : { ...base, message: cut(escaped(pinning.message), MAX_REASON_LENGTH) };
 }
 
 type OfPolicy = Exclude<Injection, { kind: 'none' }>;
@@ -137,20 +142,20 @@ function isOfPolicy(injection: Injection): injection is OfPolicy {
   return injection.kind !== 'none';
 }
 
-function injectedBy(injection: OfPolicy): Step {
-  const step = { policy: injection.policy, reloads: true, result: injection.kind };
-  return injection.kind === 'injected' ? step : { ...step, message: cut(escaped(injection.message), LONGEST_REASON) };
+function injectedBy(injection: OfPolicy): PolicyResult {
+  const base = { policy: injection.policy, reloads: true, result: injection.kind };
+  return injection.kind === 'injected' ? base : { ...base, message: cut(escaped(injection.message), MAX_REASON_LENGTH) };
 }
 
 /** Warnings about a pod that gets a sidecar or a pin. */
-function besides(refused: readonly Step[], asked: PodManifest, pod: PodManifest): string | null {
+function warningsFor(refused: readonly PolicyResult[], asked: PodManifest, pod: PodManifest): string | null {
   const isSwitchedOn = asked.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
   const without = refused.map(({ policy, message }) => `fleet-reload leaves policy ${policy} out of this pod: ${message}`);
   return [...without, ...(isSwitchedOn ? [SHARED_PROCESSES] : [])].join('; ') || null;
 }
 
 /** Writes the reasons for refusals to annotations of the pod. The operator copies them to the status of each policy. */
-function marked(pod: PodManifest, refused: readonly Step[]): PodManifest {
+function annotateRefusals(pod: PodManifest, refused: readonly PolicyResult[]): PodManifest {
   if (refused.length === 0) return pod;
   const unpinnable = refused.find(({ reloads }) => !reloads)?.message;
   const leftOut = refused.flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : [])).join('\n');
@@ -162,13 +167,13 @@ function marked(pod: PodManifest, refused: readonly Step[]): PodManifest {
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-const NAME_MAX = 253;
+const MAX_NAME_LENGTH = 253;
 /** A reason may quote parts of the pod, which can be long. */
-const LONGEST_REASON = 1024;
+const MAX_REASON_LENGTH = 1024;
 
 /** The pod's name for the log, or `web-7d9c5b-…` if it has only a generateName. The API server has not validated either yet. */
-function nameOf({ pod }: Asked): string {
+function nameOf({ pod }: PodReview): string {
   const { name, generateName } = (pod['metadata'] ?? {}) as { readonly name?: unknown; readonly generateName?: unknown };
-  if (typeof name === 'string' && name !== '') return firstLine(name, NAME_MAX);
-  return typeof generateName === 'string' ? `${firstLine(generateName, NAME_MAX)}…` : 'without a name';
+  if (typeof name === 'string' && name !== '') return firstLine(name, MAX_NAME_LENGTH);
+  return typeof generateName === 'string' ? `${firstLine(generateName, MAX_NAME_LENGTH)}…` : 'without a name';
 }

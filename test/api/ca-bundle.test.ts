@@ -37,7 +37,7 @@ test('while the CA is changed it is told both', async (t) => {
   await make();
   await until('it is the first', has(first));
   state.bundle = `${first}${second}`;
-  keeper.look();
+  keeper.sync();
   await until('it is both', has(`${first}${second}`));
 });
 
@@ -46,7 +46,7 @@ test('who does not lead writes nothing, and does once it leads', async (t) => {
   await make();
   await stays('nothing is written', has(undefined), 500);
   state.isLeading = true;
-  keeper.look();
+  keeper.sync();
   await until('it is ours', has(first));
 });
 

@@ -77,7 +77,7 @@ async function collect(reloads: readonly object[], now: number): Promise<void> {
     reloads: { list: () => reloads },
     cache: createLeaderCache(),
     revisions: createRevisions(kube, KEY, () => false),
-    lead: { holds: () => true },
+    lead: { isLeading: () => true },
     log: { info() {} },
     now: () => now,
   };

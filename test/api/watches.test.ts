@@ -33,8 +33,8 @@ before(async () => {
     policyGone: nothing,
     podUnclaimed: nothing,
     podGone: nothing,
-    podLeftAlone: nothing,
-    freezeTurned: (namespace: string) => void frozen.push(namespace),
+    podDetachedOrHeld: nothing,
+    freezeChanged: (namespace: string) => void frozen.push(namespace),
   };
   const log = createLog('silent', 'watches');
   watches = createWatches({ kube, rights: ALL_RIGHTS, namespace: OTHER, listener, log, signal: cluster.signal });

@@ -145,5 +145,5 @@ function offerPlaces({ slots, contents, templates, pods }: Fleet, snapshot: Situ
   const [ruleFor, templateOf] = [templateRule(snapshot), createTemplateLookup(templates)];
   const rules = new Map(templates.map(({ name, owner, spec }) => [name, ruleFor(templateOf({ owner, templateHash: spec }))]));
   const seen = new Set(pods.flatMap(({ slot }) => slot ?? []));
-  slots.offer('web', { stable, candidate, renewed: snapshot.renewed ?? [], room, known: null, templates: rules, seen });
+  slots.offer('web', { stable, candidate, renewed: snapshot.renewed ?? [], freeSlots: room, known: null, templates: rules, seen });
 }

@@ -8,7 +8,7 @@ import type { WebSocket } from 'ws';
 import { createAllowance } from '../../lib/limits/limiters.ts';
 import { ENDINGS, NO_COUNTERS } from '../../operator/link/counters.ts';
 import { MAX_FRAME_BYTES } from '../../operator/link/sidecar-frames.ts';
-import { converse } from '../../operator/link/pod-stream.ts';
+import { createSession } from '../../operator/link/pod-stream.ts';
 import { isSameTry } from '../../operator/link/report.ts';
 import { aHello, anAssignment, aPod } from '../../operator/link/testing/a-link.ts';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
@@ -124,7 +124,7 @@ function aStream(greets: boolean) {
   });
   const quiet = () => {};
   const { hear } = createAllowance(clock);
-  const session = converse({
+  const session = createSession({
     pod: aPod('1'),
     stream: stream as unknown as WebSocket,
     clock,

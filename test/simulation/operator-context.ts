@@ -66,7 +66,7 @@ export function contextOf(
     nodes: { get: (name) => self().watches.nodes.known.get(name) },
     budgets: { list: () => [] },
     limitRanges: { list: () => [] },
-    webhookPods: { areAway: () => false },
+    webhookPods: { areDown: () => false },
     checks: { verdictOn: () => ({ kind: 'passed' }) },
     gates: {
       keep: gates.keep,
@@ -108,13 +108,13 @@ export function contextOf(
     log: logOf(context, self) as unknown as OperatorContext['log'],
     now: context.wall,
     // A reconcile that yields by the clock of this machine would make another story of the same seed.
-    turns: () => async () => {},
+    createYielder: () => async () => {},
     get lead() {
       return {
         transitions: () => self().epoch,
         since: self().since,
         hasCaughtUp: () => false,
-        holds: () => !self().hasNoticed,
+        isLeading: () => !self().hasNoticed,
         raiseAbove,
       };
     },

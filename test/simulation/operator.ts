@@ -3,7 +3,7 @@ import type { Gates } from '../../operator/gates/measuring.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { NO_COUNTERS } from '../../operator/link/counters.ts';
 import { createRoster, type Roster } from '../../operator/link/roster.ts';
-import { converse } from '../../operator/link/pod-stream.ts';
+import { createSession } from '../../operator/link/pod-stream.ts';
 import { reconcile } from '../../operator/runtime/reconcile.ts';
 import { collectRevisions } from '../../operator/report/history/collect.ts';
 import { type Objects, POLICY, NAMESPACE, type Table } from './api.ts';
@@ -139,7 +139,7 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
   context.streams.push(stream);
   const its = { uid: pod.uid, namespace: NAMESPACE, name: pod.name };
   operator.roster.welcome(its, (told) => {
-    const session = converse({
+    const session = createSession({
       pod: its,
       hear: () => null,
       stream: asWebSocket(stream),

@@ -15,7 +15,7 @@ import {
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { claimsOf } from '../authenticate.ts';
 import { NO_COUNTERS } from '../counters.ts';
-import { type Assignment, type LinkOptions, createLink, type Pod } from '../link.ts';
+import { type Assignment, type LinkOptions, createLink, type LinkPod } from '../link.ts';
 import { GOODBYE_MS } from '../pod-stream.ts';
 import { turnedClock } from './turned-clock.ts';
 
@@ -25,7 +25,7 @@ import { turnedClock } from './turned-clock.ts';
 export async function aLink(given: Partial<LinkOptions> = {}) {
   const clock = turnedClock(Date.now()); // As TLS looks at the machine's own clock.
   const authority = await makeAuthority(clock.now());
-  const pods = new Map<string, Pod>([aPod('1'), aPod('2')].map((pod) => [pod.uid, pod]));
+  const pods = new Map<string, LinkPod>([aPod('1'), aPod('2')].map((pod) => [pod.uid, pod]));
   const logged: { message: string; fields: object }[] = [];
   const keep = (fields: object, message: string) => void logged.push({ message, fields });
   const counted: string[] = [];
@@ -97,11 +97,11 @@ export function tokenOf(uid: string, claims: object = {}): string {
 }
 
 /** As our own copy has it. */
-export function managed(pod: Pod | undefined): (Pod & { readonly managed: boolean }) | undefined {
+export function managed(pod: LinkPod | undefined): (LinkPod & { readonly managed: boolean }) | undefined {
   return pod && { ...pod, managed: true };
 }
 
-export function aPod(n: string): Pod {
+export function aPod(n: string): LinkPod {
   return { uid: n, namespace: 'shop', name: `web-${n}` };
 }
 

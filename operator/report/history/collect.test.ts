@@ -74,7 +74,7 @@ function open() {
         return { metadata: {}, items: [] };
       },
     },
-    lead: { holds: () => true },
+    lead: { isLeading: () => true },
     log: { warn: (_: object, message: string) => said.push(message) },
     now: time.wall,
   };
@@ -141,7 +141,7 @@ async function collected({ kept = [1], bornMs = 1_200_000, policy = null, ...sho
     reloads: { get: () => undefined, list: () => shop.reloads ?? [] },
     cache: { contents: () => shop.contents ?? [], reloads: { told: shop.told ?? new Map() } },
     revisions: { isKept: () => shop.isOurs ?? true },
-    lead: { holds: () => shop.holds ?? true },
+    lead: { isLeading: () => shop.holds ?? true },
     log: { info() {} },
     now: () => NOW,
   };

@@ -64,12 +64,12 @@ const YOUNG_MS = 600_000;
 export async function collectRevisions(context: Collecting): Promise<void> {
   forgetGone(context);
   for (const kind of ['ConfigMap', 'Secret'] as const) {
-    for (const place of watchedNamespaces(context.rights, kind)) {
+    for (const scope of watchedNamespaces(context.rights, kind)) {
       try {
-        await collectFrom(pathIn(resourceOf(kind), place), kind, context);
+        await collectFrom(pathIn(resourceOf(kind), scope), kind, context);
       } catch (error) {
         // A namespace whose Role is gone does not stop the others.
-        if (place === null || !isRefused(error)) throw error;
+        if (scope === null || !isRefused(error)) throw error;
       }
     }
   }
@@ -81,7 +81,7 @@ async function collectFrom(path: string, kind: SourceKind, context: Collecting):
   for await (const page of listInPages<Kept>(context.kube, path, PAGE, options)) {
     const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) + YOUNG_MS <= context.now());
     for (const [namespace, kept] of Map.groupBy(old, ({ metadata }) => metadata.namespace)) await collectIn(namespace, kind, kept, context);
-    if (!context.lead.holds()) return;
+    if (!context.lead.isLeading()) return;
   }
 }
 
@@ -107,7 +107,7 @@ async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kep
   for (const { name, uid, resourceVersion } of orphans) {
     if (mounted.has(`${kind}/${name}`)) continue;
     // A reconcile may have started to use the revision meanwhile, or the leadership may have ended.
-    if (isNamed(name) || !context.lead.holds()) continue;
+    if (isNamed(name) || !context.lead.isLeading()) continue;
     await context.kube.remove(pathOf(resourceOf(kind), { namespace, name }), { preconditions: { uid, resourceVersion } });
     context.log.info({ namespace, kind, name }, 'an unused revision was deleted');
   }
@@ -144,12 +144,12 @@ async function isBootable(kind: SourceKind, namespace: string, kept: SourceData,
 }
 
 function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
-  const its = new Map(b.map(({ key, bytes }) => [key, bytes]));
-  return a.length === b.length && a.every(({ key, bytes }) => its.get(key)?.equals(bytes) === true);
+  const bytesByKey = new Map(b.map(({ key, bytes }) => [key, bytes]));
+  return a.length === b.length && a.every(({ key, bytes }) => bytesByKey.get(key)?.equals(bytes) === true);
 }
 
 /** The page is small, because a pod can have 1.5 MB. */
-const PODS_A_PAGE = 50;
+const PODS_PER_PAGE = 50;
 
 type Mounting = { readonly spec?: Referring; readonly status?: { readonly phase?: string } };
 
@@ -163,7 +163,7 @@ export async function mountedIn(
   { kube }: Pick<Context, 'kube'>,
 ): Promise<ReadonlySet<string>> {
   const mounted = new Set<string>();
-  for await (const page of listInPages<Mounting>(kube, `/api/v1/namespaces/${namespace}/pods`, PODS_A_PAGE)) {
+  for await (const page of listInPages<Mounting>(kube, `/api/v1/namespaces/${namespace}/pods`, PODS_PER_PAGE)) {
     const alive = page.items.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
     for (const { spec } of alive) for (const name of referencesIn(spec ?? {})) if (among.has(name)) mounted.add(name);
   }
@@ -225,14 +225,15 @@ export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Pro
     const path = pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: object });
     const found = await context.kube.get<SourceData>(path);
     if (found === null || !isOurs(kind, found)) continue;
-    if (!context.lead.holds()) return false;
+    if (!context.lead.isLeading()) return false;
     if (!watched.has(ref)) mounted ??= await mountedIn(namespace, new Set(kept), context);
     // Pods of a deleted policy may still use objects that are not this policy's. This policy does not wait for those pods.
     if (watched.has(ref) || mounted?.has(ref)) areGone &&= !own.has(ref);
     else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
   }
   if (!areGone) return false;
-  const isStaying = (its: string) => its !== name && entries.some((entry) => entry.kind === 'policy' && entry.policy.metadata.name === its);
+  const isStaying = (other: string) =>
+    other !== name && entries.some((entry) => entry.kind === 'policy' && entry.policy.metadata.name === other);
   for (const { metadata, spec } of context.reloads.list(namespace)) {
     if (spec.policy === name || (isLast && !isStaying(spec.policy))) await context.kube.remove(reloadsAt(namespace, metadata.name));
   }
@@ -241,10 +242,11 @@ export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Pro
 
   /** The name is not enough, because a user may have created an object with such a name. */
   function isOurs(kind: SourceKind, object: SourceData): boolean {
-    const { name: its, labels } = object.metadata;
-    if (its === CA_CONFIG_MAP) return true;
+    const { name: objectName, labels } = object.metadata;
+    if (objectName === CA_CONFIG_MAP) return true;
     return (
-      context.revisions.isKept(kind, object) || (labels?.[KEPT_LABEL] === 'stable' && POLICY_LABEL in labels && its.endsWith('-stable'))
+      context.revisions.isKept(kind, object) ||
+      (labels?.[KEPT_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable'))
     );
   }
 }

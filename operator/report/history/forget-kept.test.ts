@@ -42,7 +42,7 @@ async function forgotten({ pods = [], seen = [], others = {}, reloads = [], poli
     reloads: { list: () => reloads },
     pods: { list: () => seen },
     revisions: { isKept: (_: string, { metadata }: { metadata: { labels: object } }) => !('fleetreload.dev/policy' in metadata.labels) },
-    lead: { holds: () => true },
+    lead: { isLeading: () => true },
     log: { info() {} },
   };
   const policy = aPolicy({ revisions: [{ name: 'r', sources: madeOf(digest) }] });

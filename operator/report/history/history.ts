@@ -9,7 +9,7 @@ import type { Acknowledged, Plan, Progress, Revision } from '../../plan/situatio
 import type { LeaderCache } from '../../runtime/leader-cache.ts';
 import type { Context } from '../../runtime/context.ts';
 import { collectReloads } from './collect.ts';
-import { dueStatus, podsAtTurn, type Turn } from './reload-status.ts';
+import { dueStatus, podsAtTurn, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { MESSAGE_MAX } from '../../../crds/message.ts';
 import { cut } from '../../../lib/text/cut.ts';
@@ -34,7 +34,7 @@ export async function keepHistory(
   const turned = podsAtTurn(before, after, fleet);
   if (turned !== null) context.cache.turnedPods.set(uid, turned);
   const record = recordOf(observed, policy, after);
-  if (record !== null) await begin(policy, record, context);
+  if (record !== null) await createReload(policy, record, context);
 
   const statusOf = (reload: Reload) => knownStatus(reload, context.cache.reloads);
   const recordedOf = (rollout: number): ReloadStatus | null => {
@@ -44,17 +44,28 @@ export async function keepHistory(
   const outcomeOf = (rollout: number) => recordedOf(rollout)?.outcome ?? null;
   const digestOf = (rollout: number) => recordedOf(rollout)?.digest ?? null;
   const pods = context.cache.turnedPods.get(uid) ?? null;
-  const turn: Turn = { policy, before, after, answer, fleet, now: context.now(), outcomeOf, digestOf, pods, receivers: context.receivers };
+  const transition: Transition = {
+    policy,
+    before,
+    after,
+    answer,
+    fleet,
+    now: context.now(),
+    outcomeOf,
+    digestOf,
+    pods,
+    receivers: context.receivers,
+  };
   // Each record names the digest of the one before.
   for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
     const known = statusOf(reload);
-    const due = dueStatus(reload, known, turn);
-    if (!isDeepStrictEqual(known, due)) await tell(reload, due);
-    else forgetTold(reload, context.cache);
+    const due = dueStatus(reload, known, transition);
+    if (!isDeepStrictEqual(known, due)) await writeStatus(reload, due);
+    else forgetWritten(reload, context.cache);
   }
   await collectReloads(observed, policy, context);
 
-  async function tell({ metadata }: Reload, status: ReloadStatus): Promise<void> {
+  async function writeStatus({ metadata }: Reload, status: ReloadStatus): Promise<void> {
     try {
       // The resourceVersion prevents overwriting a newer status.
       const body = { metadata: { resourceVersion: metadata.resourceVersion }, status };
@@ -63,20 +74,20 @@ export async function keepHistory(
       // Somebody deleted the Reload.
       if (!isKube(error, 'NotFound')) throw error;
     }
-    context.cache.reloads.told.set(metadata.uid, toldIn(status));
+    context.cache.reloads.told.set(metadata.uid, cachedFields(status));
   }
 }
 
 /** Drops the cached status once the watch shows it. */
-function forgetTold({ metadata, status = {} }: Reload, { reloads: { told } }: LeaderCache): void {
-  if (isDeepStrictEqual(told.get(metadata.uid), toldIn(status))) told.delete(metadata.uid);
+function forgetWritten({ metadata, status = {} }: Reload, { reloads: { told } }: LeaderCache): void {
+  if (isDeepStrictEqual(told.get(metadata.uid), cachedFields(status))) told.delete(metadata.uid);
 }
 
-function toldIn({ outcome, heard, answer, templates, digest }: ReloadStatus): ReloadStatus {
+function cachedFields({ outcome, heard, answer, templates, digest }: ReloadStatus): ReloadStatus {
   return { outcome, heard, answer, templates, digest };
 }
 
-async function begin(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, cache, now }: Context): Promise<void> {
+async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, reloads, cache, now }: Context): Promise<void> {
   const { namespace } = policy.metadata;
   const name = `${spec.policy}-${spec.rollout}`;
   const key = `${namespace}/${name}`;
@@ -132,10 +143,10 @@ function rollingRevision(before: Progress | null, after: Progress): Revision | n
 
 /** The accepted actions. A new rollout has none. A Reload that is created again gets them back, so deleting it does not resume a rollout. */
 function actionsIn({ heard }: Progress): Pick<ReloadSpec, 'abort' | 'pause' | 'promote' | 'approve'> {
-  return Object.fromEntries(heard.filter(({ refused }) => refused === null).map((it) => [it.verb, spokenAgain(it)]));
+  return Object.fromEntries(heard.filter(({ refused }) => refused === null).map((it) => [it.verb, toAction(it)]));
 }
 
-function spokenAgain({ by, reason, wave }: Acknowledged) {
+function toAction({ by, reason, wave }: Acknowledged) {
   return { by, ...(reason !== null && { reason }), ...(wave !== null && { wave }) };
 }
 

@@ -14,7 +14,7 @@ import { requestName, readAttribution } from '../../observe/actions-and-requests
 export type TurnedPods = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
 
 /** The input for a Reload's status: the progress before and after one reconcile. */
-export type Turn = {
+export type Transition = {
   readonly policy: ReloadPolicy;
   readonly before: Progress | null;
   readonly after: Progress;
@@ -32,72 +32,72 @@ export type Turn = {
 };
 
 /** The status that the Reload should have now. Each reconcile derives it from the progress, so a write that a crash skipped is repeated. */
-export function dueStatus(reload: Reload, known: ReloadStatus, turn: Turn): ReloadStatus {
+export function dueStatus(reload: Reload, known: ReloadStatus, transition: Transition): ReloadStatus {
   const rollout = rolloutOf(reload);
-  const answered = { ...known, ...answerTo(reload, turn) };
-  if (rollout === null) return { ...answered, ...(known.outcome === undefined && endOfRequest(answered, turn)) };
-  const detached = { ...answered, ...detachedIn(reload, rollout, turn) };
+  const answered = { ...known, ...answerTo(reload, transition) };
+  if (rollout === null) return { ...answered, ...(known.outcome === undefined && endOfRequest(answered, transition)) };
+  const withTemplates = { ...answered, ...releasedTemplates(reload, rollout, transition) };
   // The record is sealed. An action that came too late is refused in the policy's status, and by an Event.
-  if (known.outcome !== undefined) return detached;
-  const running = { ...detached, ...acknowledgedIn(rollout, known, turn) };
-  return { ...running, ...endOf(reload, rollout, running, turn) };
+  if (known.outcome !== undefined) return withTemplates;
+  const running = { ...withTemplates, ...acknowledgedIn(rollout, known, transition) };
+  return { ...running, ...endOf(reload, rollout, running, transition) };
 }
 
-function answerTo(reload: Reload, { before, after, answer, now }: Turn): Pick<ReloadStatus, 'answer'> {
+function answerTo(reload: Reload, { before, after, answer, now }: Transition): Pick<ReloadStatus, 'answer'> {
   if (answer?.reload !== requestName(reload)) return {};
   const { retry } = reload.spec;
   const isRequest = rolloutOf(reload) === null;
   const reason = isRequest || retry === undefined ? null : readAttribution(reload, 'retry', retry).reason;
-  const said = { at: timeOf(now), ...(reason !== null && { reason }) };
-  if (answer.refused !== null) return { answer: { ...said, refused: cut(answer.refused, MESSAGE_MAX) } };
+  const base = { at: timeOf(now), ...(reason !== null && { reason }) };
+  if (answer.refused !== null) return { answer: { ...base, refused: cut(answer.refused, MESSAGE_MAX) } };
   // A retry that only lifts a quarantine starts no rollout. A request to stay on the adopted revision starts none either.
   const begun = isRequest ? after.rollout > 0 : after.rollout > (before?.rollout ?? 0);
-  return { answer: { ...said, ...(begun && { rollout: after.rollout }) } };
+  return { answer: { ...base, ...(begun && { rollout: after.rollout }) } };
 }
 
 /** A request ends with the rollout that it began, or at once where it was refused. */
-function endOfRequest({ answer }: ReloadStatus, turn: Turn): ReloadStatus {
+function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadStatus {
   if (answer === undefined) return {};
-  const finishedAt = timeOf(turn.now);
+  const finishedAt = timeOf(transition.now);
   if (answer.refused !== undefined) return { outcome: 'Aborted', message: cut(`refused: ${answer.refused}`, MESSAGE_MAX), finishedAt };
-  const { policy, after, outcomeOf } = turn;
+  const { policy, after, outcomeOf } = transition;
   const { rollout } = answer;
   if (rollout === undefined) return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', finishedAt };
-  if (rollout === after.rollout) return endedBy(after, turn);
+  if (rollout === after.rollout) return endedBy(after, transition);
   const outcome = outcomeOf(rollout) ?? 'Superseded';
   return { outcome, message: `it ended as Reload ${policy.metadata.name}-${rollout} says`, finishedAt };
 }
 
-function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, turn: Turn): ReloadStatus {
+function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, transition: Transition): ReloadStatus {
   const { spec, status } = reload;
-  const { before, after, fleet, receivers } = turn;
+  const { before, after, fleet, receivers } = transition;
   // The policy has not reached this number. The Reload belongs to an earlier policy of the same name, or a person created it.
   if (rollout > after.rollout) return {};
   const own = rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
-  const end = own?.outcome != null || own === after ? endedBy(own, turn) : supersededBy(after, own, turn);
+  const end = own?.outcome != null || own === after ? endedBy(own, transition) : supersededBy(after, own, transition);
   if (end.outcome === undefined) return {};
   const times = own === null ? {} : { waves: wavesOf(own), ...(own.startedAt !== null && { startedAt: timeOf(own.startedAt) }) };
   // The receivers are recorded together with the outcome. So a receiver that is added later gets no messages about old rollouts.
   const due = Object.fromEntries(receivers.map((name) => [name, DUE]));
   const messages = receivers.length === 0 ? {} : { messages: { ...due, ...status?.messages } };
-  const previous = turn.digestOf(rollout - 1);
+  const previous = transition.digestOf(rollout - 1);
   const record = {
     ...end,
     ...times,
     podCounts: countPods(fleet, own, spec.revision),
-    ...(turn.pods?.rollout === rollout && { pods: turn.pods.pods }),
+    ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     ...(heard !== undefined && { heard }),
-    historyLimit: turn.policy.spec.revisionHistoryLimit,
+    historyLimit: transition.policy.spec.revisionHistoryLimit,
     ...(previous !== null && { previous }),
   };
   return { ...record, digest: sealOf(reload, record), ...messages };
 }
 
-function endedBy({ outcome, reasons }: Progress, { now }: Turn): ReloadStatus {
+function endedBy({ outcome, reasons }: Progress, { now }: Transition): ReloadStatus {
   return outcome === null ? {} : { outcome, message: cut(sayReasons(reasons), MESSAGE_MAX), finishedAt: timeOf(now) };
 }
 
-function supersededBy({ rollout }: Progress, own: Progress | null, { policy, now }: Turn): ReloadStatus {
+function supersededBy({ rollout }: Progress, own: Progress | null, { policy, now }: Transition): ReloadStatus {
   const failed = own?.failed ? `; it had failed: ${own.failed.message}` : '';
   const message = cut(`superseded by ${policy.metadata.name}-${rollout}${failed}`, MESSAGE_MAX);
   return { outcome: 'Superseded', message, finishedAt: timeOf(now) };
@@ -136,7 +136,7 @@ function hasApplied({ running, pin }: TargetPod, revision: string): boolean {
 }
 
 /** The pod templates that were released together with the revision. */
-function detachedIn({ spec }: Reload, rollout: number, { after }: Turn): Pick<ReloadStatus, 'templates'> {
+function releasedTemplates({ spec }: Reload, rollout: number, { after }: Transition): Pick<ReloadStatus, 'templates'> {
   if (rollout !== after.rollout || after.candidate !== spec.revision) return {};
   const templates = after.templates
     .filter(({ revision }) => revision === spec.revision)
@@ -145,10 +145,10 @@ function detachedIn({ spec }: Reload, rollout: number, { after }: Turn): Pick<Re
 }
 
 /** The acknowledged actions. An entry that the Reload already has is kept, because the policy's status may have only a shortened copy. */
-function acknowledgedIn(rollout: number, known: ReloadStatus, { before, after }: Turn): Pick<ReloadStatus, 'heard'> {
+function acknowledgedIn(rollout: number, known: ReloadStatus, { before, after }: Transition): Pick<ReloadStatus, 'heard'> {
   const progress = [after, before].find((it) => it?.rollout === rollout);
   if (!progress || (progress.heard.length === 0 && (known.heard ?? []).length === 0)) return {};
-  const told = (known.heard ?? []).map((it) => [`${it.verb} ${it.at}`, it] as const);
-  const whole = new Map(told);
+  const recorded = (known.heard ?? []).map((it) => [`${it.verb} ${it.at}`, it] as const);
+  const whole = new Map(recorded);
   return { heard: acknowledgedOf(progress).map((it) => whole.get(`${it.verb} ${it.at}`) ?? it) };
 }

@@ -40,14 +40,19 @@ export type Message = {
 export type Mark = string;
 export const DUE: Mark = 'Due';
 
-type Told = { readonly message: Message; readonly mark: Mark };
+type DueMessage = { readonly message: Message; readonly mark: Mark };
 type Listener = { readonly name: string; readonly only?: readonly MessageKind[] | undefined };
 
 /**
  * The messages of a rollout that the receiver has not accepted yet, in order.
  * A rollout that ended before the receiver was configured has no mark, and no messages. A wave that was approved meanwhile has no message.
  */
-export function dueMessages(reload: Reload, policy: ReloadPolicy | undefined, { name, only }: Listener, cluster = ''): readonly Told[] {
+export function dueMessages(
+  reload: Reload,
+  policy: ReloadPolicy | undefined,
+  { name, only }: Listener,
+  cluster = '',
+): readonly DueMessage[] {
   const rollout = rolloutOf(reload);
   const { outcome, messages } = reload.status ?? {};
   const mark = messages?.[name];

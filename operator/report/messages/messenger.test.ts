@@ -110,8 +110,8 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
       messages,
       log,
       now: time.now,
-      turns: () => async () => {},
-      lead: { holds: leads },
+      createYielder: () => async () => {},
+      lead: { isLeading: leads },
       policies: { get: () => undefined, list: () => [] },
       reloads: { get: (key) => reloads.get(key), list: () => [...reloads.values()] },
       kube: {

@@ -18,16 +18,16 @@ export type Messenger = {
 };
 
 /** Changes within this time share one delivery. */
-const TOGETHER_MS = 500;
+const DEBOUNCE_MS = 500;
 /** The pause between two deliveries to a receiver. Each delivery scans the Reloads of all namespaces. */
 const REST_MS = 1_000;
-const LONGEST_MS = 3_600_000;
+const MAX_RETRY_MS = 3_600_000;
 
 /**
  * Sends rollout messages in the background, so no rollout waits for a receiver.
  * Each receiver has its own worker, so it cannot delay the others.
  */
-export function createMessenger(context: Delivering, time?: Time): Messenger {
+export function createMessenger(context: MessengerContext, time?: Time): Messenger {
   const { log, messages, now } = context;
   const ending = new AbortController();
   const away = new Map<string, { readonly times: number; readonly until: number }>();
@@ -48,7 +48,7 @@ export function createMessenger(context: Delivering, time?: Time): Messenger {
         for (const refusal of refusals.values()) queue.addAfter(name, refusal.until - now());
         return;
       }
-      const awayMs = Math.min(LONGEST_MS, Math.max(trouble.retryAfterMs ?? 0, retryMs(times + 1)));
+      const awayMs = Math.min(MAX_RETRY_MS, Math.max(trouble.retryAfterMs ?? 0, retryMs(times + 1)));
       away.set(name, { times: times + 1, until: now() + awayMs });
       queue.addAfter(name, awayMs);
       log.warn({ receiver: name, message: trouble.because, retryInMs: awayMs }, 'a message did not arrive: trying again');
@@ -56,11 +56,14 @@ export function createMessenger(context: Delivering, time?: Time): Messenger {
     restMs: () => REST_MS,
     onError: (receiver, error, awayMs) => {
       if (!ending.signal.aborted)
-        log.warn({ receiver, message: String(error), retryInMs: Math.round(awayMs) }, 'what there is to tell could not be read or noted');
+        log.warn(
+          { receiver, message: String(error), retryInMs: Math.round(awayMs) },
+          'the Reloads with due messages could not be read or updated',
+        );
     },
   });
   const touch = () => {
-    for (const { name } of messages.receivers) queue.addAfter(name, TOGETHER_MS);
+    for (const { name } of messages.receivers) queue.addAfter(name, DEBOUNCE_MS);
   };
   touch();
   return {
@@ -72,9 +75,9 @@ export function createMessenger(context: Delivering, time?: Time): Messenger {
   };
 }
 
-export type Delivering = Pick<Context, 'reloads' | 'policies' | 'turns' | 'now' | 'log'> & {
+export type MessengerContext = Pick<Context, 'reloads' | 'policies' | 'createYielder' | 'now' | 'log'> & {
   readonly kube: Pick<Kube, 'list' | 'patch'>;
-  readonly lead: Pick<Context['lead'], 'holds'>;
+  readonly lead: Pick<Context['lead'], 'isLeading'>;
   readonly messages: Messages;
   readonly ask: Ask;
   readonly addressOf: (receiver: Receiver) => Promise<Address | string>;
@@ -108,13 +111,18 @@ function retryMs(times: number): number {
  * The mark on the Reload is written after the message is accepted. A crash between the two repeats the message, with the same id.
  * It updates `refusals`, which is keyed by the Reload's uid.
  */
-async function deliver(receiver: Receiver, refusals: Map<string, Refusal>, context: Delivering, signal: AbortSignal): Promise<Away | null> {
+async function deliver(
+  receiver: Receiver,
+  refusals: Map<string, Refusal>,
+  context: MessengerContext,
+  signal: AbortSignal,
+): Promise<Away | null> {
   const { kube, lead, messages, onAnswer, now, log } = context;
-  const turn = context.turns();
+  const yieldIfDue = context.createYielder();
   const due: Reload[] = [];
   const waiting = new Set<string>();
   for (const reload of context.reloads.list()) {
-    await turn();
+    await yieldIfDue();
     const last = messagesOf(reload).at(-1);
     if (last === undefined) continue;
     const refusal = refusals.get(reload.metadata.uid);
@@ -124,7 +132,7 @@ async function deliver(receiver: Receiver, refusals: Map<string, Refusal>, conte
   for (const uid of refusals.keys()) if (!waiting.has(uid)) refusals.delete(uid);
   for (const { metadata } of due.toSorted(byAge)) {
     const away = await deliverRollout(metadata);
-    if (away !== null || signal.aborted || !lead.holds()) return away;
+    if (away !== null || signal.aborted || !lead.isLeading()) return away;
   }
   return null;
 
@@ -135,10 +143,10 @@ async function deliver(receiver: Receiver, refusals: Map<string, Refusal>, conte
     for (;;) {
       // The Reload is read again, because the watch may be late and its copy lacks some fields of a message.
       const found = await kube.list<Reload>(reloadsAt(namespace), { query: { fieldSelector: `metadata.name=${name}` } });
-      const told = found.items.flatMap(messagesOf).find(({ message }) => !refused.has(message.id));
-      if (told === undefined || signal.aborted || !lead.holds()) return null;
-      const { id } = told.message;
-      const delivery = await send(receiver, told.message, context, signal);
+      const next = found.items.flatMap(messagesOf).find(({ message }) => !refused.has(message.id));
+      if (next === undefined || signal.aborted || !lead.isLeading()) return null;
+      const { id } = next.message;
+      const delivery = await send(receiver, next.message, context, signal);
       onAnswer(receiver.name, delivery.kind);
       if (delivery.kind === 'away') return delivery;
       if (delivery.kind === 'refused') {
@@ -148,7 +156,7 @@ async function deliver(receiver: Receiver, refusals: Map<string, Refusal>, conte
         continue;
       }
       refusals.delete(uid);
-      const mark = { status: { messages: { [receiver.name]: told.mark } } };
+      const mark = { status: { messages: { [receiver.name]: next.mark } } };
       await kube.patch(reloadsAt(namespace, name, 'status'), mark, 'merge').catch(ignoreGone);
     }
   }
@@ -167,7 +175,7 @@ function ignoreGone(error: unknown): void {
 async function send(
   receiver: Receiver,
   message: Message,
-  { ask, addressOf, now }: Pick<Delivering, 'ask' | 'addressOf' | 'now'>,
+  { ask, addressOf, now }: Pick<MessengerContext, 'ask' | 'addressOf' | 'now'>,
   signal: AbortSignal,
 ): Promise<Delivery> {
   const { kind, template, relay } = receiver;

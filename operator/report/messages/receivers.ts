@@ -31,11 +31,11 @@ export const TEMPLATE_FIELDS: readonly string[] = [
   'text',
 ] satisfies readonly (keyof Message)[];
 
-const PLACE = /\{\{\s*([^{}]*?)\s*\}\}/g;
+const PLACEHOLDER = /\{\{\s*([^{}]*?)\s*\}\}/g;
 
 /** Names in the template that no message has. */
 export function unknownFields(template: string): readonly string[] {
-  return [...template.matchAll(PLACE)].flatMap(([, name = '']) => (TEMPLATE_FIELDS.includes(name) ? [] : [name]));
+  return [...template.matchAll(PLACEHOLDER)].flatMap(([, name = '']) => (TEMPLATE_FIELDS.includes(name) ? [] : [name]));
 }
 
 function cloudEvent({ id, time, ...data }: Message): Body {
@@ -76,7 +76,7 @@ function filledIn(message: Message, template: string): Body {
   const fields: Readonly<Record<string, string | number | undefined>> = message;
   return {
     type: 'application/json',
-    body: template.replace(PLACE, (_, name: string) => JSON.stringify(String(fields[name] ?? '')).slice(1, -1)),
+    body: template.replace(PLACEHOLDER, (_, name: string) => JSON.stringify(String(fields[name] ?? '')).slice(1, -1)),
   };
 }
 

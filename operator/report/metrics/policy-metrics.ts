@@ -76,13 +76,13 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
 }
 
 /** Lists all members of a string union, and the compiler checks that none is missing. So a label's series can be removed without a search. */
-export function wordsOf<T extends string>(words: Readonly<Record<T, true>>): readonly T[] {
-  return Object.keys(words) as T[];
+export function membersOf<T extends string>(members: Readonly<Record<T, true>>): readonly T[] {
+  return Object.keys(members) as T[];
 }
 
 const LABELS = ['namespace', 'policy'] as const;
-const VERDICTS = wordsOf<GateVerdict['kind']>({ pass: true, wait: true, fail: true, unknown: true, pause: true });
-const STATES = wordsOf<keyof Standing['pods']>({
+const VERDICTS = membersOf<GateVerdict['kind']>({ pass: true, wait: true, fail: true, unknown: true, pause: true });
+const STATES = membersOf<keyof Standing['pods']>({
   total: true,
   managed: true,
   connected: true,
@@ -176,37 +176,37 @@ export function policyMetrics(registry: Registry, now: () => number) {
   const reasons = oneSeries(reason);
   const gates = createGateVerdicts(
     (labels) => verdicts.inc(labels),
-    (its, gate) => VERDICTS.forEach((verdict) => verdicts.remove({ ...its, gate, verdict })),
+    (policyLabels, gate) => VERDICTS.forEach((verdict) => verdicts.remove({ ...policyLabels, gate, verdict })),
   );
 
   return {
-    stands: (namespace: string, policy: string, standing: Standing) => {
-      const its = { namespace, policy };
-      versions.set(its, standing.stable === null ? null : { version: standing.stable });
-      phases.set(its, { phase: standing.phase, outcome: standing.outcome ?? '' });
-      reasons.set(its, { reason: standing.reason });
-      revisions.set(its, standing.revisionsRunning);
-      refusal.set(its, standing.isRefusalLive ? 1 : 0);
+    setPolicy: (namespace: string, policy: string, standing: Standing) => {
+      const policyLabels = { namespace, policy };
+      versions.set(policyLabels, standing.stable === null ? null : { version: standing.stable });
+      phases.set(policyLabels, { phase: standing.phase, outcome: standing.outcome ?? '' });
+      reasons.set(policyLabels, { reason: standing.reason });
+      revisions.set(policyLabels, standing.revisionsRunning);
+      refusal.set(policyLabels, standing.isRefusalLive ? 1 : 0);
       for (const result of RESULTS)
-        if (standing.edits.length === 0) edits.remove({ ...its, result });
-        else edits.set({ ...its, result }, standing.edits.filter((edit) => resultOf(edit) === result).length);
-      skewed.set(`${namespace}/${policy}`, { ...its, since: standing.skewedSince });
-      for (const state of STATES) pods.set({ ...its, state }, standing.pods[state] ?? 0);
-      if (standing.lastStepAt === null) step.remove(its);
-      else step.set(its, standing.lastStepAt / 1000);
-      gates.look(its, standing.gates);
+        if (standing.edits.length === 0) edits.remove({ ...policyLabels, result });
+        else edits.set({ ...policyLabels, result }, standing.edits.filter((edit) => resultOf(edit) === result).length);
+      skewed.set(`${namespace}/${policy}`, { ...policyLabels, since: standing.skewedSince });
+      for (const state of STATES) pods.set({ ...policyLabels, state }, standing.pods[state] ?? 0);
+      if (standing.lastStepAt === null) step.remove(policyLabels);
+      else step.set(policyLabels, standing.lastStepAt / 1000);
+      gates.update(policyLabels, standing.gates);
     },
     isKnown: (namespace: string, policy: string) => skewed.has(`${namespace}/${policy}`),
     gone: (namespace: string, policy: string) => {
-      const its = { namespace, policy };
+      const policyLabels = { namespace, policy };
       skewed.delete(`${namespace}/${policy}`);
-      versions.set(its, null);
-      phases.set(its, null);
-      reasons.set(its, null);
-      for (const gauge of [revisions, refusal, skew, step]) gauge.remove(its);
-      for (const state of STATES) pods.remove({ ...its, state });
-      for (const result of RESULTS) edits.remove({ ...its, result });
-      gates.gone(its);
+      versions.set(policyLabels, null);
+      phases.set(policyLabels, null);
+      reasons.set(policyLabels, null);
+      for (const gauge of [revisions, refusal, skew, step]) gauge.remove(policyLabels);
+      for (const state of STATES) pods.remove({ ...policyLabels, state });
+      for (const result of RESULTS) edits.remove({ ...policyLabels, result });
+      gates.gone(policyLabels);
     },
     /** Resets the gauges when the leadership ends. */
     forget: () => {
@@ -232,7 +232,7 @@ function createGateVerdicts(count: (labels: Labels) => void, remove: (policy: Po
   /** By policy: the gates that have series. The one that was counted longest ago is first. */
   const named = new Map<string, Set<string>>();
   return {
-    look: (policy: Policy, gates: readonly GateVerdict[]) => {
+    update: (policy: Policy, gates: readonly GateVerdict[]) => {
       const key = keyOf(policy);
       const before = last.get(key);
       for (const { gate, kind } of gates) {
@@ -265,10 +265,10 @@ function keyOf({ namespace, policy }: Policy): string {
 function oneSeries<L extends string>(gauge: Pick<Gauge<L>, 'set' | 'remove' | 'reset'>) {
   const last = new Map<string, Record<string, string>>();
   return {
-    set: (policy: Policy, told: Readonly<Record<string, string>> | null) => {
+    set: (policy: Policy, values: Readonly<Record<string, string>> | null) => {
       const key = keyOf(policy);
       const before = last.get(key);
-      const labels = told && { ...policy, ...told };
+      const labels = values && { ...policy, ...values };
       if (before !== undefined && JSON.stringify(before) !== JSON.stringify(labels)) gauge.remove(before as Record<L, string>);
       if (labels === null) return void last.delete(key);
       last.set(key, labels);

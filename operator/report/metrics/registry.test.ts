@@ -18,8 +18,8 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   const metrics = createMetrics();
   const series = async () => (await metrics.text()).split('\n').filter((line) => line.includes('policy="web"'));
   const told = async (name: string) => (await series()).filter((line) => line.startsWith(name));
-  metrics.stands('shop', 'web', standing({ stable: 'r1', phase: 'Progressing', reason: 'Baking' }));
-  metrics.stands('shop', 'web', standing({ stable: 'r2', phase: 'Healthy', outcome: 'Succeeded' }));
+  metrics.setPolicy('shop', 'web', standing({ stable: 'r1', phase: 'Progressing', reason: 'Baking' }));
+  metrics.setPolicy('shop', 'web', standing({ stable: 'r2', phase: 'Healthy', outcome: 'Succeeded' }));
   assert.deepEqual(await told('current_config_version'), ['current_config_version{namespace="shop",policy="web",version="r2"} 1']);
   assert.deepEqual(await told('policy_phase'), ['policy_phase{namespace="shop",policy="web",phase="Healthy",outcome="Succeeded"} 1']);
   assert.deepEqual(await told('policy_reason'), ['policy_reason{namespace="shop",policy="web",reason="UpToDate"} 1']);
@@ -27,12 +27,12 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   metrics.reloaded('shop', 'web', true, 'Confirmed', 40);
   metrics.reloaded('shop', 'web', false, 'refused', null);
   metrics.rolledOut('shop', 'web', 'Succeeded');
-  for (const refused of [null, 'too late']) metrics.heard('shop', 'web', { ...PAUSE, refused });
-  metrics.stands('shop', 'web', standing({ gates: [{ gate: 'errors', kind: 'unknown', message: '' }] }));
+  for (const refused of [null, 'too late']) metrics.acknowledged('shop', 'web', { ...PAUSE, refused });
+  metrics.setPolicy('shop', 'web', standing({ gates: [{ gate: 'errors', kind: 'unknown', message: '' }] }));
   // The other leader's time: what was counted stays meanwhile.
   metrics.forget();
-  metrics.stands('shop', 'web', standing({ gates: [{ gate: 'latency', kind: 'pass', message: '' }] }));
-  metrics.stands('shop', 'other', standing());
+  metrics.setPolicy('shop', 'web', standing({ gates: [{ gate: 'latency', kind: 'pass', message: '' }] }));
+  metrics.setPolicy('shop', 'other', standing());
   metrics.gone('shop', 'web');
   assert.deepEqual(await series(), []);
   assert.match(await metrics.text(), /config_revisions_running\{namespace="shop",policy="other"\} 1/);
@@ -40,7 +40,7 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
 
 test('when a policy goes, the series of the others are not looked through: a namespace may go with a thousand', () => {
   const metrics = createMetrics();
-  metrics.stands('shop', 'web', standing());
+  metrics.setPolicy('shop', 'web', standing());
   // The way to look through them is there, and only left out of prom-client's types.
   const all = metrics.registry.getMetricsAsArray() as unknown as { get: () => unknown }[];
   for (const metric of all) metric.get = () => assert.fail('all series were asked for');
@@ -49,7 +49,7 @@ test('when a policy goes, the series of the others are not looked through: a nam
 
 test('who leads no more says nothing of what runs, and what it counted stays', async () => {
   const metrics = createMetrics();
-  metrics.stands('shop', 'web', standing({ skewedSince: 1 }));
+  metrics.setPolicy('shop', 'web', standing({ skewedSince: 1 }));
   metrics.queue(() => 3);
   metrics.rolledOut('shop', 'web', 'RolledBack');
   assert.match(await metrics.text(), /^queue_depth 3$/m);
@@ -66,18 +66,18 @@ test('the skew grows while pods are on different revisions, and is 0 when they a
   let now = 60_000;
   const metrics = createMetrics(() => now);
   const skew = async () => /^config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.text())?.[1];
-  metrics.stands('shop', 'web', standing({ skewedSince: 50_000 }));
+  metrics.setPolicy('shop', 'web', standing({ skewedSince: 50_000 }));
   assert.equal(await skew(), '10');
   now += 5000;
   assert.equal(await skew(), '15');
-  metrics.stands('shop', 'web', standing());
+  metrics.setPolicy('shop', 'web', standing());
   assert.equal(await skew(), '0');
 });
 
 test('a gate’s verdict is counted as it comes, and anew in the next bake', async () => {
   const metrics = createMetrics();
   const gate = (kind: 'wait' | 'fail') => standing({ gates: [{ gate: 'errors', kind, message: '' }] });
-  for (const it of [gate('wait'), gate('wait'), gate('fail'), standing(), gate('fail')]) metrics.stands('shop', 'web', it);
+  for (const it of [gate('wait'), gate('wait'), gate('fail'), standing(), gate('fail')]) metrics.setPolicy('shop', 'web', it);
   const counts = [...(await metrics.text()).matchAll(/^gate_verdicts_total\{.*gate="errors",verdict="(\w+)"\} (\d)/gm)];
   assert.deepEqual(
     counts.map(([, verdict, count]) => [verdict, count]),
@@ -90,7 +90,7 @@ test('a gate’s verdict is counted as it comes, and anew in the next bake', asy
 
 test('a policy that is new has its outcomes at 0, so that the first one is a rise', async () => {
   const metrics = createMetrics();
-  metrics.stands('shop', 'web', standing());
+  metrics.setPolicy('shop', 'web', standing());
   assert.match(await metrics.text(), /rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/);
 });
 
@@ -146,7 +146,7 @@ function standing(its: Partial<Standing> = {}): Standing {
 
 test('a gate that is renamed again and again leaves series of its last 32 names', async () => {
   const metrics = createMetrics();
-  for (let i = 0; i < 100; i++) metrics.stands('shop', 'web', standing({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }));
+  for (let i = 0; i < 100; i++) metrics.setPolicy('shop', 'web', standing({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }));
   const names = [...(await metrics.text()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm)].map(([, name]) => name);
   assert.deepEqual([names.length, names[0], names.at(-1)], [32, 'name-68', 'name-99']);
 });

@@ -4,7 +4,7 @@ import { reloadMetrics } from './reload-metrics.ts';
 import { watchMetrics } from '../../../lib/kube/watch-metrics.ts';
 import { X509Certificate } from 'node:crypto';
 import { type Counters, type Refusal, REFUSALS } from '../../link/counters.ts';
-import type { Result } from '../../webhook/webhook.ts';
+import type { ReviewResult } from '../../webhook/webhook.ts';
 
 export type Metrics = ReturnType<typeof createMetrics>;
 
@@ -17,7 +17,7 @@ export function createMetrics(now: () => number = Date.now) {
   collectDefaultMetrics({ register: registry });
   const { beginAtZero, gone: uncount, ...reloads } = reloadMetrics(registry);
   const policies = policyMetrics(registry, now);
-  const passes = reconcileMetrics(registry);
+  const reconciles = reconcileMetrics(registry);
 
   return {
     registry,
@@ -28,13 +28,13 @@ export function createMetrics(now: () => number = Date.now) {
     ...watchMetrics(registry),
     serves: certificateMetrics(registry).serves,
     ...messageMetrics(registry),
-    leads: passes.leads,
-    passed: passes.passed,
-    waited: passes.waited,
-    queue: passes.queue,
-    stands: (namespace: string, policy: string, standing: Standing) => {
+    leads: reconciles.leads,
+    reconciled: reconciles.reconciled,
+    waited: reconciles.waited,
+    queue: reconciles.queue,
+    setPolicy: (namespace: string, policy: string, standing: Standing) => {
       if (!policies.isKnown(namespace, policy)) beginAtZero(namespace, policy);
-      policies.stands(namespace, policy, standing);
+      policies.setPolicy(namespace, policy, standing);
     },
     /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
     gone: (namespace: string, policy: string) => {
@@ -44,7 +44,7 @@ export function createMetrics(now: () => number = Date.now) {
     /** Resets the gauges when the leadership ends. Counters stay. */
     forget: () => {
       policies.forget();
-      passes.forget();
+      reconciles.forget();
     },
   };
 }
@@ -71,7 +71,7 @@ function reconcileMetrics(registry: Registry) {
   let depth = (): number => 0;
 
   const leader = new Gauge({ name: 'leader', help: 'Whether this replica leads: 1 on one replica, 0 on the others.', registers });
-  const passes = new Counter({
+  const reconciles = new Counter({
     name: 'passes_total',
     help: 'Passes over a policy: observe, plan, record, publish. Leader only.',
     labelNames: ['result'] as const,
@@ -98,13 +98,13 @@ function reconcileMetrics(registry: Registry) {
     registers,
   });
   // The series begin at 0, so that Prometheus sees the first increase.
-  for (const result of ['done', 'failed'] as const) passes.inc({ result }, 0);
+  for (const result of ['done', 'failed'] as const) reconciles.inc({ result }, 0);
   queued.set(0);
 
   return {
     leads: (yes: boolean) => leader.set(yes ? 1 : 0),
-    passed: (result: 'done' | 'failed', tookMs: number) => {
-      passes.inc({ result });
+    reconciled: (result: 'done' | 'failed', tookMs: number) => {
+      reconciles.inc({ result });
       took.observe(tookMs / 1000);
     },
     waited: (ms: number) => waited.observe(ms / 1000),
@@ -125,7 +125,7 @@ function messageMetrics(registry: Registry) {
     labelNames: ['receiver', 'result'] as const,
     registers: [registry],
   });
-  return { told: (receiver: string, result: 'accepted' | 'refused' | 'away') => messages.inc({ receiver, result }) };
+  return { messageSent: (receiver: string, result: 'accepted' | 'refused' | 'away') => messages.inc({ receiver, result }) };
 }
 
 /** The sidecars' streams. Only the leader has any: the others refuse with `not_leader`. */
@@ -191,7 +191,7 @@ function certificateMetrics(registry: Registry) {
     labelNames: ['certificate'] as const,
     registers,
   });
-  const tell = (certificate: 'serving' | 'ca' | 'webhook', { validFrom, validTo }: X509Certificate) => {
+  const record = (certificate: 'serving' | 'ca' | 'webhook', { validFrom, validTo }: X509Certificate) => {
     start.set({ certificate }, Date.parse(validFrom) / 1000);
     expiry.set({ certificate }, Date.parse(validTo) / 1000);
   };
@@ -199,11 +199,11 @@ function certificateMetrics(registry: Registry) {
     /** Records the operator's certificate, and the CA in `bundle` that signed it. Both are PEM. */
     serves: (cert: string, bundle: string) => {
       const serving = new X509Certificate(cert);
-      tell('serving', serving);
+      record('serving', serving);
       const ca = certificatesIn(bundle).find(({ publicKey }) => serving.verify(publicKey));
-      if (ca !== undefined) tell('ca', ca);
+      if (ca !== undefined) record('ca', ca);
     },
-    webhookServes: (cert: string) => tell('webhook', new X509Certificate(cert)),
+    webhookServes: (cert: string) => record('webhook', new X509Certificate(cert)),
   };
 }
 
@@ -226,7 +226,7 @@ function injectionMetrics(registry: Registry) {
     registers,
   });
   return {
-    reviewed: (result: Result, tookMs: number) => {
+    reviewed: (result: ReviewResult, tookMs: number) => {
       reviews.inc({ result });
       took.observe(tookMs / 1000);
     },

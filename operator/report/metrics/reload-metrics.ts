@@ -1,14 +1,14 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
 import type { Acknowledged, Outcome } from '../../plan/situation.ts';
 import type { Proof } from '../../../lib/protocol/protocol.ts';
-import { wordsOf } from './policy-metrics.ts';
+import { membersOf } from './policy-metrics.ts';
 
 type Reason = Proof | 'refused';
 
 const LABELS = ['namespace', 'policy', 'reason'] as const;
-const REASONS = wordsOf<Reason>({ Delivered: true, Confirmed: true, Booted: true, Adopted: true, refused: true });
-const OUTCOMES = wordsOf<Outcome>({ Succeeded: true, RolledBack: true, RollbackFailed: true, Superseded: true, Aborted: true });
-const ACTIONS = wordsOf<Acknowledged['verb']>({ abort: true, pause: true, promote: true, approve: true });
+const REASONS = membersOf<Reason>({ Delivered: true, Confirmed: true, Booted: true, Adopted: true, refused: true });
+const OUTCOMES = membersOf<Outcome>({ Succeeded: true, RolledBack: true, RollbackFailed: true, Superseded: true, Aborted: true });
+const ACTIONS = membersOf<Acknowledged['verb']>({ abort: true, pause: true, promote: true, approve: true });
 const RESULTS = ['taken', 'refused'] as const;
 
 /** `reload_*` count the reloads of pods, and `rollouts_total` counts rollouts. `reason` comes from a fixed list. */
@@ -64,7 +64,7 @@ export function reloadMetrics(registry: Registry) {
     beginAtZero: (namespace: string, policy: string) => {
       for (const outcome of OUTCOMES) rollouts.inc({ namespace, policy, outcome }, 0);
     },
-    heard: (namespace: string, policy: string, { verb, refused }: Acknowledged) =>
+    acknowledged: (namespace: string, policy: string, { verb, refused }: Acknowledged) =>
       actions.inc({ namespace, policy, verb, result: refused === null ? 'taken' : 'refused' }),
     gone: (namespace: string, policy: string) => {
       for (const reason of REASONS) for (const metric of [total, success, failure]) metric.remove({ namespace, policy, reason });

@@ -11,9 +11,9 @@ import { idsOf, type Named, NAMESPACE, type Rollout, type Span } from './traces.
 const POD = 'k8s.pod.name';
 
 /** The most pods with spans in a wave that replaces pods. A wave that reloads pods samples about as many. */
-const PODS_MAX = 100;
+const MAX_PODS = 100;
 /** A sidecar may report any duration. This is the limit if this leader did not send the assignment itself. */
-const LONGEST_RELOAD_MS = 3_600_000;
+const MAX_RELOAD_MS = 3_600_000;
 
 /** `uid` is the policy's uid, and `pods` is its number of pods. `waves` are the waves that are open or passed. */
 type Asked = {
@@ -31,7 +31,7 @@ type Answered = Asked & { readonly askedAt: Millis | undefined; readonly now: Mi
  */
 export function reloadSpans(answered: Answered, { attempt, revision, outcome, tookMs, stepsMs = {} }: Ack): readonly Span[] {
   const { uid, waves, askedAt, pod, now } = answered;
-  const { rollout, isBack } = triedIn(attempt);
+  const { rollout, isBack } = parseAttempt(attempt);
   const hasSteps = isSampled(answered);
   if (rollout === 0 || (outcome.kind === 'applied' && !hasSteps)) return [];
   const of: Rollout = { uid, rollout };
@@ -39,7 +39,7 @@ export function reloadSpans(answered: Answered, { attempt, revision, outcome, to
   const reload: Span = {
     ...idsOf(of, part, isBack ? 'way back' : `wave ${Math.max(1, waves.length)}`),
     name: 'reload',
-    start: askedAt ?? now - Math.min(tookMs ?? 0, LONGEST_RELOAD_MS),
+    start: askedAt ?? now - Math.min(tookMs ?? 0, MAX_RELOAD_MS),
     end: now,
     fields: {
       [NAMESPACE]: pod.namespace,
@@ -55,21 +55,21 @@ export function reloadSpans(answered: Answered, { attempt, revision, outcome, to
 }
 
 /** The sidecar reports durations, so no two clocks are compared. The last step is taken to end when the ack arrived. */
-function reloadSteps(stepsMs: StepsMs, now: Millis): readonly Step[] {
+function reloadSteps(stepsMs: StepsMs, now: Millis): readonly PodStep[] {
   const names = STEPS.filter((name) => stepsMs[name] !== undefined);
   return names.map((name, i) => ({ name, end: names.slice(i + 1).reduce((end, later) => end - (stepsMs[later] ?? 0), now) }));
 }
 
 /** The `traceparent` header that puts the app's own spans below the reload's span. Null outside a rollout. */
 export function traceparentOf(asked: Asked, attempt: Attempt): string | null {
-  const { rollout } = triedIn(attempt);
+  const { rollout } = parseAttempt(attempt);
   if (rollout === 0) return null;
   const { traceId, spanId } = idsOf({ uid: asked.uid, rollout }, `${asked.pod.uid} ${attempt}`, null);
   return `00-${traceId}-${spanId}-${isSampled(asked) ? '01' : '00'}`;
 }
 
 /** Parses an attempt: `7.1`, or `7.r1` in a rollback. */
-function triedIn(attempt: Attempt): { readonly rollout: number; readonly isBack: boolean } {
+function parseAttempt(attempt: Attempt): { readonly rollout: number; readonly isBack: boolean } {
   const [, rollout, back] = /^([0-9]+)\.(r?)/.exec(attempt) ?? [];
   return { rollout: Number(rollout ?? 0), isBack: back === 'r' };
 }
@@ -77,7 +77,7 @@ function triedIn(attempt: Attempt): { readonly rollout: number; readonly isBack:
 /** Samples about 100 of the pods that the open wave reaches, so a small canary is always sampled. Every leader picks the same pods. */
 function isSampled({ pod, pods, waves }: Asked): boolean {
   const reached = countReached(shareOf(String(waves.at(-1)?.upTo ?? '100%')), pods);
-  return Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < PODS_MAX / reached;
+  return Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < MAX_PODS / reached;
 }
 
 /** An old pod. `at`: when the leader first tried to replace it. */
@@ -96,7 +96,7 @@ export function noteReplaced(
   const known = before?.rollout === rollout && before.wave === waves.length ? before.pods : [];
   const added = (restarts?.replace ?? [])
     .filter(({ uid }) => !known.some((pod) => pod.uid === uid))
-    .slice(0, PODS_MAX - known.length)
+    .slice(0, MAX_PODS - known.length)
     .map((it) => ({ ...it, owner: pods.find(({ uid }) => uid === it.uid)?.pin?.owner ?? '', at: now }));
   return { rollout, wave: waves.length, pods: [...known, ...added] };
 }
@@ -120,7 +120,7 @@ export function replaceSpans({ policy, situation, replaced, pods }: Replacing, p
     .filter(({ pin, bornAt }) => pin?.on?.includes(candidate ?? '') === true && bornAt >= wholeSecond(openedAt))
     .toSorted((a, b) => a.bornAt - b.bornAt);
   const predecessors = pairPods(made, replaced?.pods ?? []);
-  const sampled = made.toSorted((a, b) => Number(a.ready) - Number(b.ready)).slice(0, PODS_MAX);
+  const sampled = made.toSorted((a, b) => Number(a.ready) - Number(b.ready)).slice(0, MAX_PODS);
   return sampled.flatMap(({ uid, name, bornAt, pin, ready }) => {
     const old = predecessors.get(uid);
     const start = old?.at ?? Math.max(bornAt, openedAt);
@@ -166,10 +166,10 @@ function wholeSecond(at: Millis): Millis {
   return Math.floor(at / 1000) * 1000;
 }
 
-type Step = { readonly name: string; readonly end: Millis };
+type PodStep = { readonly name: string; readonly end: Millis };
 
 /** Each step begins where the one before ended, and stays inside `parent`, whatever a sidecar or a node's clock says. The step `failed` has the parent's error. */
-function stepSpans(of: Rollout, part: string, parent: Span, steps: readonly Step[], failed: string | undefined): readonly Span[] {
+function stepSpans(of: Rollout, part: string, parent: Span, steps: readonly PodStep[], failed: string | undefined): readonly Span[] {
   const spans: Span[] = [];
   for (const { name, end } of steps) {
     const start = spans.at(-1)?.end ?? parent.start;

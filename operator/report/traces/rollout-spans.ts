@@ -6,7 +6,7 @@ import { replaceSpans, type Replacing } from './pod-spans.ts';
 import { idsOf, type Named, NAMESPACE, type Part, type Rollout, type Span } from './traces.ts';
 
 /** `stage` is the result of `stageOf` in the previous reconcile. */
-type Step = Replacing & { readonly after: Progress; readonly stage: Stage | null };
+type SpanInput = Replacing & { readonly after: Progress; readonly stage: Stage | null };
 
 /** A period in which a rollout has one reason, such as Baking. `wave` is the open wave from 1, or 0 before the first. */
 export type Stage = { readonly rollout: number; readonly wave: number; readonly reason: string; readonly since: Millis };
@@ -20,8 +20,8 @@ export function stageOf({ rollout, waves, candidate, reasons }: Progress, before
 }
 
 /** The spans that ended in this reconcile: a stage, a wave with its gates and replaced pods, the rollback, or the rollout. */
-export function rolloutSpans(step: Step): readonly Span[] {
-  const { policy, situation, after, stage } = step;
+export function rolloutSpans(input: SpanInput): readonly Span[] {
+  const { policy, situation, after, stage } = input;
   const { progress: before, now } = situation;
   if (before === null || before.rollout === 0 || before.outcome !== null) return [];
   const of: Rollout = { uid: policy.uid, rollout: before.rollout };
@@ -35,7 +35,7 @@ export function rolloutSpans(step: Step): readonly Span[] {
   return [
     ...(stage !== null && stageOf(after, stage, now) !== stage ? [stageSpan(of, stage, before, now)] : []),
     ...(wave !== undefined && isWaveOver
-      ? [...waveSpans(of, situation, before, { openedAt: wave.openedAt, error }), ...replaceSpans(step, before)]
+      ? [...waveSpans(of, situation, before, { openedAt: wave.openedAt, error }), ...replaceSpans(input, before)]
       : []),
     ...(isOver && candidate === null && failing !== undefined
       ? [{ ...idsOf(of, 'way back', 'rollout'), name: 'way back', start: failing.at, end: now, fields: {}, error: null }]

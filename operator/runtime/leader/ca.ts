@@ -34,26 +34,26 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
   const { clock } = options;
   let ledSince: number | null = null;
   /** The first read of the CA in this leadership. Another leader may have rotated the CA, and pods must not get the old bundle again. */
-  let looked: Promise<void> | null = null;
+  let firstRead: Promise<void> | null = null;
   const renewal = await keepServing({
     ...options,
-    authority: (saidSince) => {
-      const toldSince = ledSince === null || saidSince === null ? null : Math.max(saidSince, ledSince);
+    authority: (announcedSince) => {
+      const toldSince = ledSince === null || announcedSince === null ? null : Math.max(announcedSince, ledSince);
       return keepAuthority(kube, namespace, clock.now(), { publishedSince: toldSince, lifeMs: caLifeMs });
     },
   });
 
-  const look = async () => {
-    const its = (looked ??= renewal.refresh());
+  const readOnce = async () => {
+    const pending = (firstRead ??= renewal.refresh());
     try {
-      await its;
+      await pending;
     } catch (error) {
-      if (looked === its) looked = null;
+      if (firstRead === pending) firstRead = null;
       throw error;
     }
   };
   const trusted = async () => {
-    await look();
+    await readOnce();
     return renewal.trusted;
   };
   return {
@@ -64,7 +64,7 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
     stop: renewal.stop,
     lead: () => {
       ledSince = clock.now();
-      looked = null;
+      firstRead = null;
     },
     follow: () => {
       ledSince = null;

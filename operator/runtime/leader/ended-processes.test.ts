@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { endedIn, signProcess } from './own-pods.ts';
+import { endedIn, writeTerminationMessage } from './own-pods.ts';
 
 const metadata = { name: 'fleet-reload-1', namespace: 'system', uid: 'u', resourceVersion: '1' };
 const podWith = (...containerStatuses: NonNullable<NonNullable<Parameters<typeof endedIn>[0]['status']>['containerStatuses']>) =>
@@ -22,7 +22,7 @@ test('a process leaves its identity to the kubelet, and makes no file outside a 
   t.after(() => rmSync(folder, { recursive: true }));
   const [there, away] = [join(folder, 'there'), join(folder, 'away')];
   writeFileSync(there, '');
-  signProcess('a', there);
-  signProcess('a', away);
+  writeTerminationMessage('a', there);
+  writeTerminationMessage('a', away);
   assert.deepEqual([readFileSync(there, 'utf8'), existsSync(away)], ['a', false]);
 });

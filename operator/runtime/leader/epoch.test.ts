@@ -9,7 +9,7 @@ const settled = () => new Promise(setImmediate);
 test('a higher epoch that pods have seen is raised above at once, and said to the link', async () => {
   const { epoch, context, raised } = anEpoch();
   context.seen = [37, 4];
-  for (let i = 0; i < 3; i++) epoch.hear();
+  for (let i = 0; i < 3; i++) epoch.checkPods();
   await settled();
   assert.deepEqual(raised, [38]);
   assert.equal(epoch.value(), 38);
@@ -18,10 +18,10 @@ test('a higher epoch that pods have seen is raised above at once, and said to th
 test('a pod that makes up higher and higher epochs raises the Lease ten times at once, then once a minute', async () => {
   const { epoch, context, raised, clock } = anEpoch();
   context.claim = (ours) => [ours + 100, 0];
-  epoch.hear();
+  epoch.checkPods();
   for (let i = 0; i < 50; i++) {
     await settled();
-    epoch.hear();
+    epoch.checkPods();
   }
   assert.equal(raised.length, 10);
   for (let minute = 1; minute <= 60; minute++) {
@@ -36,7 +36,7 @@ test('what a status has is followed at once, however often pods were heard', asy
   const { epoch, context, raised } = anEpoch();
   context.claim = (ours) => [ours + 100, 0];
   for (let i = 0; i < 20; i++) {
-    epoch.hear();
+    epoch.checkPods();
     await settled();
   }
   context.claim = null;
@@ -49,7 +49,7 @@ test('who does not lead any more raises nothing, and says so', async () => {
   const { epoch, context, raised, warned } = anEpoch();
   context.leads = false;
   context.seen = [37, 4];
-  epoch.hear();
+  epoch.checkPods();
   await settled();
   assert.deepEqual([raised, epoch.value()], [[], 1]);
   assert.deepEqual(warned, ['the Lease could not be raised yet']);
@@ -59,12 +59,12 @@ test('what was put off is not done when the leadership is over: the next one has
   const { epoch, context, raised, clock } = anEpoch();
   context.claim = (ours) => [ours + 100, 0];
   for (let i = 0; i < 11; i++) {
-    epoch.hear();
+    epoch.checkPods();
     await settled();
   }
   epoch.stop();
   clock.turn(60_000);
-  epoch.hear();
+  epoch.checkPods();
   await settled();
   assert.equal(raised.length, 10);
 });

@@ -12,20 +12,20 @@ export type Epoch = {
    */
   readonly raiseAbove: (seen: number) => Promise<void>;
   /** Checks whether pods have seen a higher epoch. If so, it raises the Lease as soon as the rate limit allows. */
-  readonly hear: () => void;
+  readonly checkPods: () => void;
   /** Cancels a postponed raise. The next leadership has its own epoch. */
   readonly stop: () => void;
 };
 
 /** Kubernetes counts a Lease's transitions in 31 bits. */
-const HIGHEST = 1_000_000_000;
+const MAX_EPOCH = 1_000_000_000;
 
 /**
  * The rate at which claims of pods may raise the Lease, each time by at most 100. A lying pod needs decades to reach the limit.
  * An epoch in a policy's status comes from the operator, so it has no rate limit.
  */
-const HEARD = { perSecond: 1 / 60, burst: 10 };
-const AGAIN_MS = 60_000;
+const RAISE_RATE = { perSecond: 1 / 60, burst: 10 };
+const RETRY_MS = 60_000;
 
 type EpochOptions = {
   readonly transitions: number;
@@ -36,10 +36,10 @@ type EpochOptions = {
 };
 
 export function createEpoch({ transitions, election, link, log, clock }: EpochOptions): Epoch {
-  const mayHear = createBucket(HEARD, clock);
+  const mayRaise = createBucket(RAISE_RATE, clock);
   let epoch = transitions;
   let raising: Promise<void> | null = null;
-  let again: Cancel | null = null;
+  let cancelRetry: Cancel | null = null;
   let isOver = false;
 
   const raise = async (seen: number): Promise<void> => {
@@ -49,7 +49,7 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
   };
 
   const raiseAbove = async (seen: number): Promise<void> => {
-    if (seen > HIGHEST)
+    if (seen > MAX_EPOCH)
       throw new Error(`epoch ${seen} is too high for a Lease: somebody edited the status of a policy by hand. Remove status.epoch`);
     while (seen >= epoch) {
       raising ??= raise(seen).finally(() => {
@@ -59,24 +59,24 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
     }
   };
 
-  const hear = (): void => {
+  const checkPods = (): void => {
     const seen = link.outrankedBy();
-    if (isOver || seen === null || raising !== null || again !== null) return;
-    if (mayHear()) {
+    if (isOver || seen === null || raising !== null || cancelRetry !== null) return;
+    if (mayRaise()) {
       // An epoch that was too far above ours may be believable after this raise.
-      raiseAbove(seen[0]).then(hear, (error: unknown) => log.warn({ message: String(error) }, 'the Lease could not be raised yet'));
+      raiseAbove(seen[0]).then(checkPods, (error: unknown) => log.warn({ message: String(error) }, 'the Lease could not be raised yet'));
       return;
     }
-    again = clock.after(AGAIN_MS, () => {
-      again = null;
-      hear();
+    cancelRetry = clock.after(RETRY_MS, () => {
+      cancelRetry = null;
+      checkPods();
     });
   };
 
   const stop = (): void => {
     isOver = true;
-    again?.();
+    cancelRetry?.();
   };
 
-  return { value: () => epoch, raiseAbove, hear, stop };
+  return { value: () => epoch, raiseAbove, checkPods, stop };
 }

@@ -3,12 +3,12 @@ import type { Ack } from '../../../lib/protocol/protocol.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { pathOf } from '../../../lib/kube/paths.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
-import type { Pod as LinkPod } from '../../link/authenticate.ts';
+import type { LinkPod } from '../../link/authenticate.ts';
 import type { Slots } from '../../webhook/slots/slots.ts';
 import type { Listener } from '../watches/watch-objects.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createCaPublisher } from './ca.ts';
-import { createLeadership, type Reign, type LeadershipOptions } from './leadership.ts';
+import { createLeadership, type Leadership, type LeadershipOptions } from './leadership.ts';
 
 type LeadOptions = Pick<LeadershipOptions, 'kube' | 'namespace' | 'rights' | 'metrics' | 'messages' | 'traces' | 'log'> & {
   /** The operator's own pod, which gets the leader label. With null, no pod is labelled. */
@@ -35,13 +35,13 @@ type Lead = {
 };
 
 /** The pause before another try to set the label. */
-const LABEL_AGAIN_MS = 2_000;
+const LABEL_RETRY_MS = 2_000;
 /** The interval for checking that the pod watch shows the label. */
-const LOOK_MS = 20;
+const LABEL_POLL_MS = 20;
 
 export function createLead({ podName, publishCa, ...options }: LeadOptions): Lead {
   const { kube, namespace: own, metrics, log } = options;
-  let reign: Reign | null = null;
+  let leadership: Leadership | null = null;
   let watches: Watches | null = null;
   let hasLed = false;
   const ca = createCaPublisher({
@@ -52,39 +52,39 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
 
   return {
     listener: {
-      policyTouched: (key) => reign?.touch(key),
-      policySelects: (key) => reign?.reclaim(namespaceIn(key)),
+      policyTouched: (key) => leadership?.touch(key),
+      policySelects: (key) => leadership?.reclaim(namespaceIn(key)),
       policyGone: (key, uid) => {
         const [namespace = '', policy = ''] = key.split('/');
         metrics.gone(namespace, policy);
-        reign?.forgetPolicy(key, uid);
-        reign?.reclaim(namespace);
+        leadership?.forgetPolicy(key, uid);
+        leadership?.reclaim(namespace);
       },
-      podGone: (pod) => reign?.forgetPod(pod),
-      podUnclaimed: (pod) => reign?.forgetPod(pod),
-      podLeftAlone: (key) => reign?.podLeftAlone(key),
+      podGone: (pod) => leadership?.forgetPod(pod),
+      podUnclaimed: (pod) => leadership?.forgetPod(pod),
+      podDetachedOrHeld: (key) => leadership?.podDetachedOrHeld(key),
       // A freeze of the operator's own namespace is one of the cluster.
-      freezeTurned: (namespace) => reign?.touchAll(namespace === own ? null : namespace),
+      freezeChanged: (namespace) => leadership?.touchAll(namespace === own ? null : namespace),
     },
-    linkChanged: (address) => reign?.linkChanged(address),
-    acked: (pod, ack, askedAt) => reign?.acked(pod, ack, askedAt),
+    linkChanged: (address) => leadership?.linkChanged(address),
+    acked: (pod, ack, askedAt) => leadership?.acked(pod, ack, askedAt),
     caChanged: () => {
       ca.forget();
-      reign?.touchAll(null);
+      leadership?.touchAll(null);
     },
     begin: (begun) => {
       log.info({ epoch: begun.transitions }, 'leading');
       metrics.leads(true);
       hasLed = true;
       ({ watches } = begun);
-      reign = createLeadership({ ...options, ...begun, publishCa: ca.publish });
-      if (podName !== null) void keepLabelling(reign, podName);
+      leadership = createLeadership({ ...options, ...begun, publishCa: ca.publish });
+      if (podName !== null) void keepLabelling(leadership, podName);
     },
     end: async () => {
       log.info({}, 'leading no more');
       metrics.leads(false);
-      const last = reign;
-      reign = null;
+      const last = leadership;
+      leadership = null;
       await last?.end();
       metrics.forget();
     },
@@ -94,12 +94,12 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
         log.debug({ message: String(error) }, 'the leader label was not taken off'),
       );
     },
-    slots: () => reign?.slots ?? null,
+    slots: () => leadership?.slots ?? null,
   };
 
   /** Retries until the label is set, or the leadership ends. */
-  async function keepLabelling(during: Reign, name: string): Promise<void> {
-    while (reign === during) {
+  async function keepLabelling(during: Leadership, name: string): Promise<void> {
+    while (leadership === during) {
       try {
         const isNew = !isLabelled(name);
         await takeLeaderLabel(kube, own, name);
@@ -107,15 +107,15 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
         return;
       } catch (error) {
         log.warn({ message: String(error) }, 'the leader label could not be set: sidecars may not find this pod yet');
-        await sleep(LABEL_AGAIN_MS);
+        await sleep(LABEL_RETRY_MS);
       }
     }
   }
 
   /** The pod watch delivers changes in order. So when it shows our label, it has delivered every change by the previous leader. */
-  async function untilLabelled(during: Reign, name: string): Promise<void> {
-    while (reign === during && !isLabelled(name)) await sleep(LOOK_MS);
-    if (reign === during) during.caughtUp();
+  async function untilLabelled(during: Leadership, name: string): Promise<void> {
+    while (leadership === during && !isLabelled(name)) await sleep(LABEL_POLL_MS);
+    if (leadership === during) during.caughtUp();
   }
 
   function isLabelled(name: string): boolean {

@@ -8,7 +8,7 @@ import type { Election } from '../../../lib/kube/lease.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
-import type { Pod as LinkPod } from '../../link/authenticate.ts';
+import type { LinkPod } from '../../link/authenticate.ts';
 import { type Log, machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 import { createMessenger } from '../../report/messages/messenger.ts';
@@ -32,7 +32,7 @@ import { policyWithUid } from '../../../lib/policy/read-policy.ts';
 import type { Rights } from '../../observe/rights.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from './epoch.ts';
-import { createChangedPods, createLoop, createTurns } from './loop.ts';
+import { createChangedPods, createLoop, createYielder } from './loop.ts';
 import { createLeaderCache } from '../leader-cache.ts';
 import { createWebhookPods } from './own-pods.ts';
 
@@ -56,7 +56,7 @@ export type LeadershipOptions = {
 };
 
 /** Everything that one replica runs between taking the Lease and losing it. The next leader knows only what is stored in the cluster. */
-export type Reign = {
+export type Leadership = {
   readonly slots: Slots;
   /** Queues a reconcile of the policy `namespace/name`. */
   readonly touch: (key: string) => void;
@@ -68,7 +68,7 @@ export type Reign = {
   /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
   readonly forgetPod: (pod: Pod) => void;
   /** The pod is detached from its ReplicaSet, or waits at a scheduling gate. The operator must end that state later. */
-  readonly podLeftAlone: (key: string) => void;
+  readonly podDetachedOrHeld: (key: string) => void;
   /** The pod watch has delivered every change that the previous leader made. */
   readonly caughtUp: () => void;
   readonly linkChanged: (address: string) => void;
@@ -77,9 +77,9 @@ export type Reign = {
 };
 
 /** The pause after a reclaim, for each policy of the namespace. A reconcile of an idle policy takes about a millisecond. */
-const REST_MS_A_POLICY = 5;
+const REST_MS_PER_POLICY = 5;
 
-export function createLeadership(options: LeadershipOptions): Reign {
+export function createLeadership(options: LeadershipOptions): Leadership {
   const { kube, metrics, log, watches, link, sources, election } = options;
   const touch = (key: string) => loop.touch(key);
   let hasCaughtUp = false;
@@ -89,13 +89,13 @@ export function createLeadership(options: LeadershipOptions): Reign {
   const checks = createChecks({ kube, onNews: touch, log });
   const slots = createSlots({
     now: Date.now,
-    look: (uid) => {
+    requestReconcile: (uid) => {
       const policy = policyWithUid(watches.policies.list(), uid);
       if (policy !== undefined) touch(keyOf(policy));
       return policy !== undefined;
     },
   });
-  const webhookPods = createWebhookPods({ kube, namespace: options.namespace, onTurn: () => touchAll(null), log });
+  const webhookPods = createWebhookPods({ kube, namespace: options.namespace, onChange: () => touchAll(null), log });
   const context: Context = {
     webhookPods,
     kube,
@@ -114,7 +114,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
     isLabelled: watches.isLabelled,
     scales: createScales(kube),
     refusals: createRefusals(kube),
-    discovery: createDiscovery(kube, watches.versionOf, watches.sees, createTurns),
+    discovery: createDiscovery(kube, watches.versionOf, watches.sees, createYielder),
     slots,
     gates,
     checks,
@@ -128,12 +128,12 @@ export function createLeadership(options: LeadershipOptions): Reign {
     traces: options.traces,
     log,
     now: Date.now,
-    turns: createTurns,
+    createYielder,
     lead: {
       transitions: epoch.value,
       since: Date.now(),
       hasCaughtUp: () => hasCaughtUp,
-      holds: election.isLeading,
+      isLeading: election.isLeading,
       raiseAbove: epoch.raiseAbove,
     },
   };
@@ -141,16 +141,16 @@ export function createLeadership(options: LeadershipOptions): Reign {
   link.lead(options.transitions);
   const loop = createLoop(context, forgetPolicy);
   const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
-  const claims = openClaims();
+  const claims = createReclaimQueue();
   const collector = createCollector(context);
-  const released = createDetached(context);
+  const detached = createDetached(context);
   const held = createHeld(context);
   const messenger = createMessenger({
     ...context,
     messages: options.messages,
     ask: createAsk(machineClock),
     addressOf: readAddress,
-    onAnswer: metrics.told,
+    onAnswer: metrics.messageSent,
   });
 
   return {
@@ -165,8 +165,8 @@ export function createLeadership(options: LeadershipOptions): Reign {
     forgetPod: (pod) => {
       for (const { address } of sidecarsIn(pod)) link.forget(address);
     },
-    podLeftAlone: (key) => {
-      released.touch(key);
+    podDetachedOrHeld: (key) => {
+      detached.touch(key);
       held.touch(key);
     },
     caughtUp: () => {
@@ -177,7 +177,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
       const pod = watches.podAt(address);
       if (pod === undefined) return;
       podChanged(pod);
-      epoch.hear();
+      epoch.checkPods();
     },
     acked: ({ uid: address, namespace }, ack, askedAt) => {
       const { outcome, firedAt, tookMs } = ack;
@@ -197,7 +197,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
       link.follow();
       gates.stop();
       const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
-      await Promise.all([loop, claims, collector, released, held, checks, webhookPods, messenger].map((part) => part.stop()));
+      await Promise.all([loop, claims, collector, detached, held, checks, webhookPods, messenger].map((part) => part.stop()));
       // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);
     },
@@ -227,7 +227,7 @@ export function createLeadership(options: LeadershipOptions): Reign {
   }
 
   /** The queue of reclaims, by namespace. Edits in a row share one run, because each run compares every pod with every policy. */
-  function openClaims(): Queue {
+  function createReclaimQueue(): Queue {
     return createQueue({
       workers: 1,
       work: async (namespace) => {
@@ -235,18 +235,18 @@ export function createLeadership(options: LeadershipOptions): Reign {
         // A conflict with another policy may begin or end.
         touchAll(namespace);
       },
-      restMs: (namespace) => watches.policies.list(namespace).length * REST_MS_A_POLICY,
-      onError: (namespace, error) => log.error({ namespace, err: error }, 'whose pods are whose could not be found out: looking again'),
+      restMs: (namespace) => watches.policies.list(namespace).length * REST_MS_PER_POLICY,
+      onError: (namespace, error) => log.error({ namespace, err: error }, 'pods could not be matched to policies: trying again'),
     });
   }
 
   /** Forgets sidecars that no policy claims any more, so that an old assignment does not reach them later. */
   async function forgetUnclaimed(namespace: string): Promise<void> {
-    const turn = createTurns();
+    const yieldIfDue = createYielder();
     for (const pod of watches.pods.list(namespace)) {
       const claimed = new Set(watches.policiesOf(pod).map((key) => sidecarIn(pod, key)));
       for (const { container, address } of sidecarsIn(pod)) if (!claimed.has(container)) link.forget(address);
-      await turn();
+      await yieldIfDue();
     }
   }
 

@@ -7,7 +7,7 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 
 /** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */
 export function restMs(pods: number, leadershipMs: number): number {
-  return pods * REST_MS_A_POD * (leadershipMs < RETURN_MS ? 2 : 1);
+  return pods * REST_MS_PER_POD * (leadershipMs < RECONNECT_MS ? 2 : 1);
 }
 
 export type Loop = {
@@ -19,15 +19,15 @@ export type Loop = {
 /** The number of concurrent reconciles. A reconcile mostly waits for the API server. */
 const WORKERS = 8;
 /** The limit for one namespace, so that endless edits there cannot occupy all workers or the API server. */
-const WORKERS_A_NAMESPACE = 2;
+const WORKERS_PER_NAMESPACE = 2;
 /** A namespace may use its workers fully for a burst, and half a worker after that. Each reconcile makes about six requests. */
 const ALLOWANCE = { share: 0.5, burstMs: 60_000 };
 /** Changes within this time share one reconcile. */
-const TOGETHER_MS = 20;
+const DEBOUNCE_MS = 20;
 /** A reconcile of 10,000 pods takes about 100 ms. Without a pause, their acks would cause one reconcile after another. */
-const REST_MS_A_POD = 0.1;
+const REST_MS_PER_POD = 0.1;
 /** A new leader pauses twice as long for this time. That leaves CPU for the TLS handshakes of sidecars that reconnect. */
-const RETURN_MS = 60_000;
+const RECONNECT_MS = 60_000;
 
 /**
  * Runs the queue of reconciles, by `namespace/name`.
@@ -41,17 +41,17 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
   };
   const queue: Queue = createQueue({
     workers: WORKERS,
-    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: WORKERS_A_NAMESPACE, allowance: ALLOWANCE },
+    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: WORKERS_PER_NAMESPACE, allowance: ALLOWANCE },
     onStart: metrics.waited,
     work: async (key) => {
       const startedAt = performance.now();
       const uid = uidOf(key);
       try {
         const wakeAt = await reconcile(key, context);
-        metrics.passed('done', performance.now() - startedAt);
+        metrics.reconciled('done', performance.now() - startedAt);
         if (wakeAt !== null) queue.addAfter(key, wakeAt - now());
       } catch (error) {
-        metrics.passed('failed', performance.now() - startedAt);
+        metrics.reconciled('failed', performance.now() - startedAt);
         throw error;
       } finally {
         // If the policy was deleted during the reconcile, the reconcile has stored things that nothing else would remove.
@@ -80,17 +80,17 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
   for (const entry of context.policies.list()) {
     if (entry.kind === 'policy') queue.add(`${entry.policy.metadata.namespace}/${entry.policy.metadata.name}`);
   }
-  return { touch: (key) => queue.addAfter(key, TOGETHER_MS), stop: queue.stop };
+  return { touch: (key) => queue.addAfter(key, DEBOUNCE_MS), stop: queue.stop };
 }
 
 /** A long loop may block the event loop for this long. Then the Lease, sidecars and other namespaces get their turn. */
-const TURN_MS = 10;
+const YIELD_AFTER_MS = 10;
 
 /** Returns a function to await in each round of a long loop. It yields to the event loop every 10 ms. */
-export function createTurns(now: () => number = () => performance.now(), next: () => Promise<void> = setImmediate): () => Promise<void> {
+export function createYielder(now: () => number = () => performance.now(), next: () => Promise<void> = setImmediate): () => Promise<void> {
   let since = now();
   return async () => {
-    if (now() - since < TURN_MS) return;
+    if (now() - since < YIELD_AFTER_MS) return;
     await next();
     since = now();
   };
@@ -113,12 +113,12 @@ export function createChangedPods(touchPolicies: (pod: Pod) => void): (pod: Pod)
 
   async function drain(namespace: string, pods: Map<Pod['labels'], Pod>): Promise<void> {
     await setImmediate();
-    const turn = createTurns();
+    const yieldIfDue = createYielder();
     // The loop also meets pods that are added while it waits.
     for (const [labels, pod] of pods) {
       pods.delete(labels);
       touchPolicies(pod);
-      await turn();
+      await yieldIfDue();
     }
     byNamespace.delete(namespace);
   }

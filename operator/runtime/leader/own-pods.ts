@@ -13,7 +13,7 @@ const TERMINATION_LOG = '/dev/termination-log';
  * Writes the process's identity to its termination message. When the process ends, the next leader need not wait for the Lease to expire.
  * Call this before the process can lead. A later process in the same pod has another identity.
  */
-export function signProcess(identity: string, file: string = TERMINATION_LOG): void {
+export function writeTerminationMessage(identity: string, file: string = TERMINATION_LOG): void {
   try {
     // Outside a pod there is no such file, and none is made.
     writeFileSync(file, identity, { flag: 'r+' });
@@ -68,14 +68,14 @@ type WebhookPodsOptions = {
   readonly kube: Pick<Kube, 'list'>;
   /** The operator's own namespace. */
   readonly namespace: string;
-  readonly onTurn: () => void;
+  readonly onChange: () => void;
   readonly log: Pick<Log, 'warn' | 'info'>;
   readonly time?: Time;
 };
 
 export type WebhookPods = {
   /** No pod of the webhook is Ready. New pods then get no sidecar and no pin, and read the live objects. */
-  readonly areAway: () => boolean;
+  readonly areDown: () => boolean;
   readonly stop: () => Promise<void>;
 };
 
@@ -83,27 +83,27 @@ const POLL_MS = 10_000;
 const WEBHOOK_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload-webhook' };
 
 /** Polls the webhook's pods. They count as down only after two polls, because an upgrade may leave none Ready for a moment. */
-export function createWebhookPods({ kube, namespace, onTurn, log, time }: WebhookPodsOptions): WebhookPods {
-  let looksWithout = 0;
-  const areAway = () => looksWithout >= 2;
+export function createWebhookPods({ kube, namespace, onChange, log, time }: WebhookPodsOptions): WebhookPods {
+  let failedPolls = 0;
+  const areDown = () => failedPolls >= 2;
   const queue = createQueue({
     workers: 1,
     ...(time !== undefined && { time }),
     work: async (key) => {
-      const before = areAway();
+      const before = areDown();
       const { items } = await kube.list<PodConditions>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {
         query: WEBHOOK_PODS,
       });
-      looksWithout = items.some(isReady) ? 0 : looksWithout + 1;
+      failedPolls = items.some(isReady) ? 0 : failedPolls + 1;
       queue.addAfter(key, POLL_MS);
-      if (areAway() === before) return;
-      log.info({ namespace }, areAway() ? 'no pod of the webhook is Ready: new pods read the live objects' : 'the webhook is back');
-      onTurn();
+      if (areDown() === before) return;
+      log.info({ namespace }, areDown() ? 'no pod of the webhook is Ready: new pods read the live objects' : 'the webhook is back');
+      onChange();
     },
-    onError: (_, error) => log.warn({ namespace, message: String(error) }, 'whether the webhook is there is not known: looking again'),
+    onError: (_, error) => log.warn({ namespace, message: String(error) }, 'the pods of the webhook could not be listed: trying again'),
   });
   queue.add('webhook');
-  return { areAway, stop: queue.stop };
+  return { areDown, stop: queue.stop };
 }
 
 function isReady({ status }: PodConditions): boolean {

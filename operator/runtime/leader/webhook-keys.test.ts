@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
-import { type Secret, textsIn } from '../../webhook/keys.ts';
+import { type Secret, decodeSecret } from '../../webhook/keys.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
 import { until } from '../../link/testing/a-link.ts';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
@@ -37,7 +37,7 @@ function aLeader(isLeading = true) {
     log: { info: () => {}, warn: () => {} },
     signal: end.signal,
   });
-  const written = () => (state.secret === null ? null : textsIn(state.secret));
+  const written = () => (state.secret === null ? null : decodeSecret(state.secret));
   /** The leader looks each minute. Its second look begins when the first one has ended, with all that it wrote. */
   const look = async () => {
     for (let i = 0; i < 2; i++) {
@@ -57,7 +57,7 @@ test('the webhook gets a certificate of its own, the CA of the leader, and a tok
   const certificate = new X509Certificate(cert);
   assert.ok(certificate.verify(new X509Certificate(first.cert).publicKey));
   assert.equal(certificate.checkHost('webhook.system.svc'), 'webhook.system.svc');
-  assert.ok(!JSON.stringify(Object.values(textsIn(state.secret as Secret))).includes(first.key.split('\n')[1] ?? ''));
+  assert.ok(!JSON.stringify(Object.values(decodeSecret(state.secret as Secret))).includes(first.key.split('\n')[1] ?? ''));
 });
 
 test('the certificate is signed again when a third of its life is left, when the CA is another one, and when the Secret was deleted', async () => {
@@ -73,7 +73,7 @@ test('the certificate is signed again when a third of its life is left, when the
   certificates.push(written()?.['tls.crt']);
 
   state.trusted = { authority: second, bundle: `${second.cert}${first.cert}` };
-  keys.look();
+  keys.sync();
   await until(isNews);
   certificates.push(written()?.['tls.crt']);
 

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { CA, type Secret, SECRETS, servingIn, type Texts, textsIn, TOKEN } from '../../webhook/keys.ts';
+import { CA, type Secret, SECRETS, servingIn, type SecretTexts, decodeSecret, TOKEN } from '../../webhook/keys.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { pathIn, pathOf } from '../../../lib/kube/paths.ts';
 import { createQueue } from '../../../lib/kube/queue.ts';
@@ -32,11 +32,11 @@ export type WebhookKeysOptions = {
 
 export type WebhookKeys = {
   /** Checks the Secret again. Call this when the CA has changed. */
-  readonly look: () => void;
+  readonly sync: () => void;
 };
 
 /** The Secret is checked at this interval, because its certificate ages and somebody may delete it. */
-const LOOK_MS = 60_000;
+const SYNC_MS = 60_000;
 
 /**
  * Signs the webhook's certificate, and keeps it in a Secret that the webhook reads.
@@ -49,7 +49,7 @@ export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
     work: async () => {
       const { authority, bundle } = await trusted();
       const found = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
-      const isGood = found !== null && isCurrent(textsIn(found), { authority, bundle, token, now: clock.now() });
+      const isGood = found !== null && isCurrent(decodeSecret(found), { authority, bundle, token, now: clock.now() });
       if (isGood || !isLeading()) return;
       const { cert, key } = await issue(authority, dnsNames, clock.now(), lifeMs);
       const secret = secretOf(
@@ -63,8 +63,8 @@ export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
     },
     onError: (_name, error) => log.warn({ secret: name, message: String(error) }, 'the webhook could not be given a certificate yet'),
   });
-  const look = () => queue.add(name);
-  const stop = clock.every(LOOK_MS, look);
+  const sync = () => queue.add(name);
+  const stop = clock.every(SYNC_MS, sync);
   signal.addEventListener(
     'abort',
     () => {
@@ -73,14 +73,14 @@ export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
     },
     { once: true },
   );
-  look();
-  return { look };
+  sync();
+  return { sync };
 }
 
 type Current = Trusted & { readonly token: string; readonly now: number };
 
 /** Whether the Secret has the current bundle and token, and a certificate from the current CA with a third of its life left. */
-function isCurrent(texts: Texts, { authority, bundle, token, now }: Current): boolean {
+function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Current): boolean {
   const serving = servingIn(texts);
   if (serving === null || texts[CA] !== bundle || texts[TOKEN] !== token) return false;
   const { validFromDate, validToDate, verify } = certificateOf(serving.cert);
@@ -94,7 +94,7 @@ function certificateOf(cert: string) {
   return { validFromDate, validToDate, verify: (ca: string) => certificate.verify(new X509Certificate(ca).publicKey) };
 }
 
-function secretOf(texts: Texts, metadata: object): object {
+function secretOf(texts: SecretTexts, metadata: object): object {
   const data = Object.entries(texts).map(([key, text = '']) => [key, Buffer.from(text).toString('base64')]);
   return { apiVersion: 'v1', kind: 'Secret', type: 'Opaque', metadata, data: Object.fromEntries(data) };
 }
@@ -119,7 +119,7 @@ export type CaBundleOptions = {
 
 export type CaBundle = {
   /** Checks the configuration again. Call this when the bundle has changed. */
-  readonly look: () => void;
+  readonly sync: () => void;
 };
 
 const CONFIGURATIONS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
@@ -137,34 +137,34 @@ export function keepCaBundle({ kube, name, trusted, isLeading, log, signal }: Ca
     },
     onError: (_name, error) => log.warn({ configuration: name, message: String(error) }, 'the API server could not be told our CA yet'),
   });
-  const look = () => queue.add(name);
+  const sync = () => queue.add(name);
   const configurations = reflect<WebhookConfiguration, WebhookConfiguration>({
     kube,
     path: pathOf(CONFIGURATIONS),
     query: { fieldSelector: `metadata.name=${name}` },
     strip: (configuration) => configuration,
-    onChange: look,
+    onChange: sync,
     log,
     signal,
   });
   signal.addEventListener('abort', () => void queue.stop(), { once: true });
-  return { look };
+  return { sync };
 }
 
 /**
  * The JSON Patch that sets `caBundle`. It is empty if the bundle is current, or the configuration is missing.
  * It fails after a concurrent write.
  */
-export function bundlePatch(configuration: WebhookConfiguration | undefined, bundle: string): readonly Step[] {
+export function bundlePatch(configuration: WebhookConfiguration | undefined, bundle: string): readonly PatchOperation[] {
   const caBundle = Buffer.from(bundle).toString('base64');
-  const steps = (configuration?.webhooks ?? []).flatMap(({ clientConfig }, i): Step[] =>
+  const operations = (configuration?.webhooks ?? []).flatMap(({ clientConfig }, i): PatchOperation[] =>
     // A webhook that is called by URL is not ours.
     clientConfig.service === undefined || clientConfig.caBundle === caBundle
       ? []
       : [{ op: 'add', path: `/webhooks/${i}/clientConfig/caBundle`, value: caBundle }],
   );
-  if (configuration === undefined || steps.length === 0) return [];
-  return [{ op: 'test', path: '/metadata/resourceVersion', value: configuration.metadata.resourceVersion }, ...steps];
+  if (configuration === undefined || operations.length === 0) return [];
+  return [{ op: 'test', path: '/metadata/resourceVersion', value: configuration.metadata.resourceVersion }, ...operations];
 }
 
-type Step = { readonly op: 'add' | 'test'; readonly path: string; readonly value: unknown };
+type PatchOperation = { readonly op: 'add' | 'test'; readonly path: string; readonly value: unknown };

@@ -17,7 +17,7 @@ test('the webhook is away when no pod of it is Ready at two looks in a row', asy
   const pods = createWebhookPods({
     kube,
     namespace: 'fleet-reload-system',
-    onTurn: () => (turns += 1),
+    onChange: () => (turns += 1),
     log: { info() {}, warn() {} },
     time: { now: () => now, wall: () => 0, after: (_, run) => (waiting.push(run), () => {}) },
   });
@@ -26,7 +26,7 @@ test('the webhook is away when no pod of it is Ready at two looks in a row', asy
     now += 10_000;
     for (const run of waiting.splice(0)) run();
     await new Promise(setImmediate);
-    return [pods.areAway(), turns];
+    return [pods.areDown(), turns];
   };
   assert.deepEqual(await look(['False']), [false, 0]);
   assert.deepEqual(await look([]), [true, 1]);

@@ -50,9 +50,9 @@ export type Listener = {
   readonly podUnclaimed: (pod: Pod) => void;
   readonly podGone: (pod: Pod) => void;
   /** The pod is detached from its ReplicaSet, or waits for the first pod of its release. */
-  readonly podLeftAlone: (key: string) => void;
+  readonly podDetachedOrHeld: (key: string) => void;
   /** A freeze of that Namespace begins, ends, or has another reason. */
-  readonly freezeTurned: (namespace: string) => void;
+  readonly freezeChanged: (namespace: string) => void;
 };
 
 export type Watching = {
@@ -80,7 +80,7 @@ export function watchReloads({ reflectors, listener, rights, once }: Watching): 
 }
 
 /** Fields that are usually equal in all pods of a workload. */
-const ALIKE = [
+const SHARED_FIELDS = [
   'labels',
   'node',
   'owner',
@@ -102,13 +102,13 @@ export function watchPods(
 ): Copy<Pod> {
   return reflectors.watch<RawPod, Pod>({
     ...listed({ apiVersion: 'v1', plural: 'pods' }, watchedNamespaces(rights)),
-    strip: (raw, before) => once(isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before), ...ALIKE),
+    strip: (raw, before) => once(isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before), ...SHARED_FIELDS),
     onChange: (change) => {
       const { kind, object } = change;
       if (kind === 'removed') byUid.delete(object.uid);
       else byUid.set(object.uid, object);
       if (kind === 'removed' || object.terminating || object.phase === 'ended') listener.podGone(object);
-      if (kind !== 'removed' && (object.isDetached || object.isHeld)) listener.podLeftAlone(change.key);
+      if (kind !== 'removed' && (object.isDetached || object.isHeld)) listener.podDetachedOrHeld(change.key);
       // New labels may take a pod out of one policy and into another.
       const after = concerned.selecting(object);
       const before =
@@ -134,7 +134,7 @@ export function watchNamespaces({ reflectors, listener, rights }: Watching, own:
     strip: ({ metadata }) => ({ freeze: freezeIn(metadata.annotations), isLabelled: metadata.labels?.[INJECT_LABEL] === 'true' }),
     onChange: (change) => {
       const before = change.kind === 'changed' ? change.before : UNMARKED;
-      if (!isSame(change.object, before)) listener.freezeTurned(change.key);
+      if (!isSame(change.object, before)) listener.freezeChanged(change.key);
     },
   });
 }
@@ -272,8 +272,8 @@ export function watchPolicies({ reflectors, listener, rights, once, log }: Watch
   return policies;
 }
 
-function listed(resource: Resource, places: readonly Scope[]) {
-  return { name: resource.plural, in: places, at: (place: Scope) => ({ path: pathIn(resource, place) }) };
+function listed(resource: Resource, scopes: readonly Scope[]) {
+  return { name: resource.plural, in: scopes, at: (scope: Scope) => ({ path: pathIn(resource, scope) }) };
 }
 
 function isSame(a: object, b: object): boolean {

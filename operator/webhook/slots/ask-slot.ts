@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { SOURCES_MAX } from '../../../crds/source.ts';
-import type { Given } from './slots.ts';
+import type { Grant } from './slots.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, request } from 'undici';
 
@@ -25,7 +25,7 @@ export const SlotQuestion = z.strictObject({
 });
 
 /** The revision that the pod starts with. Null if the policy has no stable revision yet. */
-export type SlotAnswer = Given | null;
+export type SlotAnswer = Grant | null;
 export const SlotAnswer = z
   .object({
     slot: z.uuid(),
@@ -44,7 +44,7 @@ export const HoldAnswer = z.boolean();
 export const SLOT_PATH = '/place';
 export const HOLD_PATH = '/hold';
 
-export type LeaderOptions = {
+export type LeaderClientOptions = {
   /** The leader's slot port, such as `https://fleet-reload.fleet-reload-system.svc:9443`. */
   readonly origin: string;
   /** The DNS name in the leader's certificate. */
@@ -62,85 +62,85 @@ export type AskSlot = (question: SlotQuestion, isForRollout?: boolean) => Promis
 export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
 
 /** The most questions in flight. A question about a new template keeps its connection until the leader's next reconcile. */
-const CONNECTIONS = 64;
+const MAX_CONNECTIONS = 64;
 
 /**
  * A slot question gets 3.5 times the base timeout, because the leader may need 3 s to reconcile a new template.
  * Without that answer, a release may reach all pods or start with old config. The API server waits 5 s.
  */
-const TIMEOUT_FACTOR = 3.5;
+const SLOT_TIMEOUT_FACTOR = 3.5;
 /** A hold question gets 2.5 times the base timeout. Without its answer, a release may reach all pods at once. */
-const HOLD_TIMES = 2.5;
+const HOLD_TIMEOUT_FACTOR = 2.5;
 /** The pause between two tries while no replica leads. */
-const AGAIN_MS = 100;
+const RETRY_MS = 100;
 /** If the leader has been unreachable for this long, pods no longer wait for a new one. */
-const CHANGE_MS = 10_000;
+const MAX_LEADER_CHANGE_MS = 10_000;
 
-type Asking<T> = {
+type Call<T> = {
   readonly path: string;
   readonly question: object;
-  readonly answers: z.ZodType<T>;
+  readonly schema: z.ZodType<T>;
   readonly withinMs: number;
   /** The call retries until its timeout. Otherwise it tries twice. */
-  readonly isPatient: boolean;
+  readonly waitsForLeader: boolean;
 };
 
-type Line = { readonly ca: string; readonly agent: Agent };
+type Pool = { readonly ca: string; readonly agent: Agent };
 
 /** The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which new pods must wait. */
-export function createLeaderAsking({ origin, servername, access, timeoutMs }: LeaderOptions): {
+export function createLeaderClient({ origin, servername, access, timeoutMs }: LeaderClientOptions): {
   readonly askSlot: AskSlot;
   readonly askHold: AskHold;
 } {
-  let line: Line | null = null;
-  let awaySince: number | null = null;
+  let pool: Pool | null = null;
+  let unreachableSince: number | null = null;
   /** Hold questions get only the base timeout until this time. It is set when a slot question with the long timeout fails. */
-  let hurriedUntil = 0;
+  let shortHoldUntil = 0;
   return {
     askSlot: (question, isForRollout = false) => {
-      const isPatient = isForRollout && (awaySince === null || performance.now() < awaySince + CHANGE_MS);
+      const waitsForLeader = isForRollout && (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
       return askLeader({
         path: SLOT_PATH,
         question,
-        answers: SlotAnswer,
-        withinMs: timeoutMs * (isPatient || awaySince === null ? TIMEOUT_FACTOR : 1),
-        isPatient,
+        schema: SlotAnswer,
+        withinMs: timeoutMs * (waitsForLeader || unreachableSince === null ? SLOT_TIMEOUT_FACTOR : 1),
+        waitsForLeader,
       });
     },
-    askHold: (question) => askLeader({ path: HOLD_PATH, question, answers: HoldAnswer, withinMs: holdMs(), isPatient: false }),
+    askHold: (question) => askLeader({ path: HOLD_PATH, question, schema: HoldAnswer, withinMs: holdTimeoutMs(), waitsForLeader: false }),
   };
 
   /** The API server waits only 5 s for a review, so a hold question is short right after a failed slot question. */
-  function holdMs(): number {
-    return timeoutMs * (performance.now() < hurriedUntil ? 1 : HOLD_TIMES);
+  function holdTimeoutMs(): number {
+    return timeoutMs * (performance.now() < shortHoldUntil ? 1 : HOLD_TIMEOUT_FACTOR);
   }
 
-  async function askLeader<T>(asking: Asking<T>): Promise<T | 'away'> {
-    const signal = AbortSignal.timeout(asking.withinMs);
+  async function askLeader<T>(call: Call<T>): Promise<T | 'away'> {
+    const signal = AbortSignal.timeout(call.withinMs);
     // The first try may reach a replica that no longer leads.
-    for (let tries = 0; (tries < 2 || asking.isPatient) && !signal.aborted; tries++) {
-      const known = access();
-      if (known === null) return 'away';
-      const present = lineFor(known.ca);
-      const answer = await ask(present, known.token, asking, signal).catch(() => 'away' as const);
+    for (let tries = 0; (tries < 2 || call.waitsForLeader) && !signal.aborted; tries++) {
+      const credentials = access();
+      if (credentials === null) return 'away';
+      const current = poolFor(credentials.ca);
+      const answer = await post(current, credentials.token, call, signal).catch(() => 'away' as const);
       if (answer !== 'away') {
-        awaySince = null;
+        unreachableSince = null;
         return answer === 'busy' ? 'away' : answer;
       }
       // Open connections stay with the old leader's pod. The Service routes new connections to the current leader.
-      hangUp(present);
-      if (asking.isPatient) await sleep(AGAIN_MS);
+      closePool(current);
+      if (call.waitsForLeader) await sleep(RETRY_MS);
     }
-    awaySince ??= performance.now();
-    if (asking.withinMs > timeoutMs * HOLD_TIMES) hurriedUntil = performance.now() + timeoutMs;
+    unreachableSince ??= performance.now();
+    if (call.withinMs > timeoutMs * HOLD_TIMEOUT_FACTOR) shortHoldUntil = performance.now() + timeoutMs;
     return 'away';
   }
 
   /** Makes one request. `busy` means that the leader is up, but the policy's namespace is over its rate limit. */
-  async function ask<T>(
-    { agent }: Line,
+  async function post<T>(
+    { agent }: Pool,
     token: string,
-    { path, question, answers }: Asking<T>,
+    { path, question, schema }: Call<T>,
     signal: AbortSignal,
   ): Promise<T | 'away' | 'busy'> {
     const { statusCode, body } = await request(`${origin}${path}`, {
@@ -152,18 +152,18 @@ export function createLeaderAsking({ origin, servername, access, timeoutMs }: Le
     });
     const text = await body.text();
     if (statusCode === 429) return 'busy';
-    return statusCode === 200 ? answers.parse(JSON.parse(text)) : 'away';
+    return statusCode === 200 ? schema.parse(JSON.parse(text)) : 'away';
   }
 
-  function lineFor(ca: string): Line {
-    if (line?.ca === ca) return line;
-    if (line !== null) hangUp(line);
-    line = { ca, agent: new Agent({ connect: { ca, servername, timeout: timeoutMs }, connections: CONNECTIONS }) };
-    return line;
+  function poolFor(ca: string): Pool {
+    if (pool?.ca === ca) return pool;
+    if (pool !== null) closePool(pool);
+    pool = { ca, agent: new Agent({ connect: { ca, servername, timeout: timeoutMs }, connections: MAX_CONNECTIONS }) };
+    return pool;
   }
 
-  function hangUp(old: Line): void {
-    if (line === old) line = null;
+  function closePool(old: Pool): void {
+    if (pool === old) pool = null;
     void old.agent.close().catch(() => {});
   }
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, test } from 'node:test';
 import { until } from '../../../test/support/until.ts';
-import { createLeaderAsking, type SlotQuestion } from './ask-slot.ts';
+import { createLeaderClient, type SlotQuestion } from './ask-slot.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { turnedClock } from '../../link/testing/turned-clock.ts';
 import { type Clock, machineClock } from '../../../lib/process/process.ts';
@@ -21,7 +21,7 @@ async function aReplica(revision: string | null, clock: Clock = machineClock) {
   if (revision !== null) {
     state.slots = createSlots({ now: () => 0 });
     const stable = { revision, sources: [] };
-    state.slots.offer('web', { stable, candidate: null, room: 0, seen: new Set(), known: null, templates: new Map() });
+    state.slots.offer('web', { stable, candidate: null, freeSlots: 0, seen: new Set(), known: null, templates: new Map() });
   }
   const served = await serveSlots({ port: 0, serving, token: 'ours', slots: () => state.slots, namespaceOf: (uid) => uid, clock });
   after(() => served.close());
@@ -29,7 +29,7 @@ async function aReplica(revision: string | null, clock: Clock = machineClock) {
 }
 
 function asking(port: number, access: { ca: string; token: string } | null = { ca: authority.cert, token: 'ours' }) {
-  const { askSlot: ask } = createLeaderAsking({
+  const { askSlot: ask } = createLeaderClient({
     origin: `https://localhost:${port}`,
     servername: NAME,
     access: () => access,
@@ -54,7 +54,7 @@ test('the webhook is told whether a new pod waits for the first one of its relea
   const { port, state } = await aReplica('r1');
   state.slots?.hold(QUESTION.policy, { known: new Set(['web-a', 'web-b']), held: new Set(['web-b']) });
   const access = () => ({ ca: authority.cert, token: 'ours' });
-  const { askHold } = createLeaderAsking({ origin: `https://localhost:${port}`, servername: NAME, access, timeoutMs: 5_000 });
+  const { askHold } = createLeaderClient({ origin: `https://localhost:${port}`, servername: NAME, access, timeoutMs: 5_000 });
   const waits = (template: string | null) => askHold({ policy: QUESTION.policy, template });
   assert.deepEqual([await waits('web-a'), await waits('web-b'), await waits(null)], [false, true, false]);
   assert.equal(await waits('x'.repeat(254)), 'away');

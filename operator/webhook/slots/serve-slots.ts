@@ -41,25 +41,25 @@ const LIMITS: Limits = {
   unhurriedMs: 500,
 };
 /** The rate of questions for each namespace. A controller creates about 20 pods a second, so only a flood reaches this limit. */
-const QUESTIONS = { perSecond: 200, burst: 2_000 };
+const QUESTION_RATE = { perSecond: 200, burst: 2_000 };
 /** The most questions of one namespace that may wait for a reconcile. Each one blocks one of the webhook's 64 connections. */
 const MAX_WAITING = 32;
 /** The namespace of a policy is cached, because a lookup searches all policies. */
-const KNOWN = { most: 10_000, forMs: 60_000 };
+const NAMESPACE_CACHE = { most: 10_000, forMs: 60_000 };
 /** The largest valid question has 18 KB. */
 const MAX_BYTES = 32 * 1024;
-const TIMES = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 60_000 };
+const TIMEOUTS = { headersTimeout: 2_000, requestTimeout: 2_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 60_000 };
 
-type Answer = { readonly status: number; readonly body: string };
+type Reply = { readonly status: number; readonly body: string };
 
 /** Serves the leader's side of `POST /place` (a SlotQuestion) and `POST /hold` (a HoldQuestion). Only the webhook may call them. */
 export async function serveSlots({ port, serving, token, slots, namespaceOf, clock }: SlotPortOptions): Promise<SlotPort> {
-  const mayAsk = createBuckets(QUESTIONS, clock);
+  const mayAsk = createBuckets(QUESTION_RATE, clock);
   const waiting = new Map<string, number>();
-  const namespaces = createExpiring<string>(KNOWN.most, clock.now);
+  const namespaces = createExpiring<string>(NAMESPACE_CACHE.most, clock.now);
   const isWebhook = ({ headers }: IncomingMessage) => isSame(headers.authorization, `Bearer ${token}`);
   const tls = { minVersion: 'TLSv1.2', handshakeTimeout: 2_000 } as const;
-  const server = createServer({ ...TIMES, ...tls, ...serving, maxHeaderSize: 4096 }, (request, response) => {
+  const server = createServer({ ...TIMEOUTS, ...tls, ...serving, maxHeaderSize: 4096 }, (request, response) => {
     answer(request).then(
       (answered) => respond(request, response, answered),
       // The client closed the connection in the middle of the body.
@@ -80,35 +80,40 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
     },
   };
 
-  async function answer(request: IncomingMessage): Promise<Answer> {
+  async function answer(request: IncomingMessage): Promise<Reply> {
     if (!isWebhook(request)) return { status: 401, body: 'the token is not that of the webhook' };
     const isHold = request.url === HOLD_PATH;
     if (request.method !== 'POST' || (!isHold && request.url !== SLOT_PATH))
       return { status: 404, body: `there is POST ${SLOT_PATH} and POST ${HOLD_PATH}` };
-    const own = slots();
+    const leaderSlots = slots();
     // The webhook connects again, and the Service routes the new connection to the leader.
-    if (own === null) return { status: 503, body: 'this replica does not lead' };
-    const text = await read(request);
+    if (leaderSlots === null) return { status: 503, body: 'this replica does not lead' };
+    const text = await readBody(request);
     if (isHold) {
-      const question = questionIn(text, HoldQuestion);
-      if (question === null) return { status: 400, body: 'no question whether a pod waits' };
+      const question = parseQuestion(text, HoldQuestion);
+      if (question === null) return { status: 400, body: 'the body is not a valid hold question' };
       const { policy, template } = question;
-      return await inShare(question, async (isHurried) => template !== null && (await own.waits(policy, template, isHurried)));
+      return await withinLimits(question, async (isHurried) => template !== null && (await leaderSlots.waits(policy, template, isHurried)));
     }
-    const question = questionIn(text, SlotQuestion);
-    if (question === null) return { status: 400, body: 'no question for a place' };
+    const question = parseQuestion(text, SlotQuestion);
+    if (question === null) return { status: 400, body: 'the body is not a valid slot question' };
     const { policy, ...asking } = question;
-    return await inShare(question, (isHurried) => own.take(policy, { ...asking, isHurried, isGivenUp: () => request.socket.destroyed }));
+    return await withinLimits(question, (isHurried) =>
+      leaderSlots.take(policy, { ...asking, isHurried, isGivenUp: () => request.socket.destroyed }),
+    );
   }
 
   function findNamespace(policy: string): string {
     const namespace = namespaceOf(policy);
-    if (namespace !== undefined) namespaces.set(policy, namespace, clock.now() + KNOWN.forMs);
+    if (namespace !== undefined) namespaces.set(policy, namespace, clock.now() + NAMESPACE_CACHE.forMs);
     return namespace ?? '';
   }
 
   /** Answers within the limits of the policy's namespace. */
-  async function inShare({ policy, isHurried = false }: HoldQuestion, decide: (isHurried: boolean) => Promise<unknown>): Promise<Answer> {
+  async function withinLimits(
+    { policy, isHurried = false }: HoldQuestion,
+    decide: (isHurried: boolean) => Promise<unknown>,
+  ): Promise<Reply> {
     const namespace = namespaces.get(policy) ?? findNamespace(policy);
     if (!mayAsk(namespace)) return { status: 429, body: 'too many questions of this namespace' };
     const others = waiting.get(namespace) ?? 0;
@@ -123,7 +128,7 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   }
 
   /** Sends the reply. The connection stays open after a 429 too, because questions of other namespaces share it. */
-  function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: Answer): void {
+  function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: Reply): void {
     const isKept = status === 200 || status === 429;
     if (isKept) listener.entered(socket);
     const type = status === 200 ? 'application/json' : 'text/plain';
@@ -131,15 +136,15 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   }
 }
 
-function questionIn<T>(text: string | null, questions: z.ZodType<T>): T | null {
+function parseQuestion<T>(text: string | null, schema: z.ZodType<T>): T | null {
   try {
-    return text === null ? null : questions.parse(JSON.parse(text));
+    return text === null ? null : schema.parse(JSON.parse(text));
   } catch {
     return null;
   }
 }
 
-async function read(request: IncomingMessage): Promise<string | null> {
+async function readBody(request: IncomingMessage): Promise<string | null> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -150,7 +155,7 @@ async function read(request: IncomingMessage): Promise<string | null> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-function isSame(said: string | undefined, expected: string): boolean {
-  const [a, b] = [Buffer.from(said ?? ''), Buffer.from(expected)];
+function isSame(actual: string | undefined, expected: string): boolean {
+  const [a, b] = [Buffer.from(actual ?? ''), Buffer.from(expected)];
   return a.length === b.length && timingSafeEqual(a, b);
 }

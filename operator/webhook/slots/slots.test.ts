@@ -11,8 +11,8 @@ function aLedger() {
   let last = 0;
   const slots = createSlots({ now: () => clock.now, newSlot: () => `p${++last}` });
   const take = async (asking: Parameters<typeof slots.take>[1] = {}) => (await slots.take('web', asking))?.revision ?? null;
-  const offer = (room: number, ...seen: readonly string[]) =>
-    slots.offer('web', { stable, candidate, room, seen: new Set(seen), known: null, templates: new Map() });
+  const offer = (freeSlots: number, ...seen: readonly string[]) =>
+    slots.offer('web', { stable, candidate, freeSlots, seen: new Set(seen), known: null, templates: new Map() });
   return { clock, slots, take, offer };
 }
 
@@ -62,7 +62,7 @@ test('a pod that was seen is counted by the pass, and no more by its place', asy
 });
 
 test('of a policy that is not there nothing is kept', async () => {
-  const slots = createSlots({ now: () => 0, look: () => false });
+  const slots = createSlots({ now: () => 0, requestReconcile: () => false });
   assert.equal(await slots.take('gone', { refersTo: ['ConfigMap/web'] }), null);
   assert.equal(slots.expected('gone').size, 0);
 });
@@ -82,7 +82,7 @@ test('pods of a template that came with the candidate take no room, and those of
     ['web-2', 'candidate'],
     ['api-1', 'waves'],
   ] as const;
-  slots.offer('web', { stable, candidate, room: 1, seen: new Set(), known: null, templates: new Map(given) });
+  slots.offer('web', { stable, candidate, freeSlots: 1, seen: new Set(), known: null, templates: new Map(given) });
   const of = (template: string) => take({ template });
   assert.deepEqual([await of('web-2'), await of('web-2'), await of('web-1')], ['r2', 'r2', 'r1']);
   assert.deepEqual([await of('api-1'), await take()], ['r2', 'r1']);
@@ -91,7 +91,7 @@ test('pods of a template that came with the candidate take no room, and those of
 test('the first pod of a new template waits for a pass that has looked at it', async (t) => {
   const { slots } = aLedger();
   const offer = (...templates: readonly (readonly [string, 'candidate' | 'waves'])[]) =>
-    slots.offer('web', { stable, candidate, room: 0, seen: new Set(), known: null, templates: new Map(templates) });
+    slots.offer('web', { stable, candidate, freeSlots: 0, seen: new Set(), known: null, templates: new Map(templates) });
   offer(['web-1', 'waves']);
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const first = slots.take('web', { template: 'web-2' });

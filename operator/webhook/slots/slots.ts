@@ -5,12 +5,12 @@ import type { SourceRef } from '../../../lib/sources/revisions.ts';
 
 /** The revisions that new pods of a policy may start with. Each reconcile replaces the offer. */
 export type Offer = {
-  readonly stable: Content | null;
-  readonly candidate: Content | null;
+  readonly stable: OfferedRevision | null;
+  readonly candidate: OfferedRevision | null;
   /** Sources that a controller renews, such as certificates. Pods read them live. */
   readonly renewed?: readonly Renewed[];
   /** The number of further pods that may start on the candidate. */
-  readonly room: number;
+  readonly freeSlots: number;
   /** The leader is new, and has not yet seen the last changes of the previous leader. `freeSlots` may rise in a moment. */
   readonly isEarly?: boolean;
   /** The slots of pods that the reconcile has seen. `freeSlots` already accounts for them. */
@@ -21,10 +21,10 @@ export type Offer = {
   readonly known: ReadonlySet<string> | null;
 };
 
-export type Content = { readonly revision: string; readonly sources: readonly SourceRef[] };
+export type OfferedRevision = { readonly revision: string; readonly sources: readonly SourceRef[] };
 
 /** The revision that a pod starts with. The slot id stands for the pod until a reconcile has seen it. */
-export type Given = Content & { readonly slot: string; readonly renewed?: readonly Renewed[] | undefined };
+export type Grant = OfferedRevision & { readonly slot: string; readonly renewed?: readonly Renewed[] | undefined };
 
 /** `known` has the pod templates that the reconcile has examined. `held` has the templates whose new pods must wait. */
 type Holding = { readonly known: ReadonlySet<string>; readonly held: ReadonlySet<string> };
@@ -33,7 +33,7 @@ type Holding = { readonly known: ReadonlySet<string>; readonly held: ReadonlySet
 export type Slots = {
   readonly offer: (policyUid: string, offer: Offer) => void;
   /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
-  readonly take: (policyUid: string, asking?: Asking) => Promise<Given | null>;
+  readonly take: (policyUid: string, asking?: SlotRequest) => Promise<Grant | null>;
   readonly hold: (policyUid: string, holding: Holding) => void;
   /** Whether a new pod of that template must wait for the first pod of its release. */
   readonly waits: (policyUid: string, template: string, isHurried?: boolean) => Promise<boolean>;
@@ -42,7 +42,7 @@ export type Slots = {
   readonly forget: (policyUid: string) => void;
 };
 
-type Asking = {
+type SlotRequest = {
   /** The slot that this pod was given before. */
   readonly slot?: string | null;
   /** A dry run takes no slot. */
@@ -61,7 +61,7 @@ type Ledger = {
   offer: Offer | null;
   holding: Holding | null;
   /** Slots of the open wave whose pods no reconcile has seen yet. */
-  readonly taken: Map<string, { readonly content: Content; readonly at: number; wasAskedAgain: boolean }>;
+  readonly taken: Map<string, { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }>;
   readonly expected: Set<string>;
   readonly offered: Set<() => void>;
 };
@@ -69,20 +69,20 @@ type Ledger = {
 /** A slot is free again if its pod does not appear in this time. For example, a quota can refuse the pod after the webhook. */
 const UNSEEN_MS = 60_000;
 /** How long a pod waits for the first reconcile of its policy. Both may be created together. */
-const FIRST_MS = 800;
+const FIRST_RECONCILE_MS = 800;
 /** How long a pod of a new template waits for a reconcile that has seen the template. */
-const KNOWN_MS = 3_000;
+const NEW_TEMPLATE_MS = 3_000;
 /** The limit for each policy. A later reconcile finds further references in the pods themselves. */
 const MAX_EXPECTED = 100;
 
 export type SlotsOptions = {
   readonly now: () => number;
   /** Queues a reconcile of the policy. Returns false if there is no such policy. */
-  readonly look?: (policyUid: string) => boolean;
+  readonly requestReconcile?: (policyUid: string) => boolean;
   readonly newSlot?: () => string;
 };
 
-export function createSlots({ now, look = () => true, newSlot = randomUUID }: SlotsOptions): Slots {
+export function createSlots({ now, requestReconcile = () => true, newSlot = randomUUID }: SlotsOptions): Slots {
   const ledgers = new Map<string, Ledger>();
   const ledgerOf = (uid: string): Ledger => {
     const ledger = ledgers.get(uid) ?? { offer: null, holding: null, taken: new Map(), expected: new Set(), offered: new Set() };
@@ -102,18 +102,18 @@ export function createSlots({ now, look = () => true, newSlot = randomUUID }: Sl
       uid,
       { slot = null, isTrial = false, isHurried = false, isGivenUp = () => false, refersTo = [], template = null } = {},
     ) => {
-      if (!ledgers.has(uid) && !look(uid)) return null;
+      if (!ledgers.has(uid) && !requestReconcile(uid)) return null;
       const ledger = ledgerOf(uid);
       const isTemplateKnown = () => template === null || !ledger.offer?.templates.size || ledger.offer.templates.has(template);
-      const isLookedAt = () =>
+      const isReconciled = () =>
         ledger.offer?.stable != null &&
         ledger.offer.isEarly !== true &&
         isTemplateKnown() &&
         refersTo.every((ref) => ledger.offer?.known?.has(ref) ?? true);
-      if (!isLookedAt()) {
+      if (!isReconciled()) {
         if (!isTrial) for (const ref of refersTo) if (ledger.expected.size < MAX_EXPECTED) ledger.expected.add(ref);
-        look(uid);
-        if (!isHurried) await until(isLookedAt, ledger.offered, isTemplateKnown() ? FIRST_MS : KNOWN_MS);
+        requestReconcile(uid);
+        if (!isHurried) await until(isReconciled, ledger.offered, isTemplateKnown() ? FIRST_RECONCILE_MS : NEW_TEMPLATE_MS);
       }
       const { offer, taken } = ledger;
       if (offer === null || offer.stable === null) return null;
@@ -123,15 +123,15 @@ export function createSlots({ now, look = () => true, newSlot = randomUUID }: Sl
         known.wasAskedAgain = true;
         return { ...known.content, slot, renewed: offer.renewed };
       }
-      const { stable, candidate, room, templates } = offer;
-      const away = [...taken.values()].filter(({ content }) => content.revision === candidate?.revision);
-      const given = templates.get(template ?? '') ?? 'waves';
-      const isInWave = candidate !== null && given === 'waves' && !isTrial && !isGivenUp() && away.length < room;
-      const content = candidate !== null && (isInWave || given === 'candidate') ? candidate : stable;
-      const own = newSlot();
+      const { stable, candidate, freeSlots, templates } = offer;
+      const unseen = [...taken.values()].filter(({ content }) => content.revision === candidate?.revision);
+      const rule = templates.get(template ?? '') ?? 'waves';
+      const isInWave = candidate !== null && rule === 'waves' && !isTrial && !isGivenUp() && unseen.length < freeSlots;
+      const content = candidate !== null && (isInWave || rule === 'candidate') ? candidate : stable;
+      const slotId = newSlot();
       // Only slots in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
-      if (isInWave) taken.set(own, { content, at: now(), wasAskedAgain: false });
-      return { ...content, slot: own, renewed: offer.renewed };
+      if (isInWave) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
+      return { ...content, slot: slotId, renewed: offer.renewed };
     },
     hold: (uid, holding) => {
       const ledger = ledgerOf(uid);
@@ -139,12 +139,12 @@ export function createSlots({ now, look = () => true, newSlot = randomUUID }: Sl
       for (const onOffer of ledger.offered) onOffer();
     },
     waits: async (uid, template, isHurried = false) => {
-      if (!ledgers.has(uid) && !look(uid)) return false;
+      if (!ledgers.has(uid) && !requestReconcile(uid)) return false;
       const ledger = ledgerOf(uid);
       const isKnown = () => ledger.holding?.known.has(template) === true;
       if (!isKnown()) {
-        look(uid);
-        if (!isHurried) await until(isKnown, ledger.offered, KNOWN_MS);
+        requestReconcile(uid);
+        if (!isHurried) await until(isKnown, ledger.offered, NEW_TEMPLATE_MS);
       }
       return ledger.holding?.held.has(template) === true;
     },
@@ -153,17 +153,17 @@ export function createSlots({ now, look = () => true, newSlot = randomUUID }: Sl
   };
 }
 
-function until(holds: () => boolean, told: Set<() => void>, ms: number): Promise<void> {
+function until(isDone: () => boolean, listeners: Set<() => void>, ms: number): Promise<void> {
   return new Promise((resolve) => {
     const end = () => {
       clearTimeout(timer);
-      told.delete(look);
+      listeners.delete(check);
       resolve();
     };
-    const look = () => {
-      if (holds()) end();
+    const check = () => {
+      if (isDone()) end();
     };
     const timer = setTimeout(end, ms);
-    told.add(look);
+    listeners.add(check);
   });
 }

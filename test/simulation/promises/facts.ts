@@ -3,7 +3,7 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { type Share, shareOf } from '../../../crds/share.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
-import { type Report, stated } from '../../../operator/link/report.ts';
+import { type Report, afterAssign } from '../../../operator/link/report.ts';
 import { ACK_GRACE_MS } from '../../../operator/plan/pods/state.ts';
 import { countReached } from '../../../operator/plan/pods/limits.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
@@ -41,7 +41,7 @@ export function frameOf({ revisionOf }: Judge, operator: Operator, pod: Pod, ass
   const status = policy?.status;
   if (report === undefined || policy === null || status === undefined) return null;
   const before = observed.reports.get(pod.uid);
-  const isAsk = stated(report, assign, 0).asked !== report.asked;
+  const isAsk = afterAssign(report, assign, 0).asked !== report.asked;
   return {
     policy,
     status,
