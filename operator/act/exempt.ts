@@ -16,12 +16,12 @@ import type { Context } from '../runtime/context.ts';
 
 const NOTHING: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
-/** A refusal that no sidecar causes: something that the pod needs is missing, or another webhook does not answer. */
+/** These refusals are not caused by the sidecar: an object that the pod needs is missing, or another webhook does not answer. */
 const NOT_OURS = /error looking up|failed calling webhook/;
-/** A pin asks for nothing, and changes nothing that Pod Security looks at. */
+/** A pin requests no resources, and changes nothing that Pod Security checks. */
 const NOT_THE_PIN = /exceeded quota|failed quota|violates PodSecurity/;
 
-/** Which templates' pods come without the sidecar, or the pin. */
+/** Decides which templates get pods without the sidecar or the pin. It converts the observed pods for `decideExemptions`. */
 export function planExemptions(
   { policy, templates, selected, situation, workloadOf }: Observed,
   { progress }: Plan,
@@ -80,7 +80,7 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
   };
 }
 
-/** Deletes pods that do not start, so that their workload makes others. Status says by then whether these have the sidecar. */
+/** Deletes pods that do not start, so that their workload creates new ones. The status must have the exemptions by then, because the webhook reads them. */
 export async function removeFailed({ selected }: Observed, { remove }: ExemptionPlan, context: Context): Promise<void> {
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);

@@ -15,7 +15,7 @@ const TRY_AGAIN_MS: Millis = 5_000;
 
 type HoldContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now'>;
 
-/** Tells which new pods wait, lets pods start, and deletes the first pod of a release that failed. Answers when to try again. */
+/** Tells the webhook which new pods to hold, starts held pods, and deletes the first pod of a failed release. Returns when to retry, or null. */
 export async function holdPods(
   { policy, selected, templates }: Observed,
   holding: PodHolds | undefined,
@@ -41,7 +41,7 @@ export async function holdPods(
   return isDone ? null : context.now() + TRY_AGAIN_MS;
 }
 
-/** Takes our gate away, and no other. */
+/** Removes our scheduling gate, and leaves other gates in place. */
 export async function letStart({ namespace, name, uid }: Pod, { kube }: Pick<Context, 'kube'>): Promise<void> {
   const schedulingGates = [{ name: WAVE_GATE, $patch: 'delete' }];
   await kube.patch(
@@ -57,10 +57,7 @@ async function deletePod({ namespace, name, uid }: Pod, { kube }: Pick<Context, 
 
 const POLL_MS: Millis = 10_000;
 
-/**
- * Looks at each pod that waits, until it does no more. Usually its policy's pass lets it start. This is for pods whose policy was deleted, or holds no releases any
- * more.
- */
+/** Polls each held pod, and starts it if its policy was deleted or no longer holds releases. Normally the policy's reconcile starts the pod. */
 export function createHeld(
   context: Pick<DetachedContext, 'kube' | 'pods' | 'policies' | 'lead' | 'log'> & Pick<Context, 'templatesOf'>,
   time?: Time,
@@ -85,7 +82,7 @@ export function createHeld(
   return { touch, stop: queue.stop };
 }
 
-/** The pod waits, and the status of no policy says that it should: the policy was deleted, or holds no releases any more. */
+/** The pod is held, but no policy's status has a release that holds it. */
 function waitsInVain({ owner, labels }: Pod, spec: string | undefined, policies: readonly ReloadPolicy[]): boolean {
   const releases = provingPolicy(labels, policies)?.status?.releases ?? [];
   return !releases.some((it) => it.owner === owner && it.spec === spec && it.state !== 'Passed');

@@ -14,12 +14,12 @@ import { enclosedOf, pathOfSource, type RevisionContent, sizeOf } from '../../li
 import { traceparentOf } from '../report/traces/pod-spans.ts';
 import type { Context } from '../runtime/context.ts';
 
-/** What is written in one go, in bytes: all of it is kept, some three times over, until the last pod has its part. */
+/** Publishing yields to the event loop after this many bytes. Until it yields, the written bytes stay in memory about three times over. */
 const AT_ONCE_BYTES = 8 * 1024 * 1024;
-/** Of an assignment, beside the files in it. */
+/** The approximate size of an assignment without its files. */
 const ASSIGNMENT_BYTES = 1024;
 
-/** States what every connected pod should run. Saying it again costs nothing. */
+/** Sends every connected pod its assignment. Repeating an assignment has no effect. */
 export async function publish(
   { policy, pods, addresses, contents, situation }: Observed,
   { assignments, progress }: Pick<Plan, 'assignments' | 'progress'>,
@@ -29,7 +29,7 @@ export async function publish(
   const connected = new Set(situation.pods.filter((pod) => pod.link.kind === 'connected').map(({ uid }) => uid));
   const toSend = assignments.filter(({ uid }) => connected.has(uid));
   const assigned = new Set(toSend.map(({ uid }) => uid));
-  // Who is away hears what the reconcile after its return decides, and not what an earlier one did.
+  // A disconnected pod must not get an old assignment when it returns. The next reconcile decides its revision.
   for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
   const policyHandle = handleOf(spec);
   const handleFor = (pod: Pod, attempt: Attempt) =>
@@ -42,11 +42,11 @@ export async function publish(
         );
   const timeoutMs = millis(spec.handle.timeout);
   const named = sourcesOf(spec.sources).map(pathOfSource);
-  // A source that was taken out of the policy is part of the stable revision still.
+  // A source that was removed from the policy is still part of the stable revision.
   const sourcesIn = (content: RevisionContent) => [...new Set([...named, ...content.sources.map(pathOfSource)])];
-  // Who goes back to stable has its files on the disk.
+  // Only the candidate's files are enclosed. A pod that goes back to stable has those files on its disk.
   const enclosedIn = (content: RevisionContent) => (content.name === progress.candidate ? (enclosedOf(content) ?? undefined) : undefined);
-  // Once for all its pods: there are thousands, in every reconcile.
+  // This is computed once for each revision, because there may be thousands of pods.
   const known = new Map(contents.map((content) => [content.name, { content, sources: sourcesIn(content), enclosed: enclosedIn(content) }]));
   let written = 0;
   for (const { uid, revision, attempt } of toSend) {
@@ -77,12 +77,12 @@ export async function publish(
   }
 }
 
-/** Since the reconcile looked, it may have gone, or have been taken out of the policy: then it must not be told anything any more. */
+/** The pod still exists and has the same labels. A pod that has left the policy since it was observed must get no assignment. */
 function isUnchanged({ uid, labels }: Pod, now: Pod | undefined): boolean {
   return now?.uid === uid && (now.labels === labels || isDeepStrictEqual(now.labels, labels));
 }
 
-/** The container that the handle is for; without a name, any of the app's. */
+/** Finds the container that the handle names. Without a name, `appRuns` is true if any app container runs. */
 export function appOf(
   { containers, nativeSidecars = [] }: Pod,
   { handle }: ReloadPolicySpec,
@@ -91,16 +91,16 @@ export function appOf(
   if (name === undefined) return { containerId: null, appRuns: containers.some(({ id }) => id !== null) };
   const isMatch = (container: Container) => container.name === name;
   const found = containers.find(isMatch) ?? nativeSidecars.find(isMatch);
-  // A name that no container has is a mistake in the policy, and not an app that will start on these files.
+  // An unknown container name is a mistake in the policy. It must not look like an app that has yet to start.
   return { containerId: found?.id ?? null, appRuns: found === undefined || found.id !== null };
 }
 
-/** What a sidecar is told of the policy's handle. */
+/** Converts the policy's handle to the form that the sidecar receives. */
 export function handleOf({ handle, sources }: ReloadPolicySpec): Handle {
   return { ...handleToWire(handle), verify: verifyFrame(handle.verify, sources) };
 }
 
-/** A header that the policy has itself stays as it is. */
+/** Adds the header, unless the policy sets it already. */
 function withHeader(handle: Handle, name: string, value: string | null): Handle {
   const headers = (handle['headers'] ?? []) as readonly { readonly name: string; readonly value: string }[];
   if (value === null || headers.some((header) => header.name.toLowerCase() === name)) return handle;

@@ -13,17 +13,17 @@ import type { Millis, Plan } from '../plan/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/status.ts';
 import type { Context } from '../runtime/context.ts';
 
-/** The policy as it stands after the record, and when counts that are not worth a write now should be. */
+/** `policy`: the policy after the write. `requeueAt`: when postponed counts are due to be written, or null. */
 export type Recorded = { readonly policy: ReloadPolicy; readonly requeueAt: Millis | null };
 
 type PatchedPolicy = { readonly metadata: { readonly resourceVersion: string }; readonly status: unknown };
 
-/** Between rollouts, counts alone are written this seldom; during one, only along with a transition. */
+/** Between rollouts, changed counts are written at most once in this time. During a rollout, they are written only with another change. */
 const COUNTS_MS: Millis = 10_000;
 
 /**
- * Writes the plan's progress to status, where it is news. Never forced: where somebody else changed the spec or the status since it was read, the
- * pass ends with a conflict and nothing is published.
+ * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the status changed since it was read. The reconcile then ends, and
+ * nothing is published.
  */
 export async function record(
   observed: Observed,
@@ -33,7 +33,7 @@ export async function record(
 ): Promise<Recorded> {
   const { policy, situation, contents } = observed;
   const before = policy.status;
-  // A newer leader wrote it, or the Lease is younger than the status. Only who holds the Lease can raise it, so this tells them apart.
+  // Either a newer leader wrote the status, or the Lease was recreated. Only the holder of the Lease can raise its count, so a deposed leader stops here.
   if (before?.epoch !== undefined && before.epoch > context.lead.transitions()) await context.lead.raiseAbove(before.epoch);
 
   const alive = [progress.stable, progress.candidate];
@@ -42,7 +42,7 @@ export async function record(
     generation: policy.metadata.generation ?? 0,
     epoch: context.lead.transitions(),
     digestKey: context.revisions.digestKey,
-    // At once is no time to be told.
+    // An immediate requeue is not shown in the status.
     wakeAt: wakeAt !== null && wakeAt > situation.now ? wakeAt : null,
     revisions: alive.flatMap((name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? []),
     observed: observed.observedSources,
@@ -84,8 +84,8 @@ export async function record(
 }
 
 /**
- * By which a status is known again. Not by resourceVersion: somebody who writes annotations all the time would keep every status from being written. And not as a whole:
- * another version of the operator may have written fields that we do not know.
+ * The fields that the patch tests, to detect a concurrent write. A test of resourceVersion would let frequent annotation writes block every status write. A test
+ * of the whole status would fail on fields that another operator version wrote.
  */
 function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
@@ -100,9 +100,9 @@ function unseenSecrets({ references, policy }: Observed, { secrets }: Context['s
   return [...references].flatMap((ref) => (ref.startsWith('Secret/') ? [ref.slice('Secret/'.length)] : [])).toSorted();
 }
 
-/** Counts, times to look again and the epoch are written only along with something else. */
+/** Counts, wake times and the epoch do not cause a write by themselves. */
 function needsWrite(before: ReloadPolicyStatus | undefined, after: ReloadPolicyStatus): boolean {
-  // As values: the order of keys is the API server's and ours.
+  // The comparison is by value, because the API server orders keys differently.
   return !isDeepStrictEqual(significantFields(before), significantFields(after));
 }
 

@@ -20,14 +20,14 @@ const TRY_AGAIN_MS: Millis = 5_000;
 
 type RestartContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache'>;
 
-/** A new leader knows after some ms what the one before did. If it does not, new pods do not wait for that. */
+/** A new leader normally sees the previous leader's changes within milliseconds. New pods wait at most this long for that. */
 const CATCH_UP_MS: Millis = 1_000;
 
 function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situation']): boolean {
   return !isCaughtUp && now < leaderSince + CATCH_UP_MS;
 }
 
-/** Tells what new pods start with. `room`: so many of them may start on the candidate. */
+/** Tells the webhook which revisions new pods start with. `slots`: how many of them may start on the candidate. */
 export function offer(
   { policy, contents, selected, references, situation, templates }: Observed,
   { progress }: Pick<Plan, 'progress'>,
@@ -52,10 +52,7 @@ export function offer(
   });
 }
 
-/**
- * Tells what new pods start with, and then replaces those that are to have another revision. What was done twice changes nothing. Answers when to look again, where
- * a pod could not be replaced.
- */
+/** Offers the slots, and then replaces pods. Running it twice has no further effect. Returns when to retry if a pod could not be replaced, or null. */
 export async function restart(
   observed: Observed,
   planned: Pick<Plan, 'progress'>,
@@ -95,10 +92,9 @@ async function replacePod(pod: Pod, { way }: Replacement, { kube }: RestartConte
 }
 
 /**
- * Changes the label by which the ReplicaSet knows the pod: it lets go of the pod, and makes another one. Services and budgets see the pod as before.
- *
- * The ReplicaSet removes its owner reference itself. It may be deleting this very pod, and it waits to see a pod of its own go.
- * If the pod had another owner by then, the ReplicaSet would make and delete no pod for at least five minutes.
+ * Changes the label by which the ReplicaSet selects the pod, so that the ReplicaSet creates another pod. Services and budgets still see the pod. The owner
+ * reference is left for the ReplicaSet to remove. The ReplicaSet may be deleting this very pod, and then waits to see its own pod go. If the pod had another owner
+ * by then, the ReplicaSet would create and delete no pod for at least five minutes.
  */
 export async function detachPod({ namespace, name, uid, templateHash, saysEviction }: Pod, kube: RestartContext['kube']): Promise<void> {
   const labels = { [TEMPLATE_HASH]: `${DETACHED}${templateHash}` };
@@ -117,7 +113,7 @@ async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUi
   };
   const patch = [
     { op: 'test', path: '/metadata/uid', value: uid },
-    // It may have been given back meanwhile.
+    // The pod may have been given back to its ReplicaSet in the meantime.
     { op: 'test', path: `/metadata/labels/${TEMPLATE_HASH}`, value: `${DETACHED}${templateHash}` },
     { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
   ];
@@ -140,7 +136,7 @@ async function evictPod({ namespace, name, uid }: Pod, kube: RestartContext['kub
 /** `not yet`: the pod is gone, another one has its name, or a PodDisruptionBudget forbids it now. `refused`: a person has to fix something. */
 type Tried = { readonly kind: 'done' | 'not yet' } | { readonly kind: 'refused'; readonly message: string };
 
-/** Throws where the API server does not answer. A refusal for one pod does not keep others from being replaced. */
+/** Runs one operation on a pod, and logs the result. A refusal is returned, so that other pods are still replaced. Throws if the API server does not answer. */
 export async function tryTo(
   what: string,
   { namespace, name }: Pod,
@@ -164,7 +160,7 @@ export async function tryTo(
 export type DetachedContext = Pick<Context, 'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'>;
 
 export type Detached = {
-  /** `namespace/name` of a detached pod. */
+  /** Queues a pod by its `namespace/name`. */
   readonly touch: (key: string) => void;
   readonly stop: () => Promise<void>;
 };
@@ -172,14 +168,14 @@ export type Detached = {
 const POLL_MS = 10_000;
 
 /**
- * Looks at each detached pod until it is gone, and gives it a controller. Usually the pod's policy ends it.
- * This queue ends it if the policy was deleted, has another handle or selector, or is in conflict with an older policy.
+ * Polls each detached pod until it is gone, and gives it a controller. Normally the pod's policy ends it. This queue ends it if the policy was deleted, has
+ * another handle or selector, or conflicts with an older policy.
  */
 export function createDetached(context: DetachedContext, time?: Time): Detached {
   const { pods, log, lead } = context;
   const queue = createQueue({
     workers: 1,
-    // Anybody can make pods that look released: namespaces take turns.
+    // Any tenant can create pods that look detached, so namespaces take turns.
     groups: { of: (key) => key.slice(0, key.indexOf('/')), most: 1 },
     ...(time !== undefined && { time }),
     work: async (key) => {

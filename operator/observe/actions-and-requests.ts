@@ -4,13 +4,13 @@ import type { RevisionRequest, Revision, Attribution, Actions } from '../plan/si
 import { oneLine } from '../../lib/text/one-line.ts';
 import { byAge, keptRevisions, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
 
-/** A reason has room for so many names of revisions. */
+/** A message lists at most this many revisions. */
 const MAX_NAMED_REVISIONS = 5;
-/** So much of a name and of a uid, that the longest reason beside them still fits into status. */
+/** The name and the uid are cut to these lengths, so that they fit into the status together with the longest reason. */
 const NAME_MAX = 60;
 const UID_MAX = 8;
 
-/** Requests for a revision of the policy that have no answer yet, oldest first. `statusOf` is what is known of a Reload's status. */
+/** Returns the policy's unanswered requests for a revision, oldest first. `statusOf` returns the newest known status of a Reload. */
 export function openRequests(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
@@ -22,7 +22,7 @@ export function openRequests(
   return open.toSorted(byAge).map((reload) => readRequest(reload, [...kept.keys()]));
 }
 
-/** It asks for nothing, or was answered. A retry that says another reason is another request. */
+/** The Reload has no request, or its request was answered. A retry with another reason is a new request. */
 function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean {
   const { metadata, spec } = reload;
   if (metadata.deletionTimestamp !== undefined) return true;
@@ -32,9 +32,8 @@ function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean 
 }
 
 /**
- * What the planner knows a request by, and status remembers: its Reload's name and the beginning of its uid, since one that is made again under that
- * name is another request; of a retry with its reason, since there may be another one on the same Reload.
- * `web-undo-x7k2p (5c1b2c3d)`, `web-7 (0d9a8b7c): the disk is larger now`.
+ * The name of a request, as the status records it: `web-undo-x7k2p (5c1b2c3d)`, or `web-7 (0d9a8b7c): the disk is larger now`. It includes the uid, because a
+ * recreated Reload is a new request. A retry includes its reason, because one Reload can be retried several times.
  */
 export function requestName(reload: Reload): string {
   const { metadata, spec } = reload;
@@ -42,7 +41,7 @@ export function requestName(reload: Reload): string {
   return spec.retry === undefined ? name : `${name}: ${readAttribution(reload, 'retry', spec.retry).reason ?? ''}`;
 }
 
-/** The same for people: `Reload web-undo-x7k2p`; `the retry on Reload web-7 (the disk is larger now)`. */
+/** Renders a request name for people: `Reload web-undo-x7k2p`, or `the retry on Reload web-7 (the disk is larger now)`. */
 export function sayRequest(request: string): string {
   const [, name = request, reason] = /^(\S+) \(\S+\)(?:: (.*))?$/s.exec(request) ?? [];
   return reason === undefined ? `Reload ${name}` : `the retry on Reload ${name}${reason === '' ? '' : ` (${reason})`}`;
@@ -66,12 +65,12 @@ function notKept(revision: Revision, kept: readonly Revision[]): string {
   return `revision ${revision} is not kept: ${kept.length === 0 ? 'none is' : `kept are ${kept.slice(0, MAX_NAMED_REVISIONS).join(', ')}${more}`}`;
 }
 
-/** Fields of a Reload's spec that a person writes. `revision` is a request's own; the others are actions. */
+/** The fields of a Reload's spec that a person writes. `revision` and `retry` are requests, and the others are actions. */
 type UserField = 'abort' | 'pause' | 'promote' | 'approve' | 'retry' | 'revision';
 
 /**
- * What the policy's Reload asks for; null where there is none: then nothing is new, and nothing is taken back. A request of `web` may be named `web-1-2`, as
- * is rollout 2 of `web-1`.
+ * Reads the actions on the policy's Reload. Null if the Reload is missing or belongs to another policy. Names can collide: a request of `web` and rollout 2 of
+ * `web-1` may both be `web-1-2`.
  */
 export function readActions(reload: Reload | undefined, policy: string): Actions | null {
   if (reload === undefined || reload.spec.policy !== policy) return null;
@@ -84,7 +83,7 @@ export function readActions(reload: Reload | undefined, policy: string): Actions
   };
 }
 
-/** `by`: the user where the write names one, which admission has compared with who wrote it; else whose write it was, by the API server's own notes. */
+/** Reads the author and the reason of a field. The author is `by`, which admission has verified. Without `by`, it is the field manager. */
 export function readAttribution(
   { metadata }: Reload,
   field: UserField,
@@ -93,7 +92,7 @@ export function readAttribution(
   return { by: oneLine(by ?? '') || lastWriter(metadata, field), reason: oneLine(reason ?? '') || null };
 }
 
-/** Whether the entry of managedFields is of a write to that field. */
+/** Whether this entry of managedFields covers the field. */
 function ownsField(fieldsV1: Readonly<Record<string, unknown>> | undefined, field: UserField): boolean {
   const spec = fieldsV1?.['f:spec'];
   return typeof spec === 'object' && spec !== null && `f:${field}` in spec;
@@ -107,10 +106,10 @@ function lastWriter({ managedFields = [] }: Reload['metadata'], field: UserField
 
 const USER_FIELDS: readonly UserField[] = ['abort', 'pause', 'promote', 'approve', 'retry', 'revision'];
 
-/** A Reload has a few managers. Its writer can list thousands. */
+/** A Reload normally has a few field managers, but its writer can list thousands. */
 const MAX_MANAGERS = 32;
 
-/** What the operator keeps of a Reload. How its waves went is for people: it is written once, and never read back. */
+/** Parses a Reload, and keeps only the fields that the operator reads. Throws if the object does not match the schema. */
 export function stripReload(raw: unknown): Reload {
   const { apiVersion, kind, metadata, spec, status } = Reload.parse(raw);
   const { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp } = metadata;

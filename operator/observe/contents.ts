@@ -19,22 +19,22 @@ import type { Context } from '../runtime/context.ts';
 
 type Contents = {
   readonly reading: Reading;
-  /** What the revisions that a reconcile may name are made of. */
+  /** The content of every revision that this reconcile may use. */
   readonly contents: readonly RevisionContent[];
-  /** Why stable or the candidate is not to be had; null where they are. */
+  /** Why stable or the candidate cannot be loaded, or null. */
   readonly gone: string | null;
-  /** What pods start on, for a policy that knows no stable. */
+  /** The revision that pods start on, for a policy without a stable revision. */
   readonly bootable: Revision | null;
-  /** Of those that are wanted: why one is not to be had. */
+  /** For each revision that cannot be loaded: the reason. */
   readonly missing: ReadonlyMap<Revision, string>;
-  /** Whether the namespace has no memory for a revision that the policy needs. `next`: what would roll out next. */
+  /** Whether the namespace lacks memory for a revision that the policy needs. `next`: the content that would roll out next. */
   readonly isOverBudget: (next: Reading) => boolean;
 };
 
-/** Kept revisions that a reconcile may go to besides stable and the candidate, and what they are made of. */
+/** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
 
-/** What the alive revisions are made of, what the sources say, and what is wanted besides. */
+/** Loads stable, the candidate and the `wanted` revisions, and adds the sources' revision. The contents that fit the budget are cached. */
 export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: Wanted, context: Context): Promise<Contents> {
   const { metadata, status } = policy;
   const present = read.kind === 'present' ? read.revision : undefined;
@@ -44,7 +44,7 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
   const fitsEarlier = (revision: RevisionContent) =>
     fitsBudget(policy, { kind: 'earlier', revision, beside: [...found, ...context.cache.contentsOf(metadata.uid)] }, context);
   let isFull = false;
-  // One after the other: each revision needs room beside those before it.
+  // Revisions load one by one, because each has to fit beside the earlier ones.
   for (const name of new Set([...alive, ...wanted.keys()])) {
     const known = name === present?.name ? present : context.cache.content(metadata.uid, name);
     const revision = known ?? (isFull ? OVER_BUDGET : await loadRevision(policy, name, wanted, context));
@@ -60,7 +60,7 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
   const others = [...(present ? [present] : []), ...(bootable ? [bootable] : [])];
   const contents = others.reduce((all, it) => (findEqual(it, all) ? all : [...all, it]), found);
   const fitsEdit = (revision: RevisionContent) => fitsBudget(policy, { kind: 'edit', revision, beside: found }, context);
-  // This reconcile may look at a revision without room. It is not kept, and no rollout of it begins.
+  // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does not begin.
   const kept = contents.filter((it) => (it === bootable ? fitsEarlier(it) : fitsEdit(it)));
   context.cache.keep(metadata.uid, kept);
   return {
@@ -76,7 +76,7 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
   };
 }
 
-/** Digested again from the objects that keep it; a sentence where they are gone. */
+/** Loads a revision from the objects that keep it. Returns a message if that is not possible. */
 async function loadRevision(
   { metadata, status }: ReloadPolicy,
   name: Revision,
@@ -90,10 +90,10 @@ async function loadRevision(
     return `revision ${name} has Secrets, which the operator may not read in ${metadata.namespace}`;
   const content = await context.revisions.load(metadata.namespace, sources);
   if (typeof content === 'string') return content;
-  // What status names we named ourselves; a history may be made up.
+  // The operator wrote the names in the status. A name from a Reload may be forged, so it is verified.
   if (recorded === undefined && content.name !== name)
     return `revision ${name} is not what it says: its content is that of ${content.name}`;
-  // The same object, where it can be: several policies have it.
+  // The object is reused if possible, because several policies share it.
   return content.name === name ? content : { ...content, name };
 }
 
@@ -104,8 +104,8 @@ async function loadBootable(policy: ReloadPolicy, read: Reading, context: Contex
 }
 
 /**
- * What most pods that serve are pinned to: by an earlier policy, since this one knows no stable. Of two pods, the older one counts: the other one may be the canary of a
- * bad edit. Null where no pod is pinned.
+ * Loads the revision that an earlier policy pinned most serving pods to. In a tie the older pod wins, because the newer one may be the canary of a bad edit. Null
+ * if no pod is pinned.
  */
 async function loadPinnedEarlier(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
   const { namespace } = policy.metadata;
@@ -125,7 +125,7 @@ async function loadPinnedEarlier(policy: ReloadPolicy, read: Reading, context: C
   return revisionOf(withKnownContent(read.revision.sources, kept.sources));
 }
 
-/** Whose pods start on what is written. */
+/** Describes the policy as the owner of its `<source>-stable` objects. */
 export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'policies'>): StableOwner {
   const { namespace, name } = policy.metadata;
   const others = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
@@ -136,12 +136,12 @@ export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'polic
   return { namespace, policy: name, isSecondOn, isGone };
 }
 
-/** Equal bytes are an equal revision, whatever names them: an optional source may be there and empty, or not there. */
+/** Finds a revision with equal bytes. The names may differ: an optional source may be empty in one revision and absent in the other. */
 function findEqual({ content }: RevisionContent, contents: readonly RevisionContent[]): RevisionContent | undefined {
   return contents.find((it) => it.content === content);
 }
 
-/** What people ask for on Reloads and have no answer to, and the kept revision that the first of them needs: one is taken up at a time. */
+/** Returns the unanswered requests, and the kept revision that the first one needs. The planner handles one request at a time. */
 export function observeRequests(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
@@ -153,12 +153,12 @@ export function observeRequests(
   return { requests, wanted: new Map(first && sources ? [[first.revision, sources]] : []) };
 }
 
-/** Each sidecar may name another revision. A pod on a further one is replaced, and not reloaded. */
+/** At most this many running revisions are loaded, because each sidecar may report another one. A pod on any other revision is replaced, not reloaded. */
 const MAX_RUNNING = 8;
 
 /**
- * Kept revisions that the reconcile may name though they are neither stable nor the candidate: what a template ran on to which a workload goes back, and, with
- * `restartOn`, what pods run. Whether an edit replaces a pod depends on what the pod has.
+ * The kept revisions that the workloads need: the revision of a template that a workload goes back to, and with `restartOn` the revisions that pods run. Whether
+ * an edit replaces a pod depends on the pod's revision.
  */
 export function wantedByWorkloads(
   policy: ReloadPolicy,
@@ -183,14 +183,14 @@ const MAX_BYTES = { edit: 3 * MAX_NAMESPACE_BYTES, earlier: 4 * MAX_NAMESPACE_BY
 
 export const OVER_BUDGET = `the revisions of this namespace need more than ${MAX_BYTES.edit >> 20} MiB of memory: make sources smaller, or remove policies`;
 
-/** `beside`: the other revisions that the policy keeps. Stable and the candidate are never asked about, so that pods can always go back. */
+/** `beside`: the other revisions that the policy keeps. Stable and the candidate are exempt from the budget, so that pods can always go back. */
 type BudgetRequest = {
   readonly kind: keyof typeof MAX_BYTES;
   readonly revision: RevisionContent;
   readonly beside: readonly RevisionContent[];
 };
 
-/** Whether the policy may keep the revision in memory. A revision that it has already takes no room. Bytes that several revisions share count once. */
+/** Whether the policy may keep the revision in memory. A revision that it already has always fits. Bytes that several revisions share count once. */
 export function fitsBudget(
   { metadata }: ReloadPolicy,
   { kind, revision, beside }: BudgetRequest,

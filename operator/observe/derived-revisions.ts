@@ -10,7 +10,7 @@ import { type ContentParts, nextContent } from '../plan/pods/renewed.ts';
 import { isByPerson } from '../plan/reasons.ts';
 
 type Regrouped = {
-  /** With the new names in its status. */
+  /** The policy, with the new revision names in its status. */
   readonly policy: ReloadPolicy;
   readonly reading: Reading;
   readonly contents: readonly RevisionContent[];
@@ -18,9 +18,8 @@ type Regrouped = {
 };
 
 /**
- * Where pods are replaced, a policy may get other sources than its revisions have: a person names them, or its pods refer to others. That is no edit, and changes no
- * pod: the same revisions get these sources, and so other names. A source that a revision lacks is taken as it is now, since pods read it live. By that, its next edit
- * is known. Null where the sources are the same.
+ * Rebuilds stable and the candidate after the list of sources changed, for a policy that replaces pods. Such a change is no edit and replaces no pod, but the
+ * revisions get new names. An added source is taken with its live content, because pods read it live. Null if the list is unchanged.
  */
 export function regroup(policy: ReloadPolicy, reading: Reading, contents: readonly RevisionContent[]): Regrouped | null {
   const { status, spec } = policy;
@@ -34,7 +33,7 @@ export function regroup(policy: ReloadPolicy, reading: Reading, contents: readon
   const revisions = [...new Map([...regrouped.values()].map((it) => [it.content, it])).values()];
   const present = revisions.find(({ content }) => content === reading.revision.content) ?? reading.revision;
   const names = new Map<unknown, string>([
-    // What the sources say may be rolling out, or in quarantine.
+    // The sources' revision is renamed too, because it may be rolling out or in quarantine.
     [revisionName(withKnownContent(stable.sources, sources)), present.name],
     ...[...regrouped].map(([name, now]) => [name, revisions.find(({ content }) => content === now.content)?.name ?? now.name] as const),
   ]);
@@ -51,7 +50,7 @@ export function regroup(policy: ReloadPolicy, reading: Reading, contents: readon
   };
 }
 
-/** These sources, with the content that `known` has of them. */
+/** Returns `sources`, each with its content from `known` if `known` has it. */
 export function withKnownContent(sources: readonly SourceContent[], known: readonly SourceContent[]): readonly SourceContent[] {
   return sources.map((source) => find(known, source) ?? source);
 }
@@ -63,11 +62,11 @@ function find(sources: readonly SourceContent[], { kind, name }: SourceContent):
 type Next = {
   readonly reading: Reading;
   readonly contents: readonly RevisionContent[];
-  /** The reading has what a machine renewed, beside what people wrote last that was good. */
+  /** The reading combines renewed content with the last good edit. */
   readonly isRenewal: boolean;
 };
 
-/** Where sidecars bring the files, a revision has what people write and what machines renew. A renewal is a rollout of its own, which no edit holds back. */
+/** Picks the revision that rolls out next, if sidecars deliver both edited and renewed sources. A renewal gets its own rollout, so that no edit holds it back. */
 export function renewalFirst(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
@@ -100,7 +99,7 @@ export function renewalFirst(
   const next = nextContent(live, splitContent(stable.sources), failed);
   if (next === live) return result(reading);
   if (next === null) {
-    // The edit had its second try. It stands as the revision that failed last.
+    // The edit has no try left. It takes the name of its last failed revision, so that it stays in quarantine.
     const last = failed.findLast(({ written }) => written === live.written);
     return result(last === undefined ? reading : { ...reading, revision: { ...revision, name: last.name } });
   }

@@ -11,7 +11,7 @@ import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, w
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
 export type Discovery = {
-  /** `expected`: references of pods that are being created. `makers`: the uids of the objects that make the pods. */
+  /** `expected`: the references of pods that are being created. `makers`: the uids of the pods' workloads and of their controllers. */
   readonly sourcesFor: (
     policy: ReloadPolicy,
     pods: readonly Pod[],
@@ -20,7 +20,7 @@ export type Discovery = {
   ) => Promise<readonly Source[]>;
 };
 
-/** `certificate`: a source only if an app reads it as it starts. Else the kubelet brings the next certificate to running pods. */
+/** A `certificate` is a source only if an app reads it at startup. Otherwise the kubelet delivers the next certificate to running pods. */
 type Category = 'config' | 'certificate' | 'none of it';
 
 type SourceObject = {
@@ -46,7 +46,7 @@ const CREDENTIALS = new Set([
   'helm.sh/release.v1',
 ]);
 
-/** An object keeps its nature until it is made again. Only the nature is remembered, since annotations may have the whole content. */
+/** An object keeps its category until it is recreated. Only the category is cached, because annotations may hold the whole content. */
 const CACHE = { most: 10_000, forMs: 600_000 };
 
 export function createDiscovery(
@@ -56,16 +56,16 @@ export function createDiscovery(
   turns: () => () => Promise<void>,
   now: () => number = Date.now,
 ): Discovery {
-  /** By kind, namespace and name. */
+  /** The key is `kind/namespace/name`. */
   const known = createExpiring<{ readonly category: Category; readonly controller: string | undefined }>(CACHE.most, now);
-  /** The source of each copy; '' for an object that is none. */
+  /** The source's name for each pinned copy, or '' if the object is no copy. */
   const copies = createExpiring<string>(CACHE.most, now);
 
   return {
     sourcesFor: async (policy, pods, expected, makers = new Set()) => {
       const { namespace } = policy.metadata;
       const before = sourcesOfPolicy(policy);
-      // A thousand pods may have 256 references each, so every loop lets other work go first.
+      // A thousand pods may have 256 references each, so every loop yields to the event loop.
       const turn = turns();
       const pinned = new Map(before.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
       for (const references of [expected, ...new Set(pods.map(({ refersTo = [] }) => refersTo))]) {
@@ -92,7 +92,7 @@ export function createDiscovery(
         const last = before.find((it) => it.kind === kind && it.name === name);
         const isOptional = pods.length > 0 && !required.has(ref);
         const category = await findCategory(kind, namespace, name, makers);
-        // A machine makes it again.
+        // A deleted renewed source is skipped, because a machine will create it again.
         if (category === null && policy.status?.renewed?.some(({ source }) => source === ref)) continue;
         const isSource =
           category === null ? last !== undefined || isOptional : category === 'config' || (category === 'certificate' && once.has(ref));
@@ -102,10 +102,7 @@ export function createDiscovery(
     },
   };
 
-  /**
-   * Adds the sources to whose copies an earlier policy pinned the pods: that policy was deleted, or had another name, or other pods.
-   * `pinned`: sources such as `ConfigMap/web`, by the prefix of their copies.
-   */
+  /** Adds the sources whose copies an earlier policy pinned the pods to. `pinned` maps the prefix of a copy to its source, such as `ConfigMap/web`. */
   async function addPinnedEarlier(pinned: Map<string, string>, namespace: string, refs: Iterable<string>): Promise<void> {
     for (const ref of refs) {
       const [kind, pin] = ref.split('/') as [Source['kind'], string];
@@ -115,7 +112,7 @@ export function createDiscovery(
     }
   }
 
-  /** The source of which the object is a copy. Null where it is none. */
+  /** The name of the source that the object is a copy of, or null. */
   async function copiedIn(kind: Source['kind'], namespace: string, pin: string): Promise<string | null> {
     const key = `${kind}/${namespace}/${pin}`;
     const last = copies.get(key);
@@ -138,7 +135,7 @@ export function createDiscovery(
   ): Promise<Category | null> {
     const key = `${kind}/${namespace}/${name}`;
     if (versionOf(kind, namespace, name) === null) return null;
-    // The maker of the pods has its own way to bring them what it writes.
+    // An object that the pods' own controller writes is no source. That controller delivers its changes itself.
     const judge = ({ category, controller = '' }: { readonly category: Category; readonly controller: string | undefined }) =>
       makers.has(controller) ? 'none of it' : category;
     const last = known.get(key);

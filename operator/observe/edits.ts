@@ -3,10 +3,10 @@ import type { Millis, Progress, Revision, Situation } from '../plan/situation.ts
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 
-/** Edits that no rollout was begun for yet, as this leader saw them. `revision`: what they came to so far. */
+/** Edits that have not started a rollout yet, as this leader saw them. `revision`: the result of the last edit. */
 export type Burst = NonNullable<Situation['edited']> & { readonly revision: Revision };
 
-/** When the edits began and ended that no rollout was begun for yet. `bursts`: by the policy's uid, as this leader remembers them. */
+/** Updates the policy's burst in `bursts` (keyed by policy uid), and returns the times of its first and last edit. Null without a burst. */
 export function editedSince(
   bursts: Map<string, Burst>,
   uid: string,
@@ -15,34 +15,34 @@ export function editedSince(
   now: Millis,
 ): Situation['edited'] {
   const before = bursts.get(uid) ?? null;
-  // Sources that cannot be read, or are gone, are no edit, and end none.
+  // Unreadable or missing sources neither start nor end a burst.
   const burst = reading.kind === 'present' ? burstOf(before, reading.revision.name, progress, now) : before;
   if (burst === null) bursts.delete(uid);
   else bursts.set(uid, burst);
   return burst === null ? null : { first: burst.first, last: burst.last };
 }
 
-/** After this look at the sources; null: they are where the rollouts are. */
+/** Returns the burst after the sources were read as `revision`. Null if that revision needs no new rollout. */
 export function burstOf(before: Burst | null, revision: Revision, progress: Progress | null, now: Millis): Burst | null {
   if (isSettled(revision, progress)) return null;
   if (before === null) return { revision, first: now, last: now };
   return before.revision === revision ? before : { ...before, revision, last: now };
 }
 
-/** It runs, it is rolling out, or it is not to be rolled out. */
+/** The revision is stable, rolling out, undone, or in quarantine. */
 function isSettled(revision: Revision, progress: Progress | null): boolean {
   if (progress === null) return false;
   const { stable, candidate, undone, quarantined } = progress;
   return [stable, candidate, undone].includes(revision) || quarantined.some((it) => it.revision === revision);
 }
 
-/** Of the sources of a policy, by `ConfigMap web`: what each says, and when that changed in the last hour, as this leader saw it. */
+/** For each source, keyed like `ConfigMap web`: its digest, and the times of the changes that this leader saw in the last hour. */
 export type Changes = ReadonlyMap<string, { readonly digest: string | null; readonly times: readonly Millis[] }>;
 
 const HOUR_MS: Millis = 3_600_000;
 const MAX_PER_HOUR = 20;
 
-/** Sources that change so often that they are hardly config. `known`: by the policy's uid, as this leader remembers them. A new leader begins with those of the status. */
+/** Updates `known` (keyed by policy uid), and returns the sources that change too often to be config. A new leader starts with the list in the status. */
 export function restlessSources(
   known: Map<string, Changes>,
   { metadata: { uid }, status }: Pick<ReloadPolicy, 'metadata' | 'status'>,
@@ -77,7 +77,7 @@ export function changesOf(before: Changes, sources: readonly SourceDigest[], now
   );
 }
 
-/** Sources that are hardly config: a program writes them. */
+/** Sources with more than `MAX_PER_HOUR` changes. A program probably writes them. */
 export function restlessIn(changes: Changes): readonly string[] {
   return [...changes].flatMap(([source, { times }]) => (times.length > MAX_PER_HOUR ? [source] : []));
 }

@@ -14,7 +14,6 @@ import { replacesNow } from '../plan/replace/replace.ts';
 import type { Millis, Policy, Progress, Revision, Situation, TargetPod } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
-/** What a reconcile knows when it looks at the pods. */
 type ReconcileInput = {
   readonly policy: ReloadPolicy;
   readonly planned: Policy;
@@ -22,13 +21,13 @@ type ReconcileInput = {
   readonly workloads: Workloads;
   readonly reading: Reading;
   readonly contents: readonly RevisionContent[];
-  /** The pods are another policy's. */
+  /** An older policy manages the same pods. */
   readonly hasConflict: boolean;
   readonly now: Millis;
 };
 
 type ObservedPods = {
-  /** By the pod's uid: the address of the policy's sidecar there. */
+  /** The link address of the policy's sidecar, by pod uid. */
   readonly addresses: ReadonlyMap<string, string>;
   /** The policy has `restartOn`, and this rollout replaces its pods. */
   readonly isReplacing: boolean;
@@ -103,7 +102,7 @@ export function observePods(
   };
 }
 
-/** Pods that leave read the live objects: these have to say what is stable. */
+/** Pods that leave read the live objects, so the live objects have to equal stable. */
 function mayLeave(reading: Reading, progress: Progress | null): boolean {
   return reading.kind === 'present' && progress?.candidate === null && progress.stable === reading.revision.name;
 }
@@ -116,7 +115,7 @@ type RestartInput = {
   readonly running: readonly Revision[];
 };
 
-/** Whether the pods of a policy with `handle.restartOn` are replaced now. Else they reload. */
+/** For `handle.restartOn`: true if pods are replaced now, false if they reload. */
 export function isReplacedNow(restartOn: RestartOn, { contents, progress, selected, running }: RestartInput): boolean {
   const startIn = startReader(restartOn, selected);
   const present = selected.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
@@ -131,7 +130,7 @@ export function isReplacedNow(restartOn: RestartOn, { contents, progress, select
   });
 }
 
-/** The keys of a revision that apps read only as they start, as one value to compare. It has digests of Secrets, so it is never shown. */
+/** Returns a function that reduces a revision's startup keys to one comparable value. The value has digests of Secrets, so it must never be shown. */
 export function startReader({ keys = [], variables }: RestartOn, pods: readonly Pod[]): (content: RevisionContent) => string {
   const patterns = keys.map(compilePattern);
   const variablesOf = createVariables(variables ? pods : []);
@@ -151,7 +150,7 @@ export function startReader({ keys = [], variables }: RestartOn, pods: readonly 
 
 type KeyTest = (key: string) => boolean;
 
-/** Which keys of a source the pods take variables from. A pod may have thousands of variables, and a source thousands of keys: none is looked for in a list. */
+/** Returns a test for the keys of a source that pods use as environment variables. It uses sets, because there may be thousands of variables and keys. */
 function createVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
   const keysOf = new Map<string, Set<string>>();
   const add = (object: string, key: string) => keysOf.set(object, (keysOf.get(object) ?? new Set()).add(key));
@@ -159,7 +158,7 @@ function createVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTe
   for (const variable of new Set([...new Set(pods.map((pod) => pod.variables ?? []))].flat())) {
     const [kind = '', object = '', key = ''] = variable.split('/');
     add(`${kind}/${object}`, key);
-    // A pinned pod refers to the objects of a revision. No source has a name that ends as this does.
+    // A pinned pod refers to a copy, so the copy's prefix is indexed too. No source's name can equal such a prefix.
     if (isPin(object)) add(`${kind}/${withoutDigest(object)}`, key);
   }
   return ({ kind, name }) => {
@@ -168,7 +167,7 @@ function createVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTe
   };
 }
 
-/** `listen.*`: with one `*` at most. */
+/** Compiles a pattern with at most one `*`, such as `listen.*`. */
 function compilePattern(pattern: string): KeyTest {
   const [before = '', after] = pattern.split('*');
   if (after === undefined) return (key) => key === pattern;

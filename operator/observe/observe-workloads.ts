@@ -11,18 +11,18 @@ import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 import type { HeldPod, Millis, NewestTemplate, Progress, Release, Releases, StartedPod, TargetPod } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
-/** The pods that a policy selects, and what makes them. */
+/** The pods that a policy selects, and their workloads. */
 export type Workloads = {
-  /** All pods of the selector, also those on their way out. */
+  /** All selected pods, including terminating and ended ones. */
   readonly selected: readonly Pod[];
-  /** Workloads of these pods whose kinds Kubernetes does not bring itself. */
+  /** The workloads of custom kinds, such as Argo Rollouts. */
   readonly others: readonly string[];
   readonly workloadOf: (owner: string) => Workload | undefined;
-  /** From which the workloads make, or made, their pods. */
+  /** The current and earlier pod templates of the workloads. */
   readonly templates: readonly Template[];
   /** The newest template of each workload whose pods got another spec. */
   readonly newest: readonly NewestTemplate[];
-  /** The controller of one of them has not looked at its last change yet. */
+  /** A workload has a change that its controller has not observed yet. */
   readonly isChanging: boolean;
 };
 
@@ -43,20 +43,20 @@ export async function observeWorkloads(policy: ReloadPolicy, progress: Progress 
     if (workload !== undefined && lacksPods(workload, pods)) stuck.set(owner, await context.refusals.withStuckReason(workload, pods));
   }
   const workloadOf = (owner: string) => found.workloads.get(owner) ?? stuck.get(owner) ?? context.workloadOf(namespace, owner);
-  // Where a person brings out a release pod by pod, it is no release that the config came with.
+  // A workload whose pods a person updates one by one has no release that config could belong to.
   const newest = changedTemplates(found.pods, templates, progress).filter(({ owner }) => workloadOf(owner)?.keepsPods === undefined);
   const isChanging = [...owners].some((owner) => owner !== null && workloadOf(owner)?.isChanging === true);
   return { selected: found.pods, others: [...found.workloads.keys()], workloadOf, templates, newest, isChanging };
 }
 
-/** A pod so young is a sign that its owner is at it: the next one may be replaced in a moment. */
+/** A pod younger than this shows that its owner is still replacing pods. */
 const YOUNG_MS: Millis = 30_000;
-/** An owner that makes no new pod for so long is stuck, or was stopped half way. */
+/** An owner that creates no pod for this long is stuck, or was paused half way. */
 const STUCK_MS: Millis = 600_000;
 
 type TemplateLookup = (pod: Pick<Pod, 'owner' | 'templateHash'>) => TargetPod['template'];
 
-/** From which template a pod was made; undefined where that is not known. `templates`: those of the pods' namespace. */
+/** Returns a lookup from a pod to its template, which gives undefined for an unknown template. `templates` must be from the pods' namespace. */
 export function createTemplateLookup(templates: readonly Template[]): TemplateLookup {
   const specs = new Map(templates.map(({ name, spec }) => [name, spec]));
   return ({ owner, templateHash }) => {
@@ -65,7 +65,7 @@ export function createTemplateLookup(templates: readonly Template[]): TemplateLo
   };
 }
 
-/** By owner: its template with the highest number. */
+/** Maps each owner to its template with the highest number. */
 export function newestTemplates(templates: readonly Template[]): ReadonlyMap<string, Template> {
   const newest = new Map<string, Template>();
   for (const template of templates)
@@ -73,7 +73,7 @@ export function newestTemplates(templates: readonly Template[]): ReadonlyMap<str
   return newest;
 }
 
-/** The newest template of each owner whose pods got another spec. `pods`: all that the selector selects, also those on their way out. */
+/** The newest template of each owner whose pod spec changed. `pods`: all selected pods, including terminating ones. */
 export function changedTemplates(
   pods: readonly Pod[],
   templates: readonly Template[],
@@ -105,7 +105,7 @@ export function changedTemplates(
     });
 }
 
-/** When the owner is done with replacing its pods, if none of them changes any more. */
+/** The time after which the owner counts as finished with replacing its pods, unless a pod changes again. */
 function replacesUntil(pods: readonly Pod[], changedAt: Millis): Millis {
   const youngest = pods.reduce((last, { bornAt }) => Math.max(last, bornAt), changedAt);
   return youngest + (pods.some(isMoving) ? STUCK_MS : YOUNG_MS);
@@ -153,11 +153,11 @@ export function releasesUnderWay(
   return { unfit: [...unfitBy.values()].filter((message) => message !== ''), underWay };
 }
 
-/** Why the workload's new pods cannot wait for the first one. '' where there is nothing to set. */
+/** Returns an entry `[owner, advice]` if the workload's new pods cannot be held. The advice is '' if no setting would help. */
 function unfitness(owner: string | null, workloadOf: Workloads['workloadOf']): readonly (readonly [string, string])[] {
   if (owner === null) return [];
   const workload = workloadOf(owner);
-  // A StatefulSet waits for each pod by itself. With one pod, there is none to serve while it waits.
+  // A StatefulSet already waits for each pod. A Deployment with one pod has no other pod to serve during the wait.
   if (workload === undefined || !owner.startsWith('Deployment ') || workload.wanted < 2) return [[owner, '']];
   return workload.unavailable === 0 ? [] : [[owner, `${owner} needs strategy.rollingUpdate.maxUnavailable: 0`]];
 }

@@ -24,33 +24,33 @@ import { isTargetPod, selectedPods } from './selected-pods.ts';
 import { heldBy, heldByPreflight, sourceOf, unread, withSources } from './source-state.ts';
 import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
 
-/** Everything a reconcile looks at, taken together before anything is decided. */
+/** The whole input of a reconcile, collected before any decision. */
 export type Observed = {
   readonly policy: ReloadPolicy;
-  /** As the API server had it when the reconcile began, also where the policy begins anew. */
+  /** The status as it was read, even if `policy` has a reset status. */
   readonly statusRead: ReloadPolicy['status'];
   readonly situation: Situation;
   readonly reading: Reading;
   readonly observedSources: readonly ObservedSource[];
-  /** Sources that change so often that they are hardly config. */
+  /** Sources that change too often to be config. */
   readonly restless: readonly string[];
   readonly pods: ReadonlyMap<string, Pod>;
-  /** By the pod's uid: the address of the policy's sidecar there. */
+  /** The link address of the policy's sidecar, by pod uid. */
   readonly addresses: ReadonlyMap<string, string>;
-  /** All of the selector, also those on their way out. */
+  /** All selected pods, including terminating and ended ones. */
   readonly selected: readonly Pod[];
-  /** Workloads of these pods whose kinds Kubernetes does not bring itself. */
+  /** The workloads of custom kinds, such as Argo Rollouts. */
   readonly otherWorkloads: readonly string[];
-  /** From which owners of the selected pods make them, or made them. */
+  /** The current and earlier pod templates of the workloads. */
   readonly templates: readonly Template[];
   readonly workloadOf: (owner: string) => Workload | undefined;
-  /** Of a policy that names no sources: what was looked at to find them. */
+  /** For a policy that names no sources: all objects that its pods refer to, such as `ConfigMap/web`. Otherwise null. */
   readonly references: ReadonlySet<string> | null;
-  /** Of stable, candidate, what the sources say, what pods start on, and what a person wants. */
+  /** The content of stable, the candidate, the sources' revision, the bootable revision, and requested revisions. */
   readonly contents: readonly RevisionContent[];
 };
 
-/** Null where there is no such policy, or it is being deleted: then nothing is assigned any more, and pods stay where they are. */
+/** `key` is `namespace/name`. Null if the policy does not exist or is being deleted. Its pods then keep their revisions. */
 export async function observe(key: string, context: Context): Promise<Observed | null> {
   const entry = context.policies.get(key);
   if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined) return null;
@@ -64,7 +64,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('RightMissing', missingRight(policy, context.sees));
   const before = progressOf(policy.status);
   const workloads = await observeWorkloads(policy, before, context);
-  // Their config was applied before them. The watch of the sources may be later than that of the templates.
+  // A new template's config was applied before the template, but the watch of the sources may lag. So the sources are read fresh.
   const isFresh = before !== null && unknownTemplates({ newest: workloads.newest, progress: before, now: context.now() }).length > 0;
   const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh };
   const read = unserved === null ? await context.sources.read(key, sourcesOf(policy.spec.sources), readOptions) : unread(unserved, policy);
@@ -77,14 +77,14 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const { gone, bootable, missing } = loaded;
   const present = regrouped?.policy ?? policy;
   const progress = progressOf(present.status);
-  // A search for conflicts may take a while. All that comes after it is looked at in one go.
+  // The search for conflicts yields to the event loop. The code after it is synchronous, so it sees one consistent state.
   const isObserving = policy.spec.mode === 'Observe';
   const conflict = isObserving
     ? null
     : await findConflict(policy, selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod), context);
 
   const now = context.now();
-  // Of a policy that was just made again, or whose namespace has just let us in, as little is known as after a change of the leader.
+  // A recreated policy, or a namespace that has just become visible, is treated like a leader change: its pods have not reported yet.
   const leaderSince = Math.max(context.lead.since, Date.parse(creationTimestamp ?? '') || 0, context.sees.policiesSince(namespace) ?? now);
   const spec = toPlannerPolicy(policy.spec, maxFilesIn(contents));
   const pods = workloads.selected.filter(isTargetPod);
@@ -96,11 +96,11 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
   const isChecked = heldEarlier === null && !isObserving;
   const edit = { policy: present, reading, contents, pods, isReleasing: isReleasing || isRenewal };
-  // Preflight keeps the edit that it checks, until it is told that there is none.
+  // Preflight keeps the edit that it checks until it is called without an edit.
   if (!isChecked) context.checks.verdictOn(present, null, pods);
   const held = isChecked ? heldByPreflight(edit, context) : heldEarlier;
   const restless = restlessSources(context.cache.changes, policy, reading, now);
-  // Each change of these would replace all pods.
+  // Restless sources are left out, because each of their changes would replace all pods.
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
   const hasConflict = conflict !== null;
   const known = { policy, planned: spec, progress, workloads, reading, contents, hasConflict, now };
@@ -154,11 +154,11 @@ export async function observe(key: string, context: Context): Promise<Observed |
   };
 }
 
-/** Without a status that says nothing about the revisions that are kept now: then the policy begins anew. */
+/** Resets the status if it names revisions that are no longer kept. The policy then starts from the beginning. */
 function withOwnStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context, 'revisions' | 'log'>): ReloadPolicy {
   const { status, spec, metadata } = policy;
   const hasOtherKey = status !== undefined && isNamedByOther(status, revisions.digestKey);
-  // When a policy has left, what was kept for it is deleted.
+  // The kept revisions of a policy are deleted when it has left.
   const isBack = spec.leave !== true && (status?.reasons ?? []).some(({ reason }) => reason === 'Left');
   if (!hasOtherKey && !isBack) return policy;
   const why = hasOtherKey ? 'the revisions of the policy were named with another digest key' : 'the policy had left and is active again';

@@ -13,7 +13,8 @@ import type { Context } from '../runtime/context.ts';
 import type { Turns } from '../runtime/leader-cache.ts';
 
 /**
- * Several policies may select one pod, each with its own volumes. Where two claim the same, the older one has it, and the other one sends nothing at all.
+ * Returns the conflict with an older policy, or null. Several policies may select one pod if they claim different volumes. In a conflict the older policy wins,
+ * and the younger one sends nothing.
  */
 export async function findConflict(
   policy: ReloadPolicy,
@@ -48,7 +49,7 @@ export async function sourcesOfYounger(
   return found;
 }
 
-/** What other policies reload in these pods, such as `ConfigMap/web`: a policy that names no sources leaves it to them. */
+/** The sources that other policies reload in these pods, such as `ConfigMap/web`. A policy that names no sources leaves these out. */
 export async function reloadedIn(
   pods: readonly Pod[],
   namespace: string,
@@ -68,11 +69,11 @@ export async function reloadedIn(
   return reloaded;
 }
 
-/** From the look at the sources until the status says that the rollout has begun. A policy that is held does not begin, and loses its turn by then. */
+/** A claim lasts this long, which covers the time until the status shows the rollout. A held policy does not begin, and so loses its turn. */
 const CLAIM_MS: Millis = 5_000;
-/** A policy that tries the edit once more, or is held with a pod that has it, keeps its turn for so long. */
+/** A policy keeps its turn this long while it waits for a second try, or is held with a pod on the edit. */
 const KEEPS_TURN_MS: Millis = 600_000;
-/** More policies than this that begin at once would be remembered for 5 s only: the oldest turns are forgotten. */
+/** Above this number, the oldest claims are dropped. A claim matters only for `CLAIM_MS`. */
 const MAX_TURNS = 10_000;
 
 /**
@@ -106,7 +107,7 @@ export function waitForTurn(
   return claim(policy, edited, others, context.cache.turns, now);
 }
 
-/** How the policy stands to the edit. `begun`: its first wave has not passed. `away`: it has not begun, or is held for long, or has no pods. */
+/** The policy's state for the edit. `begun`: its first wave has not passed. `away`: it has not begun, has been held for long, or has no pods. */
 function editStanding(
   { status }: ReloadPolicy,
   has: (sources: readonly SourceRef[] | undefined) => boolean,
@@ -120,7 +121,7 @@ function editStanding(
   if (hasPods && has(sourcesOf(stableRevision))) return 'passed';
   if (has(sourcesOf(candidateRevision))) {
     if (waves[0]?.passedAt !== undefined) return 'passed';
-    // A pod that has the edit may still start, such as when there is a node again.
+    // A held pod that has the edit may still start, for example when a node becomes available.
     const isRecent = now < Date.parse(waves[0]?.openedAt ?? '') + KEEPS_TURN_MS;
     return hasPods && (phase === 'Progressing' || isRecent) ? 'begun' : 'away';
   }
@@ -133,7 +134,7 @@ function editStanding(
   return failed.some(({ at }) => now < Date.parse(at) + KEEPS_TURN_MS) ? 'begun' : 'away';
 }
 
-/** Passes run side by side, and a status is written at the end of one. Until then the turn is remembered here. */
+/** Claims the turn in memory. Reconciles run concurrently, and each writes its status only at its end. */
 function claim(
   { metadata: { uid } }: ReloadPolicy,
   edited: readonly SourceRef[],

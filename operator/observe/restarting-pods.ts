@@ -12,24 +12,24 @@ import { INJECT_LABEL } from '../../lib/kube/pod-marks.ts';
 
 export type PodInput = {
   readonly contents: readonly RevisionContent[];
-  /** Before there is a stable revision: what the sources say. */
+  /** The stable revision, or the sources' revision while there is no stable. */
   readonly stable: Revision | null;
-  /** By `ConfigMap/web`: when the source was edited last. */
+  /** The time of each source's last edit, keyed like `ConfigMap/web`. */
   readonly editedAt: ReadonlyMap<string, Millis>;
-  /** What machines renew: pods read it live. */
+  /** The sources that machines renew. Pods read them live. */
   readonly renewed?: readonly Renewed[];
-  /** All pods of the namespace take part. */
+  /** The namespace has the inject label, so its pods take part by default. */
   readonly isLabelled: boolean;
   readonly workloadOf: (owner: string) => Workload | undefined;
   /** The name of the workload's newest template, such as `web-5d9c7b`. */
   readonly newestTemplateOf: (owner: string) => string | undefined;
   readonly topologyOf: (pod: Pod) => TargetPod['topology'];
-  /** By the pod's uid: why the API server did not let it be replaced. */
+  /** Why the API server refused to replace a pod, by pod uid. */
   readonly unreplaced: ReadonlyMap<string, string>;
   readonly now: Millis;
 };
 
-/** A pod that is given another revision by being replaced. */
+/** Converts a pod that gets a new revision by being replaced. */
 export function restartingPod(pod: Pod, input: PodInput): TargetPod {
   const { owner, containers, slot, unpinnable, readySince, trouble, begunAt, startupMs = 0, firstReadyAt = null } = pod;
   const workload = owner === null ? undefined : input.workloadOf(owner);
@@ -39,7 +39,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     name: pod.name,
     bornAt: pod.bornAt,
     managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && takesPart(pod, input))),
-    // It holds a slot from its birth on.
+    // Such a pod holds a slot from its creation on, so it is never `booting`.
     phase: 'running',
     ready: readyAt !== null && readyAt <= input.now,
     unreadySince: pod.unreadySince,
@@ -70,31 +70,31 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
   };
 }
 
-/** What is known of a pod beside itself. `running`: what its sidecar says that the files are; undefined where it has not said so. */
+/** `running`: the revision that the pod's sidecar reported, or undefined. `startedAt`: the start of the rollout. */
 type Reloaded = { readonly hasSidecar: boolean; readonly running: Revision | undefined; readonly startedAt: Millis | null };
 
-/** Of a policy with `handle.restartOn`, while its pods are replaced. */
+/** Converts a pod of a policy with `handle.restartOn`, while the policy replaces its pods. */
 export function reloadedPod(pod: Pod, { hasSidecar, running, startedAt }: Reloaded, input: PodInput): TargetPod {
   const converted = restartingPod(pod, input);
   const { pin } = converted;
   if (pin === undefined) return converted;
-  // A successor without a sidecar came past the webhook. One that the webhook left out, or that was there before, takes no part, as in a reload.
+  // A new pod without a sidecar missed the webhook, and stays managed. An older pod, or one that the webhook left out, is unmanaged.
   const isLeftOut = pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
   if (!hasSidecar) return { ...converted, managed: converted.managed && !isLeftOut };
   const isStarting = pod.phase !== 'Running';
   const madeOn = pod.slot === undefined ? null : pin.on;
-  // One that runs, and has not reported to this leader, may have been told of other files since it was made: nobody replaces it for that.
+  // A running pod that has not reported to this leader may have reloaded since its creation. An unknown revision is no reason to replace it.
   const assumed = isStarting || madeOn?.length ? madeOn : null;
   const isManaged = pod.owner !== null && input.workloadOf(pod.owner) !== undefined;
   return { ...converted, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? assumed : [running] } };
 }
 
-/** Of a policy that leaves: `managed` as long as the pod has something of it. */
+/** Converts a pod of a policy that leaves. The pod is `managed` while it has the policy's sidecar or pin. */
 export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
   return { ...restartingPod(pod, input), managed };
 }
 
-/** Of kube-system, or of the operator's own namespace: the webhook is not asked there, and the operator's account may replace no pod there. */
+/** Converts a pod in kube-system or in the operator's namespace. The webhook is not called there, and the operator may not replace pods there. */
 export function systemPod(pod: Pod, input: PodInput): TargetPod {
   const unpinnable = `pods of namespace ${pod.namespace} are never replaced: use a handle that reloads, or mode: Observe`;
   return { ...restartingPod({ ...pod, unpinnable }, input), managed: false };
@@ -104,15 +104,12 @@ function takesPart({ labels }: Pod, { isLabelled }: PodInput): boolean {
   return labels[INJECT_LABEL] === 'true' || (isLabelled && labels[INJECT_LABEL] !== 'false');
 }
 
-/** What an app says as it ends may quote its Secrets: then nothing of it is repeated. Where no node or no image is there for it, it has said nothing. */
+/** An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the cause `outside`, the text is not from the app. */
 function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
   return words === null || (cause !== 'outside' && hasSecret(pod)) ? message : `${message}: ${words}`;
 }
 
-/**
- * What machines renew and the pod reads, with the digest that it started with: the webhook wrote it down. A pod may also be pinned to a copy, from before a machine took
- * the object over.
- */
+/** The renewed sources that the pod reads, each with the digest that the webhook recorded. A pod may also be pinned to a copy from before a machine took the object over. */
 function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = [] }: PodInput): Partial<Pick<Pin, 'renewed'>> {
   if (renewed.length === 0) return {};
   const digests = new Map(written.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]));
@@ -127,7 +124,7 @@ function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = []
   return read.length === 0 ? {} : { renewed: read };
 }
 
-/** The revisions whose objects the pod refers to. What it reads live, it read as stable said it. Null where neither is known. */
+/** The revisions whose objects the pod refers to. A source that the pod reads live counts with its content in stable. Null if the pod has no pin and stable is unknown. */
 export function podRevisions(
   { refersTo = [], slot }: Pod,
   { contents, stable }: Pick<PodInput, 'contents' | 'stable'>,
@@ -144,14 +141,14 @@ export function podRevisions(
   return contents.filter(({ sources }) => sources.every(isOn)).map(({ name }) => name);
 }
 
-/** It reads an object live that was edited since. A pinned pod does, too, where its policy has named the object later. */
+/** The pod reads a live object that was edited after the pod started. A pinned pod can do so if the object was added to the policy later. */
 function isOlderThanEdit({ refersTo = [], begunAt, slot }: Pod, { editedAt, renewed = [] }: PodInput): boolean {
-  // Of what machines renew, a pinned pod has a record.
+  // A pinned pod has recorded digests for the renewed sources.
   const isRecorded = (ref: string) => slot !== undefined && renewed.some(({ source }) => source === ref);
   return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0) && !isRecorded(ref));
 }
 
-/** Who makes the pods. `selected`: also those on their way out, and those that were let go. */
+/** Describes the workloads of the pods. `selected` includes terminating and detached pods. */
 export function observeOwners(selected: readonly Pod[], { workloadOf, now }: Pick<PodInput, 'workloadOf' | 'now'>): readonly Owner[] {
   return [...Map.groupBy(selected, ({ owner }) => owner)].flatMap(([name, pods]): readonly Owner[] => {
     if (name === null) return [];
@@ -175,10 +172,13 @@ export function observeOwners(selected: readonly Pod[], { workloadOf, now }: Pic
   });
 }
 
-/** Most pods end sooner. */
+/** Most pods terminate within this time. */
 const ENDING_MS: Millis = 60_000;
 
-/** A StatefulSet makes no pod while one of that name is there, nor a DaemonSet while the node has one. If the node is away, the old pod stays until a person deletes either. */
+/**
+ * Returns a message if a terminating pod blocks its successor, as in a StatefulSet or a DaemonSet. If its node is down, the pod stays until a person deletes the
+ * pod or the node.
+ */
 function waitsForEnd(owner: string, pods: readonly Pod[], now: Millis): string | null {
   if (!/^(StatefulSet|DaemonSet) /.test(owner)) return null;
   const pod = pods.find((it) => it.terminating && now >= (it.deletedAt ?? now) + ENDING_MS);
@@ -193,7 +193,7 @@ const GONE: Pick<Workload, 'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' |
   stuck: null,
 };
 
-/** Its controller replaces no pod of an older template by itself, and a pod that we replace would come back on the newest one. */
+/** Returns the other template that the pod's successor would have, or null. This applies only if the controller does not update old pods by itself. */
 function findPendingRelease(
   { name, owner, templateHash }: Pod,
   { keepsPods }: Workload,

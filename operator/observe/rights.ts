@@ -2,32 +2,32 @@ import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { HOSTNAME } from '../observe/selected-pods.ts';
 
-/** Where the operator may look, as its options say. The chart makes Roles that say the same. */
+/** The namespaces that the operator may read, from its options. The chart creates matching Roles. */
 export type Rights = {
-  /** Those with policies; null: all. */
+  /** The namespaces with policies. Null means all. */
   readonly namespaces: readonly string[] | null;
-  /** Those of which policies may name Secrets; null: all of the former. */
+  /** The namespaces whose policies may name Secrets. Null means all of `namespaces`. */
   readonly secretsIn: readonly string[] | null;
 };
 
-/** What it sees by now. A namespace's own people can take our Roles away, so that it may be less than the options say. */
+/** The access that the operator really has. It may be less than `Rights`, because a namespace's admins can delete the Roles. */
 export type Sees = {
-  /** In ms since 1970; null: not yet. */
+  /** Since when the operator sees the namespace's policies, in ms since 1970. Null if it does not see them yet. */
   readonly policiesSince: (namespace: string) => number | null;
   readonly secrets: (namespace: string) => boolean;
-  /** They are of no namespace: who may look into some only, sees none. */
+  /** Nodes are cluster-scoped, so an operator that is limited to some namespaces sees none. */
   readonly nodes: boolean;
 };
 
 export const ALL_RIGHTS: Rights = Object.freeze({ namespaces: null, secretsIn: null });
 export const SEES_ALL: Sees = Object.freeze({ policiesSince: () => 0, secrets: () => true, nodes: true });
 
-/** Where to list what it watches: in each of these namespaces, or (null) in all of them at once. */
+/** The namespaces to watch for that kind. `[null]` means one watch over all namespaces. */
 export function watchedNamespaces({ namespaces, secretsIn }: Rights, kind?: Source['kind']): readonly (string | null)[] {
   return (kind === 'Secret' ? (secretsIn ?? namespaces) : namespaces) ?? [null];
 }
 
-/** What the policy asks for and the operator has no right to, and what to do about it; null where it lacks nothing. */
+/** Returns a message with advice if the policy needs a right that the operator lacks. Otherwise null. */
 export function missingRight({ metadata: { namespace }, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>, sees: Sees): string | null {
   const secrets = sourcesOf(spec.sources).flatMap(({ kind, name }) => (kind === 'Secret' ? [name] : []));
   if (secrets.length > 0 && !sees.secrets(namespace))

@@ -13,15 +13,15 @@ import { sidecarOf } from '../../lib/inject/claim.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { linkAddress } from '../link/authenticate.ts';
 
-/** Of the policy's own namespace: all that its selector selects, also what has ended or is on its way out. */
+/** The pods that the policy selects, including terminating and ended ones. `pods` must be from the policy's namespace. */
 export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): readonly Pod[] {
   return pods.filter(({ labels }) => matches(spec.targets.selector, labels));
 }
 
-/** `workloads`: those of kinds that Kubernetes does not bring itself, by their names. */
+/** `workloads`: the workloads of custom kinds, by name. */
 type WithWorkloads = { readonly pods: readonly Pod[]; readonly workloads: ReadonlyMap<string, Workload> };
 
-/** Gives pods of Argo Rollouts, CloneSets and the like their owner, if that makes them again. Nobody replaces the others: they have none. */
+/** Sets the owner of pods of Argo Rollouts, CloneSets and similar kinds, if that owner recreates pods. Pods without an owner are never replaced. */
 export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: Scales): Promise<WithWorkloads> {
   const workloads = new Map<string, Workload>();
   const found = await Promise.all(
@@ -36,17 +36,17 @@ export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: 
   return { pods: found, workloads };
 }
 
-/** It has neither ended nor is it on its way out, nor does another one take its place, nor does it wait to be scheduled. A Job's pod has nothing to reload. */
+/** The pod counts in rollouts: it has not ended, and is not terminating, detached or held. A Job's pod has nothing to reload. */
 export function isTargetPod(pod: Pod): boolean {
   return isThere(pod) && pod.isDetached !== true && pod.isHeld !== true && pod.isJob !== true;
 }
 
-/** Pods of Jobs that run now: they are counted, and left alone. */
+/** Counts the active pods of Jobs. The operator does not change them. */
 export function countJobPods(pods: readonly Pod[]): number {
   return pods.filter((pod) => isThere(pod) && pod.isJob).length;
 }
 
-/** As the webhook wrote it on the pod. Null for pods that were made before the policy, and for those with the sidecar. */
+/** The reason that the webhook wrote on the pod. Null for pods that are older than the policy, and for pods with the sidecar. */
 export function whyWithoutSidecar({ metadata }: ReloadPolicy, { leftOut }: Pod): string | null {
   const start = `${metadata.name}: `;
   const line = leftOut?.split('\n').find((it) => it.startsWith(start));
@@ -66,10 +66,13 @@ export function isThere({ terminating, phase }: Pod): boolean {
   return !terminating && phase !== 'ended';
 }
 
-/** Answers with the name of a content, where it is one that the reconcile knows. */
+/** Returns the revision name for a content digest, if the reconcile knows that content. */
 export type Naming = (content: string) => Revision | undefined;
 
-/** There are as many as pods, in every reconcile: what is the same is shared. `managed`: it has the policy's sidecar. `signalled`: the container that the policy names in its handle. */
+/**
+ * Converts a pod that gets its config from a sidecar. This runs for every pod in every reconcile, so equal values are shared. `managed`: the pod has the policy's
+ * sidecar. `signalled`: the container that the policy's handle names.
+ */
 export function sidecarPod(
   pod: Pod,
   managed: boolean,
@@ -102,7 +105,7 @@ export function sidecarPod(
   };
 }
 
-/** A native sidecar that the policy signals is of the app: it is what a reload may break. */
+/** A native sidecar that the policy signals counts as an app container, because a reload may break it. */
 function appContainers({ containers, nativeSidecars }: Pod, signalled: string | undefined): readonly Container[] {
   const native = nativeSidecars?.find(({ name }) => name === signalled);
   return native ? [...containers, native] : containers;
@@ -132,20 +135,20 @@ export function spreadLabels(waves: Policy['waves']): readonly string[] {
   return [...new Set(waves.flatMap(({ spread }) => spread ?? []))];
 }
 
-/** Their values for a pod; '' where its node has no such label, or it has no node yet. */
+/** The values of the `spreads` labels on the pod's node. A value is '' if the label or the node is missing. */
 export function topologyOf({ node }: Pod, spreads: readonly string[], labelsOf: (node: string) => Labels | undefined): Labels {
   if (spreads.length === 0) return NO_TOPOLOGY;
   const valueOf = (key: string) => (node === null ? undefined : key === HOSTNAME ? node : labelsOf(node)?.[key]);
   return Object.fromEntries(spreads.map((key) => [key, valueOf(key) ?? '']));
 }
 
-/** Of a policy that spreads nothing: one for all its pods. */
+/** All pods of a policy without `spread` share this object. */
 const NO_TOPOLOGY: Labels = {};
 
-/** The API server evicts no pod that two of them cover, so that a namespace has a few. */
+/** A namespace normally has few PodDisruptionBudgets, because the API server evicts no pod that two of them cover. */
 const MAX_BUDGETS = 200;
 
-/** Those of the namespace that cover a pod of the fleet. Of too many, none is compared with it, and nobody may be disrupted. */
+/** The PodDisruptionBudgets that cover one of the pods. Above `MAX_BUDGETS`, none is checked, and no pod may be disrupted. */
 export function budgetsOver(pods: readonly Pod[], budgets: readonly DisruptionBudget[]): readonly Budget[] {
   if (budgets.length > MAX_BUDGETS && pods.length > 0)
     return [
@@ -161,7 +164,7 @@ export function budgetsOver(pods: readonly Pod[], budgets: readonly DisruptionBu
   });
 }
 
-/** By the pod's uid: where the link finds the policy's sidecar. Pods without one are left out. */
+/** The link address of the policy's sidecar, by pod uid. Pods without that sidecar are left out. */
 export function addressesIn(pods: readonly Pod[], policy: ReloadPolicy): ReadonlyMap<string, string> {
   const findSidecar = sidecarOf(policy);
   const addresses = new Map<string, string>();
@@ -172,13 +175,13 @@ export function addressesIn(pods: readonly Pod[], policy: ReloadPolicy): Readonl
   return addresses;
 }
 
-/** All that may dial for a pod: also one without our sidecar has a token. */
+/** All addresses that may connect for a pod. The default address is always included, because a pod without our sidecar has a token too. */
 export function sidecarsIn(pod: Pod): readonly { readonly container: string; readonly address: string }[] {
   const containers = [SIDECAR_CONTAINER, ...(pod.sidecars ?? [])];
   return containers.map((container) => ({ container, address: addressIn(pod, container) }));
 }
 
-/** A sidecar without a policy's name dials for its pod. */
+/** A sidecar with the default container name uses the pod's uid as its address. */
 function addressIn({ uid }: Pod, container: string): string {
   return container === SIDECAR_CONTAINER ? uid : linkAddress(uid, container);
 }

@@ -12,15 +12,18 @@ import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 
 type Held = Source & { readonly kind: 'held' };
 
-/** Null where there is no reason to hold what the sources say. */
+/** Returns a held source, or null if `message` is null. */
 export function heldBy(reason: SourceFault, message: string | null): Held | null {
   return message === null ? null : { kind: 'held', reason, message };
 }
 
-/** `found`: for a policy that names no sources, what its pods refer to; null for others. `crowded`: why that is too much; null where it is not. */
+/** `found`: the objects that the pods refer to, or null if the policy names its sources. `crowded`: a message if there are too many, or null. */
 type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<string> | null; readonly crowded: string | null };
 
-/** A policy that names no sources has those that its pods refer to. One that replaces pods has those of younger policies, too, which would replace the same pods. */
+/**
+ * Completes the sources of a policy that replaces pods. Without named sources, it gets the objects that its pods refer to. With named sources, it also gets those
+ * of younger policies that would replace the same pods.
+ */
 export async function withSources(policy: ReloadPolicy, context: Context): Promise<WithSources> {
   const { metadata, spec } = policy;
   const withSourceList = (of: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(of) } });
@@ -28,7 +31,7 @@ export async function withSources(policy: ReloadPolicy, context: Context): Promi
   if (spec.sources.length > 0) {
     const own = sourcesOf(spec.sources);
     const younger = await sourcesOfYounger(policy, selectedPods(policy, context.pods.list(metadata.namespace)), context);
-    // Their mistakes hold nothing here: a source may be missing, or may be a Secret that the operator does not see.
+    // A younger policy's mistake must not hold this policy. So its sources are optional, and Secrets that the operator may not read are left out.
     const seen = younger.filter(({ kind }) => kind !== 'Secret' || context.sees.secrets(metadata.namespace));
     const all = new Map([...seen.map((it) => ({ ...it, optional: true })), ...own].map((it) => [`${it.kind}/${it.name}`, it]));
     const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(({ live }) => live !== true);
@@ -62,7 +65,7 @@ export async function withSources(policy: ReloadPolicy, context: Context): Promi
 /** Above this limit, the operator does not look for sources. The limit is high because each of 10,000 pods may have its own certificate. */
 const MAX_REFERENCES = 20_000;
 
-/** What the pods refer to. The search stops soon after MAX_REFERENCES. */
+/** Collects the objects that the pods refer to. The search stops soon after MAX_REFERENCES. */
 function collectReferences(pods: readonly Pod[], expected: ReadonlySet<string>): ReadonlySet<string> {
   const references = new Set(expected);
   for (const { refersTo = [] } of pods) {
@@ -72,7 +75,7 @@ function collectReferences(pods: readonly Pod[], expected: ReadonlySet<string>):
   return references;
 }
 
-/** The sources were not read, so that nothing is known to have changed. */
+/** The reading for sources that were not read. It keeps the versions that the status has. */
 export function unread({ reason, message }: Held, { status }: ReloadPolicy): Reading {
   return { kind: 'held', reason, message, observed: status?.observedSources ?? [] };
 }
@@ -88,7 +91,7 @@ export function sourceOf(reading: Reading, isRenewal = false): Source {
   }
 }
 
-/** `isReleasing`: a workload has a new template, which may well want other keys, or a machine made the change. So the guards against mistakes do not hold it. */
+/** `isReleasing`: a workload has a new template, which may need other keys, or a machine made the change. The comparison with stable is skipped then. */
 type Edit = {
   readonly policy: ReloadPolicy;
   readonly reading: Reading;
@@ -97,10 +100,7 @@ type Edit = {
   readonly isReleasing: boolean;
 };
 
-/**
- * Holds an edit that preflight still checks, or has found fault with. Only an edit that no rollout has begun for, and that did not fail before: what rolls out
- * has passed, also where a newer operator would hold it.
- */
+/** Holds an edit that preflight is checking or has rejected. Only a new edit is checked. A revision that is rolling out has passed, even if a newer operator would hold it. */
 export function heldByPreflight({ policy, reading, contents, pods, isReleasing }: Edit, { checks }: Pick<Context, 'checks'>): Held | null {
   const { spec, status } = policy;
   const stable = contents.find(({ name }) => name === status?.stableRevision);

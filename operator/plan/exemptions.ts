@@ -1,4 +1,4 @@
-/** A pod that does not start because of its sidecar or its pin must not hold up its workload: the next pod comes without either. */
+/** The sidecar or the pin may keep pods from starting. An exemption then lets the workload make its next pods without them. */
 
 import type { Millis } from './policy.ts';
 import { isQuarantined, isReturning, type Progress } from './progress.ts';
@@ -6,68 +6,68 @@ import type { Source } from './situation.ts';
 import { earliest } from './words.ts';
 
 /**
- * New pods of a template come unmanaged: without the sidecar and the pin. `Trying`: it is not known yet whether these were the cause. `Proved`: they were, since an
- * unmanaged pod was made, or started at once. `Cleared`: they were not, so new pods are managed as before, and this is not suspected again.
+ * New pods of the template are unmanaged: they get no sidecar and no pin. `Trying`: the cause of the failure is not known yet. `Proved`: the sidecar or the pin
+ * was the cause. `Cleared`: they were not the cause, so new pods are managed again, and the template is not tried a second time.
  */
 export type Exemption = {
   /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
   readonly template: string;
-  /** A digest of the policy's handle. With another handle the pod may well start. */
+  /** A digest of the policy's handle. Another handle ends the exemption, because pods may start with it. */
   readonly handle: string;
   readonly at: Millis;
   readonly verdict: 'Trying' | 'Proved' | 'Cleared';
-  /** `Refused`: the API server took no managed pod. `NotStarted`: none started. `NoImage`: the image of the sidecar is not there. */
+  /** `Refused`: the API server refused managed pods. `NotStarted`: no managed pod started. `NoImage`: the sidecar's image cannot be pulled. */
   readonly cause: 'Refused' | 'NotStarted' | 'NoImage';
   readonly message: string;
 };
 
-/** A pod, as far as it tells whether the sidecar or the pin keeps it from its start. */
+/** The facts about a pod that show whether the sidecar or the pin keeps it from starting. */
 export type StartingPod = {
   readonly uid: string;
   readonly name: string;
   readonly bornAt: Millis;
-  /** It has the policy's sidecar or pin. */
+  /** The pod has the policy's sidecar or pin. */
   readonly isManaged: boolean;
-  /** Since when it is Ready; null while it is not. */
+  /** Null while the pod is not Ready. */
   readonly readySince: Millis | null;
-  /** Since when it is not Ready; null while it is. */
+  /** Null while the pod is Ready. */
   readonly unreadySince: Millis | null;
-  /** When its first container started, such as the sidecar. Null: none has. */
+  /** The start of the pod's first container, which may be the sidecar. Null if none has started. */
   readonly begunAt: Millis | null;
-  /** The starts of the container that was started most often, in ascending order, as far as they are known. */
+  /** The known start times of the container with the most starts, oldest first. */
   readonly starts: readonly Millis[];
-  /** Why it does not run; null where it runs, or where its config and its sidecar cannot be the cause. */
+  /** Why the pod does not run. Null if it runs, or if its config and its sidecar cannot be the cause. */
   readonly trouble: string | null;
-  /** Why the image of its sidecar is not there. Null where it is. */
+  /** Why the sidecar's image cannot be pulled, or null. */
   readonly noImage: string | null;
 };
 
-/** A workload, its newest template, and the pods that tell about new ones. */
+/** A workload's newest template, and the pods that show how new pods will start. */
 export type StartingWorkload = {
   readonly template: string;
   readonly pods: readonly StartingPod[];
-  /** Why the API server takes no pod of the workload, and since when. Null where it does, or where neither the sidecar nor the pin can be the cause. */
+  /** Why the API server refuses the workload's pods. Null if it accepts them, or if the sidecar and the pin cannot be the cause. */
   readonly refused: { readonly since: Millis; readonly message: string } | null;
 };
 
 export type ExemptionPlan = {
   readonly exemptions: readonly Exemption[];
-  /** Pods to delete. They do not serve, and their successors are managed or not, as the exemptions say. */
+  /** Pods to delete. They do not serve. The exemptions decide whether their successors are managed. */
   readonly remove: readonly { readonly uid: string; readonly name: string }[];
   readonly wakeAt: Millis | null;
 };
 
-/** An app may start twice in vain, until its proxy or its database is there. */
+/** An app may fail twice while it waits for its proxy or its database. */
 const FAILED_STARTS = 3;
-/** A pod whose third start comes later than this has run before. */
+/** A pod whose third start comes later than this was running before, so it has no startup problem. */
 const EARLY_MS: Millis = 120_000;
 /** A pod without a readiness probe is Ready for a moment at each start. */
 const SETTLED_MS: Millis = 10_000;
-/** By then the webhook knows what the status says. */
+/** The time that the webhook needs to see a new status. */
 const WEBHOOK_LAG_MS: Millis = 2_000;
-/** A ReplicaSet tries again after a growing time. If no pod came by then, the unmanaged pod was refused as well. */
+/** A ReplicaSet retries with backoff. If it made no pod in this time, the unmanaged pod was refused too. */
 const TRIAL_TIMEOUT_MS: Millis = 300_000;
-/** A registry, or what the pod needs, may be away for a moment. */
+/** A registry may be down for a moment. */
 const IMAGE_TIMEOUT_MS: Millis = 60_000;
 const IMAGE_RETRY_MS: Millis = 3_600_000;
 const REFUSAL_GRACE_MS: Millis = 10_000;
@@ -76,7 +76,7 @@ type ExemptionInput = {
   readonly before: readonly Exemption[];
   readonly handle: string;
   readonly workloads: readonly StartingWorkload[];
-  /** The policy replaces pods for each edit: they have a pin, and no sidecar. */
+  /** The policy replaces pods for each edit. Its pods have a pin, and no sidecar. */
   readonly isPinning: boolean;
   readonly progress: Progress;
   readonly source: Source;
@@ -109,7 +109,7 @@ export function decideExemptions({ before, handle, workloads, now, ...input }: E
 
 const NOTHING: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
-/** A registry comes back: then new pods have the sidecar again. */
+/** A `NoImage` exemption expires, because the registry may be back. */
 function isOver({ cause, at }: Exemption, now: Millis): boolean {
   return cause === 'NoImage' && now >= at + IMAGE_RETRY_MS;
 }
@@ -118,7 +118,7 @@ function keep(exemption: Exemption, wakeAt: Millis | null = null, remove: Exempt
   return { exemptions: [exemption], remove, wakeAt };
 }
 
-/** Why the sidecar or the pin may keep the workload from its start. Null while there is no such sign: one managed pod that started speaks for all. */
+/** Returns the sign that the sidecar or the pin keeps pods from starting, or null. One managed pod that started rules out `NotStarted`. */
 function findSuspicion(
   { pods, refused }: StartingWorkload,
   { isPinning, progress, source }: Pick<ExemptionInput, 'isPinning' | 'progress' | 'source'>,
@@ -126,14 +126,14 @@ function findSuspicion(
 ): Pick<Exemption, 'cause' | 'message'> | null {
   const managed = pods.filter(({ isManaged }) => isManaged);
   const live = source.kind === 'present' ? source.revision : null;
-  // A pod without a pin reads the live objects. While others serve, no pod is given an edit that was refused.
+  // A pod without a pin reads the live objects. It must not get a refused edit while other pods serve.
   const isLiveRefused = isPinning && live !== null && isQuarantined(progress, live) && pods.some(({ readySince }) => readySince !== null);
-  // The API server may have learnt to refuse pins since others were made. Of the sidecar this is less likely than a quota that is full.
+  // A new admission rule may refuse pins although pinned pods exist. If pods with a sidecar exist, a full quota is the more likely cause.
   const mayBeRefused = !isLiveRefused && (isPinning || managed.length === 0);
   if (refused !== null && now >= refused.since + REFUSAL_GRACE_MS && mayBeRefused)
     return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
   if (managed.some((pod) => hasStarted(pod, now))) return null;
-  // The revision may be why a pod does not start.
+  // A bad revision may be the reason why a pod does not start.
   if (progress.candidate !== null || isReturning(progress) || (isPinning && live !== progress.stable)) return null;
   const failed = managed.find(hasFailed);
   return failed === undefined ? null : { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
@@ -178,7 +178,7 @@ function hasFailed({ readySince, begunAt, starts, trouble }: StartingPod): boole
   return readySince === null && trouble !== null && third !== undefined && third <= (begunAt ?? third) + EARLY_MS;
 }
 
-/** It is Ready for a while, or was so before it stopped being Ready. */
+/** The pod has been Ready for `SETTLED_MS`, or it stopped being Ready long after its start. */
 function hasStarted(pod: StartingPod, now: Millis): boolean {
   const { readySince, unreadySince, begunAt } = pod;
   if (readySince !== null) return now >= readySince + SETTLED_MS;

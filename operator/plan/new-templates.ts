@@ -1,37 +1,37 @@
-/** A template and its config come seconds apart, in any order, as Helm, Flux and Argo CD apply them. */
+/** Finds new pod templates. Helm, Flux and Argo CD apply a template and its config seconds apart, in any order. */
 
 import type { TemplateRevision, Millis, NewestTemplate, Progress, Snapshot } from './situation.ts';
 
 export const TOGETHER_MS: Millis = 60_000;
-/** For so long after an edit, the template that belongs to it may follow. */
+/** The time after an edit in which its template may still arrive. */
 export const TEMPLATE_WAIT_MS: Millis = 2_000;
-/** As many as status has room for (TEMPLATES_MAX in crds/rollout.ts). */
+/** Equals TEMPLATES_MAX in crds/rollout.ts, the limit of the status. */
 export const MAX_TEMPLATES = 20;
-/** For so long at most, a controller may take to look at its workload. */
+/** The longest wait for a controller to observe a change of its workload. */
 const CONTROLLER_TIMEOUT_MS: Millis = 30_000;
-/** The API server tells the age of a template in whole seconds. No event tells every policy that a controller has looked. */
+/** The API server reports times in whole seconds. This is also the poll interval while a controller has not observed a change. */
 const SECOND_MS: Millis = 1_000;
 
-/** The workload is bringing the template out, or has just got it: an edit may have come with it. */
+/** The workload is rolling the template out, or has just got it. An edit may have come with such a template. */
 export function isNewTemplate({ until, changedAt }: Pick<NewestTemplate, 'until' | 'changedAt'>, now: Millis): boolean {
   return now < Math.max(until, changedAt + TOGETHER_MS);
 }
 
-/** The template that the workload had when the last reconcile looked, with its revision. */
+/** The workload's template at the last reconcile, with its revision. */
 export function lastTemplate({ templates }: Progress, owner: string): TemplateRevision | undefined {
   return templates.find((it) => it.owner === owner && it.isOvertaken !== true);
 }
 
-/** Templates that no reconcile has looked at yet. */
+/** New templates that the progress has not recorded yet. */
 export function unknownTemplates({ newest, progress, now }: Pick<Snapshot, 'newest' | 'progress' | 'now'>): readonly NewestTemplate[] {
-  // With more workloads than there is budget for, each one would push out another, which would then be new again, without an end.
+  // Without this limit, each workload would push another out of the status. That one would be new again, in an endless loop.
   const followed = newest.filter((it) => isNewTemplate(it, now)).slice(0, MAX_TEMPLATES);
   return followed.filter(({ owner, spec }) => lastTemplate(progress, owner)?.spec !== spec);
 }
 
 /**
- * Until when the template of a release may follow an edit. Without the wait, old pods would get the edit. Null where the template is there already, and where an edit may
- * go out at once, since the app reloads it and there was no release of late.
+ * Returns how long an edit waits for a template that may follow it. Without the wait, old pods would get the edit. Null if the template has arrived, or if the app
+ * reloads and had no recent release.
  */
 export function nextTemplateUntil(snapshot: Snapshot): Millis | null {
   const { edited, newest, now, releases, owners, isReplacingNext = false, isChanging = false, source } = snapshot;

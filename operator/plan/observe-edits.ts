@@ -1,4 +1,4 @@
-/** `mode: Observe`. Nothing is pinned, replaced or told: the pods that start on an edit say what it did, and where a wave would have stopped it. */
+/** `mode: Observe` changes no pod. It records how the pods that start on an edit behave, and which wave would have stopped the edit. */
 
 import { type AnsweredPod, readAnswer } from './pods/answer.ts';
 import { weighFailures } from './pods/evidence.ts';
@@ -11,7 +11,7 @@ import { earliest, formatDuration } from './words.ts';
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 export const MAX_EDITS = 30;
 
-/** What pods had before the edit, whatever that was. */
+/** Stands for the unknown revision that pods had before the edit. */
 const BEFORE = 'before';
 
 export function observeEdits(situation: Situation, before: Progress): Plan {
@@ -45,7 +45,7 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
   };
 }
 
-/** Judged as the canary of a rollout would be: by the pods that started on the edit, beside those that started before it. */
+/** Judges an edit like a canary: compares the pods that started on the edit with the pods that started before it. */
 function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: ObservedEdit; readonly wakeAt: Millis | null } {
   const { revision, at } = edit;
   const isOn = ({ pin }: TargetPod) => pin?.begunAt != null && isSince(pin.begunAt, at);
@@ -91,13 +91,13 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
   }
 }
 
-/** For how long the pod was Ready before it failed. */
+/** How long the pod was Ready before it failed. */
 function readyDurationMs({ pin, unreadySince }: TargetPod, now: Millis): Millis {
   const readyAt = pin?.firstReadyAt ?? null;
   return readyAt === null ? 0 : Math.max(0, (unreadySince ?? now) - readyAt);
 }
 
-/** The first wave, from 1, that reaches beyond the pods that are healthy and bakes until the failure; null where all would have passed. */
+/** Returns the first wave (from 1) that includes the failed pod and still bakes when the pod fails. Null if all waves would have passed. */
 function waveThatStops(
   { waves }: Policy,
   seen: { readonly size: number; readonly healthy: number; readonly lastedMs: Millis },

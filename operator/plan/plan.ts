@@ -18,13 +18,10 @@ import { type View, createView } from './view.ts';
 import { earliest } from './words.ts';
 
 const READ_AGAIN_MS: Millis = 5_000;
-/** A quota may be raised, or an object restored, without an event that we see. */
+/** Held sources are polled, because no watch reports a raised quota or a restored object. */
 const HELD_POLL_MS: Millis = 30_000;
 
-/**
- * Decides what every pod should run, and when to look again. Pure: the same situation always gives the same plan.
- * A reconcile opens at most one wave.
- */
+/** Decides what every pod should run, and when to reconcile again. The same situation always gives the same plan. A reconcile opens at most one wave. */
 export function plan(situation: Situation): Plan {
   return proveReleases(situation, planRollout(situation));
 }
@@ -50,7 +47,7 @@ function planRollout(situation: Situation): Plan {
       nextSilenceAt(view, assignments),
       nextRetryAt(view),
       readAgainAt(view),
-      // A rollout says so when its window closes.
+      // The status of a rollout changes when its window closes.
       progress.candidate === null ? null : view.window.changesAt,
       nextReplacementAt(view),
       recoveredAt(view),
@@ -62,7 +59,7 @@ function planRollout(situation: Situation): Plan {
   return { ...last, progress: warnOfLiveRefusal(situation, last.progress) };
 }
 
-/** Moves the rollout by at most one step: first what a person asked for, then what the sources and templates say, then what the pods answered. */
+/** Moves the rollout by at most one step. Actions and requests come first, then the sources and templates, then the pods' answers. */
 function advance(situation: Situation, view: View): StepResult & Pick<Plan, 'answer'> {
   const { now, progress: before } = view;
   const acknowledged = acknowledgeAction(view);
@@ -89,12 +86,12 @@ function followPods(view: View): StepResult {
   return rest(view);
 }
 
-/** To remember another template is no step. If status has no room for it, every reconcile would remember it again, and no reconcile would get any further. */
+/** A change of `templates` alone is not a step. If the status cannot hold a template, every reconcile adds it again, and the rollout must still move. */
 function isStep(before: Progress, after: Progress): boolean {
   return Object.entries(after).some(([field, value]) => field !== 'templates' && value !== before[field as keyof Progress]);
 }
 
-/** The watch reports an edit once. If reading it failed, only the clock makes us read again. */
+/** The watch reports an edit only once. After a failed read, a timer has to start the next one. */
 function readAgainAt({ source, now }: View): Millis | null {
   switch (source.kind) {
     case 'present':
@@ -112,7 +109,7 @@ function nextRetryAt({ pods, now, progress }: View): Millis | null {
   return earliest(times.filter((time) => time !== null && time > now));
 }
 
-/** When a pod that was asked has been silent for too long. Nothing else would tell us. */
+/** The next timeout of a pod that has not answered. No event reports silence, so a timer is needed. */
 function nextSilenceAt({ pods, policy, now }: View, assignments: readonly Assignment[]): Millis | null {
   const assigned = new Map(assignments.map((assignment) => [assignment.uid, assignment]));
   const times = pods.flatMap((pod) => {
@@ -123,7 +120,7 @@ function nextSilenceAt({ pods, policy, now }: View, assignments: readonly Assign
   return earliest(times.filter((time) => time > now));
 }
 
-/** Says so where the live objects still have a refused edit and no webhook answers: new pods would start on it. */
+/** Adds a warning if the live objects have a refused edit and no webhook answers. New pods would start on that edit. */
 function warnOfLiveRefusal({ source, isWebhookAway = false }: Situation, progress: Progress): Progress {
   const others = progress.reasons.filter(({ reason }) => reason !== 'RefusedEditLive');
   const isRefused =

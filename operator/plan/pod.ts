@@ -4,9 +4,9 @@ export type TargetPod = {
   readonly uid: Uid;
   readonly name: string;
   readonly bornAt: Millis;
-  /** The pod has our sidecar. Pods without one are counted and named, never waited for. */
+  /** The pod has our sidecar, or can be pinned. Other pods are counted and named, but never waited for. */
   readonly managed: boolean;
-  /** Booting: the app has not started yet. The pod does not count in shares. */
+  /** `booting`: the app has not started yet. Such a pod does not count in shares. */
   readonly phase: 'booting' | 'running';
   /** Every app container is ready. Our own sidecar does not count. */
   readonly ready: boolean;
@@ -14,11 +14,11 @@ export type TargetPod = {
   readonly unreadySince: Millis | null;
   /** Since when the pod is Ready. Absent while it is not. */
   readonly readySince?: Millis | undefined;
-  /** Every start of the app's containers that was seen. */
+  /** The observed start times of the app's containers. For a pod that is replaced, the first start is left out. */
   readonly startedAt: readonly Millis[];
-  /** When app containers ended that ran before and do not run now. */
+  /** The end times of app containers that ran before and do not run now. */
   readonly endedAt: readonly Millis[];
-  /** The node labels that some wave's `spread` names. No others are read: without `spread` this is empty. */
+  /** The node labels that a wave's `spread` names. Empty without `spread`. */
   readonly topology: Readonly<Record<string, string>>;
   readonly link: Link;
   /** The revision of the pod's files, as the sidecar reported it to this leader. `other`: neither the candidate nor stable. */
@@ -27,7 +27,7 @@ export type TargetPod = {
   readonly refused: Refused | null;
   /** The template that the pod was made from: its owner, and the spec without annotations and hashes of config. Absent where unknown. */
   readonly template?: { readonly owner: string; readonly spec: string } | undefined;
-  /** Present where the app reads its config only as it starts: another pod has to replace this one. Absent where a sidecar brings the config. */
+  /** Present if the pod gets new config by being replaced. Absent if a sidecar delivers the config. */
   readonly pin?: Pin;
 };
 
@@ -36,15 +36,15 @@ export type Pin = {
   readonly owner: string;
   /** The number of a StatefulSet's pod. */
   readonly ordinal: number | null;
-  /** The webhook pinned the config as the pod was made. Else the pod reads the live objects. */
+  /** The webhook pinned the config when the pod was created. Otherwise the pod reads the live objects. */
   readonly isPinned: boolean;
-  /** What machines renew and the pod reads, with the digest that the pod started with. Null: unknown. Absent where there is nothing. */
+  /** The renewed sources that the pod reads, each with the digest that the pod started with (null if unknown). Absent if it reads none. */
   readonly renewed?: readonly { readonly source: string; readonly digest: string | null }[];
-  /** Why the webhook could not pin the pod, so that it takes no part. Null where it could, or did not try. */
+  /** Why the webhook could not pin the pod. Such a pod is unmanaged. Null if the webhook pinned it, or did not try. */
   readonly unpinnable: string | null;
   /** The known revisions whose objects the pod refers to. Several, where they differ only in what the pod does not read. Null: unknown. */
   readonly on: readonly Revision[] | null;
-  /** The pod reads an object live, and started before its last edit: nobody knows on which content. */
+  /** The pod reads a live object, and started before the object's last edit. The content that the pod has is unknown. */
   readonly mayBeOlder?: boolean;
   /** The pod has a sidecar, which waits for the files that the app starts with. */
   readonly isStarting?: boolean;
@@ -56,19 +56,19 @@ export type Pin = {
   readonly firstReadyAt: Millis | null;
   /** When the pod has been Ready for the owner's `minReadySeconds`. Null while it is not Ready. */
   readonly readyAt: Millis | null;
-  /** The template that the pod would come back on, where that is another one which its controller does not roll out by itself. Else null. */
+  /** The template that the pod's successor would have, if it differs and the controller does not roll it out by itself. Otherwise null. */
   readonly pendingRelease: string | null;
-  /** Why the API server refused to have the pod replaced. Null where it did not refuse, or nobody tried. */
+  /** Why the API server refused to replace the pod, or null. */
   readonly unreplaced: string | null;
   /** Why the pod does not run. `ended`: a container ended. `config`: one cannot start. `outside`: the pod's config cannot be the cause. */
   readonly trouble: { readonly cause: 'ended' | 'config' | 'outside'; readonly message: string } | null;
 };
 
-/** `unreported`: this leader has not heard from the sidecar since it took the Lease. */
+/** The state of the sidecar's stream. `unreported`: the sidecar has not reported to this leader yet. */
 export type Link = { readonly kind: 'unreported' } | { readonly kind: 'connected' } | { readonly kind: 'away'; readonly since: Millis };
 
 export type Running = {
-  /** The name of a revision that we know, `other`, or null: no files yet. */
+  /** The name of a known revision, or `other`. Null if the pod has no files yet. */
   readonly revision: Revision | null;
   readonly at: Millis;
   readonly proof: 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
@@ -86,5 +86,5 @@ export type Refused = {
   readonly askedAt?: Millis;
 };
 
-/** A pod that is replaced, where others reload. */
+/** A pod that gets new config by being replaced. */
 export type ReplaceablePod = TargetPod & { readonly pin: Pin };

@@ -11,7 +11,7 @@ export type Millis = number;
 export type Policy = {
   /** How far each wave reaches, counting the waves before it. */
   readonly waves: readonly Wave[];
-  /** For one try of one pod; the operator allows `ANSWER_MS` more for the answer's way. */
+  /** The timeout of one attempt of one pod. The operator adds `ACK_GRACE_MS` for the ack to arrive. */
   readonly timeoutMs: Millis;
   /** Tries after the first. */
   readonly retries: number;
@@ -23,33 +23,33 @@ export type Policy = {
   readonly maxFailures: Share;
   readonly paused: boolean;
   readonly trigger: Trigger;
-  /** With no progress for so long, a rollout fails. */
+  /** A rollout fails after this time without progress. */
   readonly deadlineMs: Millis;
   readonly onFailure: 'Rollback' | 'Pause';
   readonly onNewRevision: 'Supersede' | 'Finish';
-  /** Beside readiness, which is always on. */
+  /** The measured gates. The readiness gate is always on, and is not in this list. */
   readonly gates: readonly Gate[];
 };
 
 /** When an edit begins a rollout. */
 export type Trigger = {
-  /** So long after the last edit of a burst, */
+  /** The rollout begins this long after the last edit of a burst. */
   readonly quietMs: Millis;
-  /** or so long after its first one. */
+  /** The rollout begins at most this long after the first edit of a burst. */
   readonly maxWaitMs: Millis;
-  /** From the beginning of one rollout to that of the next. */
+  /** The minimum time between the starts of two rollouts. */
   readonly minIntervalMs: Millis;
-  /** From the beginning of one renewal to that of the next, where pods are replaced for it. */
+  /** The minimum time between the starts of two renewals that replace pods. */
   readonly renewalIntervalMs: Millis;
 };
 
-/** `approval`: it opens only when a person has approved it. `spread`: a label of nodes; its values take turns in the order of pods. */
+/** `approval`: the wave opens only after a person approved it. `spread`: a node label. The wave takes pods from each of its values in turn. */
 export type Wave = { readonly upTo: Share; readonly bakeMs: Millis; readonly approval: boolean; readonly spread: string | null };
 
-/** A count of pods, or a share of the fleet. */
+/** A number of pods, or a percentage of all pods. */
 export type Share = number | `${number}%`;
 
-/** A gate that is measured at the edge; judged here, by what its measurements are. `failures`: measurements in a row that fail it. */
+/** A gate that lib/gates/ measures and the planner judges. `kind` is the kind of its measurements. `failures`: how many bad measurements in a row fail the gate. */
 export type Gate =
   | {
       readonly kind: 'values';

@@ -1,68 +1,67 @@
 import type { Millis, Revision, Share } from './policy.ts';
 import type { Failure, Reason } from './reasons.ts';
 
-/** What is recorded in a policy's status: the operator's only memory. */
+/** The state that the policy's status records. The operator has no other durable state. */
 export type Progress = {
   /** Rollouts of this policy so far; the present one is `<policy>-<n>`. Recorded before the Reload is made. */
   readonly rollout: number;
   /** The last revision that passed its last gate. */
   readonly stable: Revision | null;
-  /** Since when. */
   readonly stableSince: Millis | null;
   /** The revision that is rolling out; null between rollouts. */
   readonly candidate: Revision | null;
   /** The open wave, from 0. */
   readonly wave: number;
   readonly startedAt: Millis | null;
-  /** When the open wave's last pod had applied and was Ready; the operator's clock, recorded once per wave. */
+  /** When the open wave's last pod had applied the candidate and was Ready, by the operator's clock. */
   readonly bakeStartedAt: Millis | null;
-  /** Waves that were opened, with their times; the Reload's record is made of it. */
+  /** The opened waves with their times. The Reload's status shows them. */
   readonly waves: readonly WaveRecord[];
   readonly quarantined: readonly Quarantined[];
-  /** What began the rollout; null before the first one. */
+  /** The cause of the rollout. Null before the first rollout. */
   readonly startedBy: StartCause | null;
   /** The last step forward, or the end of the last hold. The deadline counts from here. */
   readonly progressedAt: Millis | null;
-  /** When pods began to be compared by replacing two of them, since none was left on stable. Null where none are. See pods/evidence.ts. */
+  /** The start of the trial, which replaces two pods to compare them (see pods/evidence.ts). Null without a trial. */
   readonly trialStartedAt: Millis | null;
   /** Why a gate failed, where `onFailure: Pause` leaves the decision to a person. */
   readonly failed: Failure | null;
-  /** Failures of pods that a person passed over by `promote`. */
+  /** The number of pod failures that a person accepted by `promote`. */
   readonly forgiven: number;
-  /** The actions that were read from the rollout's Reload, one of each at most. */
+  /** The acknowledged actions of the rollout's Reload, at most one of each kind. */
   readonly heard: readonly Acknowledged[];
-  /** The sources' revision when a person went to another one. It is passed over until the sources change. */
+  /** The revision that the sources had when a person went to another one. It does not roll out until the sources change. */
   readonly undone: Revision | null;
-  /** Which revision each template's pods run, the newest template first. A template with the candidate came together with it: a release. */
+  /** The revision of each template's pods, newest template first. A template that has the candidate came together with it, as a release. */
   readonly templates: readonly TemplateRevision[];
   /** With `releases: Canary`, releases that are under way, and those that failed. */
   readonly releases: readonly ProvenRelease[];
-  /** What machines renew, with the content that pods are to have. */
+  /** The renewed sources, each with the digest that pods should have. */
   readonly renewed: readonly Renewed[];
-  /** What edits did while the policy only observed, oldest first. The last one is the present content. */
+  /** The results of edits in `mode: Observe`, oldest first. The last one is the current content. */
   readonly edits: readonly ObservedEdit[];
-  /** The name of the last request that was taken up. It is not taken up again. */
+  /** The name of the last accepted request, so that it is not applied twice. */
   readonly request: string | null;
   /** How the last rollout ended; null while it runs, and while its pods return to stable. */
   readonly outcome: Outcome | null;
   readonly phase: 'Healthy' | 'Progressing' | 'Paused' | 'Degraded';
-  /** Why this phase, the most important reason first. */
+  /** The reasons for the phase, the most important one first. */
   readonly reasons: readonly Reason[];
 };
 
-/** `isFirst`: no edit, but what the sources said as observing began. `wave`: the one that would have stopped it, from 1. `message`: why pods failed on it. */
+/** `isFirst`: the entry is no edit, but the content when observing began. `wave`: the wave (from 1) that would have stopped the edit. `message`: why pods failed on the edit. */
 export type ObservedEdit = {
   readonly revision: Revision;
   readonly at: Millis;
   readonly isFirst: boolean;
-  /** How many started on it, and how many of them were Ready. */
+  /** How many pods started on the edit, and how many of them were Ready. */
   readonly pods: number;
   readonly ready: number;
   readonly wave: number | null;
   readonly message: string | null;
 };
 
-/** The revision belongs to that template. */
+/** The revision that the pods of one template run. */
 export type TemplateRevision = {
   readonly owner: string;
   readonly template: string;
@@ -73,8 +72,8 @@ export type TemplateRevision = {
 };
 
 /**
- * `Proving`: the new pods wait for the first one. `Failed`: they wait until the release is undone. `Passed`: none waits. `since`: when that began. `readyAt`: when the
- * first pod was Ready. `revision`: the config of the new pods. `message`: why it failed, or why no pod waited.
+ * `Proving`: the new pods wait for the first one. `Failed`: they wait until the release is undone. `Passed`: no pod waits. `since`: when the state began.
+ * `readyAt`: when the first pod was Ready. `revision`: the config of the new pods. `message`: why the release failed, or why no pod waited.
  */
 export type ProvenRelease = {
   readonly owner: string;
@@ -87,17 +86,16 @@ export type ProvenRelease = {
   readonly message: string | null;
 };
 
-/** `at`: when pods began to be replaced for that content. Null where it was there when the policy first saw the object. */
+/** `at`: when the replacement of pods for this digest began. Null for the digest that the policy saw first. */
 export type Renewed = { readonly source: string; readonly digest: string; readonly at: Millis | null };
 
-/** `by`: the user where admission knows it, else the field manager of the write. */
+/** The author of an action or request, and their reason. `by` is the user if admission knows the user, or else the field manager of the write. */
 export type Attribution = { readonly by: string; readonly reason: string | null };
 
 /**
- * `Renewal`: a machine renewed a source, such as a certificate. It needs no window and no approval.
- * `SecondTry`: the first try proved nothing, since pods on stable were unhealthy, too, or the edit may have waited for a renewal.
- * `Retry` and `Undo`: a person asked for the rollout, so that it needs no window.
- * `Rollback`: a workload went back to an older template; `by` is the workload, `reason` the template.
+ * The cause of a rollout. `Renewal`: a machine renewed a source, such as a certificate. It needs no window and no approval. `SecondTry`: the first try proved
+ * nothing, because pods on stable were unhealthy too, or the edit needed a renewal. `Retry` and `Undo`: a person asked for the rollout, so it needs no window.
+ * `Rollback`: a workload went back to an older template. Then `by` is the workload, and `reason` is the template.
  */
 export type StartCause =
   | { readonly kind: 'Edit' | 'Renewal' | 'SecondTry' }
@@ -114,13 +112,13 @@ export type WaveRecord = {
   readonly approvedBy: string | null;
 };
 
-/** An action, and what came of it. */
+/** An action that the planner has read, and its result. */
 export type Acknowledged = Attribution & {
   readonly verb: 'abort' | 'pause' | 'promote' | 'approve';
-  /** Of promote and approve. */
+  /** Only promote and approve have a wave. */
   readonly wave: number | null;
   readonly at: Millis;
-  /** Why the action was refused; null where it was taken up. A refused action is not looked at again until it changes. */
+  /** Why the action was refused, or null if it was accepted. A refused action is not read again until it changes. */
   readonly refused: string | null;
 };
 
@@ -129,7 +127,7 @@ export type Quarantined = Failure & {
   readonly revision: Revision;
   readonly at: Millis;
   readonly rollout: number;
-  /** It was a second try. There is no third one. */
+  /** The revision failed on its second try, and gets no third one. */
   readonly isFinal?: boolean;
 };
 
@@ -161,7 +159,7 @@ export const INITIAL_PROGRESS: Progress = {
   reasons: [{ reason: 'AwaitingSources' }],
 };
 
-/** When pods began to be replaced for the last renewal. Null where there was none. */
+/** When the replacement of pods for the last renewal began. Null if there was no renewal. */
 export function lastRenewal({ renewed }: Progress): Millis | null {
   const times = renewed.flatMap(({ at }) => at ?? []);
   return times.length === 0 ? null : Math.max(...times);

@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Revision } from './policy.ts';
 
-/** What a reason can say beside its code. `text` quotes a person, an app or an API; no decision reads it. */
+/** The fields that a reason can have besides its code. `text` quotes a person, an app or an API. No decision depends on `text`. */
 type Details = {
   readonly revision: Revision;
-  /** From 1, as people count. */
+  /** Counts from 1. */
   readonly wave: number;
   readonly waves: number;
   readonly rollout: number;
   readonly names: readonly string[];
   readonly by: string;
-  /** As `timeOf` writes it. */
+  /** The time as `formatTime` writes it. */
   readonly at: string;
-  /** As the policy says it: `2`, or `25%`. */
+  /** The limit as the policy has it: `2` or `25%`. */
   readonly limit: string;
   readonly text: string;
 };
@@ -20,16 +20,13 @@ type Details = {
 type Entry<Field extends keyof Details> = {
   readonly fields: readonly Field[];
   readonly say: (details: Pick<Details, Field>) => string;
-  /** The next reason says more of this one: `r3 waits: the policy is paused`. */
+  /** The message of the next reason follows after a colon: `r3 waits: the policy is paused`. */
   readonly introduces: boolean;
 };
 
-/**
- * Every reason that a policy can have for its phase: the code that is stored and compared, the fields that it needs, and its words. To add one is to
- * add it here.
- */
+/** All reasons that a policy can have for its phase. Each has a code, which is stored and compared, its fields, and its message. Add a new reason here. */
 const REASONS = {
-  // All is healthy.
+  // The policy is healthy.
   UpToDate: reason(['revision'], ({ revision }) => `${revision} is stable, and is what the sources say`),
   Succeeded: reason(['revision'], ({ revision }) => `${revision} passed its last gate`),
   Adopted: reason(['revision'], ({ revision }) => `the sources say ${revision}, and no pod is known to run anything else`),
@@ -45,7 +42,7 @@ const REASONS = {
     () => 'it only observes: pods get each edit as without Fleet Reload. kubectl reload history --observed lists what edits did',
   ),
 
-  // It waits for the fleet, or for time to pass.
+  // The rollout waits for pods, or for time to pass.
   AwaitingSources: reason([], () => 'waiting for the sources'),
   AwaitingReports: reason([], () => 'waiting for the pods to report to this leader'),
   AwaitingMembers: reason(
@@ -122,7 +119,7 @@ const REASONS = {
       `policy ${sayNames(names)} reads the same source and refused the edit: another edit, or a retry there, lets it begin here`,
   ),
 
-  // A person, or a rule that a person made, holds it.
+  // A person, or a rule that a person made, holds the rollout.
   PolicyPaused: reason([], () => 'the policy is paused'),
   RolloutPaused: reason(['by', 'text'], ({ by, text }) => `paused by ${by}${text && `: ${text}`}`),
   Frozen: reason(['text'], ({ text }) => text),
@@ -133,7 +130,7 @@ const REASONS = {
   AwaitingDecision: reason([], () => 'it waits for a person to promote, abort or retry it'),
   PromotionHeld: reason(['by'], ({ by }) => `the promotion by ${by} waits for this hold`),
 
-  // A machine renewed what pods read live.
+  // A machine renewed a source that pods read live.
   Renewing: reason(
     ['names'],
     ({ names }) => `a machine renewed ${sayNames(names)}: pods that started with the older content are replaced in waves`,
@@ -157,7 +154,7 @@ const REASONS = {
     () => 'the policy has left: no pod has a sidecar or a pin any more, and what was kept for it is deleted. Delete the policy',
   ),
 
-  // A person has to mend something first.
+  // A person has to fix something first.
   WebhookUnreachable: reason(
     ['names', 'at'],
     ({ names, at }) =>
@@ -184,7 +181,7 @@ const REASONS = {
   GoingBack: reason(['revision'], ({ revision }) => `its pods go back to ${revision}, which is stable`),
   MembersNotBack: reason(['revision', 'text'], ({ revision, text }) => `these are not back on ${revision}: ${text}`),
 
-  // Why a revision failed: `text` says what was seen then.
+  // A revision failed. `text` has the details.
   MemberRefused: reason(['revision', 'text'], ({ text }) => text),
   MemberLost: reason(['revision', 'text'], ({ text }) => text),
   MemberRestarted: reason(['revision', 'text'], ({ text }) => text),
@@ -201,13 +198,13 @@ const REASONS = {
     () => 'the webhook is down, so new pods start with the refused edit that is still in the sources. Revert the edit, or fix the webhook',
   ),
 
-  // It failed before.
+  // The revision failed earlier.
   InQuarantine: introduction(['revision'], ({ revision }) => `${revision} is in quarantine`),
   NoStable: introduction(['revision'], ({ revision }) => `${revision} failed, and there is no stable to return to`),
   HeldByUndo: reason(['revision', 'text'], ({ revision, text }) => `the sources have ${revision}, which is held back: ${text}`),
   AwaitingRetry: reason(['revision'], ({ revision }) => `kubectl reload retry ${revision} tries it again`),
 
-  /** A code that this version does not have: its words are shown, and nothing is decided by it. */
+  /** Stands for a code that this version does not know. Its message is shown, and no decision depends on it. */
   Unclassified: reason(['text'], ({ text }) => text),
 } as const;
 
@@ -235,15 +232,15 @@ const FAILURES = [
 ] as const satisfies readonly ReasonCode[];
 export type FailureCode = (typeof FAILURES)[number];
 
-/** A person, or a workload that went back, took the revision back. Nothing tries it again by itself. */
+/** A person or a workload rollback took the revision back. The planner never retries such a revision by itself. */
 export function isByPerson(reason: string): boolean {
   return reason === 'Aborted' || reason === 'Undone' || reason === 'ReleaseUndone';
 }
 
-/** What was seen as a revision failed. A record of the past keeps its words, as an Event does. */
+/** Why a revision failed. The message is stored as text, because it records the past, as an Event does. */
 export type Failure = { readonly reason: FailureCode; readonly message: string };
 
-/** What holds all that the sources say, until a person mends it. */
+/** A problem that keeps the sources' content from rolling out. */
 export type SourceFault =
   | 'SourceMissing'
   | 'PreflightFailed'
@@ -256,7 +253,7 @@ export type SourceFault =
   | 'RevisionNotKept'
   | 'PolicyConflict';
 
-/** A reason as status keeps it; null where a newer version wrote it, or a person. */
+/** Reads a reason from the status. Null if its code is unknown or a field is missing, for example because a newer version wrote it. */
 export function readReason(
   stored: Partial<{ readonly [Field in keyof Details]: Details[Field] | undefined }> & { readonly reason: string },
 ): Reason | null {
@@ -264,7 +261,7 @@ export function readReason(
   return REASONS[stored.reason].fields.every((field) => stored[field] !== undefined) ? (stored as Reason) : null;
 }
 
-/** A code that this version does not have counts as a gate's. */
+/** An unknown code is read as `GateFailed`. */
 export function readFailure(stored: string | undefined): FailureCode {
   return FAILURES.find((code) => code === stored) ?? 'GateFailed';
 }
@@ -273,19 +270,19 @@ function isCode(word: string): word is ReasonCode {
   return Object.hasOwn(REASONS, word);
 }
 
-/** The reasons in words, for people. */
+/** Renders the reasons as one message. */
 export function sayReasons(reasons: readonly Reason[]): string {
   const joint = (before: Reason | undefined) => (before === undefined ? '' : REASONS[before.reason].introduces ? ': ' : '; ');
   return reasons.map((it, i) => joint(reasons[i - 1]) + say(it)).join('');
 }
 
-/** Each reason once, in that order. */
+/** Joins the groups in order, without duplicates. */
 export function joinReasons(...groups: readonly (readonly Reason[] | undefined)[]): readonly Reason[] {
   const all = groups.flatMap((group) => group ?? []);
   return all.filter((it, i) => all.findIndex((other) => isDeepStrictEqual(other, it)) === i);
 }
 
-/** Every code, and its words with … for what they are made of. */
+/** Lists every code and its message, with … in place of the fields. */
 export function listReasons(): readonly { readonly code: ReasonCode; readonly words: string }[] {
   const details = { revision: '…', wave: '…', waves: '…', rollout: '…', names: ['…'], by: '…', at: '…', limit: '…', text: '…' };
   return Object.keys(REASONS)
@@ -293,14 +290,14 @@ export function listReasons(): readonly { readonly code: ReasonCode; readonly wo
     .map((code) => ({ code, words: say({ ...details, reason: code } as unknown as Reason) }));
 }
 
-/** The code that stands for all of them, in conditions, Events and metrics. */
+/** The main code of the reasons, for conditions, Events and metrics. */
 export function codeOf(reasons: readonly Reason[]): ReasonCode {
   const first = reasons.find((it) => !REASONS[it.reason].introduces) ?? reasons[0];
   return first?.reason ?? 'Unclassified';
 }
 
 function say(it: Reason): string {
-  // The compiler does not see that the code and the fields are of one entry.
+  // The compiler cannot see that the code and the fields belong to the same entry.
   const { say: words } = REASONS[it.reason] as unknown as Entry<keyof Details>;
   return words(it as unknown as Details);
 }
@@ -317,7 +314,7 @@ function sayWave({ wave, waves }: Pick<Details, 'wave' | 'waves'>): string {
   return `wave ${wave} of ${waves}`;
 }
 
-/** Three of them at most: how many there are would tick, and is in `status.pods`. */
+/** Lists at most three names. The message has no count, because a count would change the status too often. */
 function sayNames(names: readonly string[]): string {
   return names.slice(0, 3).join(', ') + (names.length > 3 ? ' and more' : '');
 }

@@ -18,7 +18,7 @@ export type {
 } from './progress.ts';
 export type { Failure, Reason } from './reasons.ts';
 
-/** Everything that the planner may look at. A plan depends on nothing else. */
+/** The planner's whole input. A plan depends on nothing else. */
 export type Situation = {
   readonly policy: Policy;
   readonly source: Source;
@@ -26,18 +26,18 @@ export type Situation = {
    * When this leader saw the first and the last edit of a burst. A burst begins when the sources leave a revision that is stable, rolling out or in quarantine.
    */
   readonly edited: { readonly first: Millis; readonly last: Millis } | null;
-  /** Every pod of the selector that has not ended and is not on its way out. */
+  /** The selected pods that have not ended and are not terminating. */
   readonly pods: readonly TargetPod[];
-  /** What the last reconcile recorded in status. Null for a policy that was never planned. */
+  /** The progress that the last reconcile recorded in the status. Null for a policy that was never planned. */
   readonly progress: Progress | null;
   /** The number of the newest Reload `<policy>-<n>` that exists, also of a deleted policy of the same name. */
   readonly lastReload?: number;
   /** When this leader took the Lease. Pods need some time to report to it. */
   readonly leaderSince: Millis;
-  /** All that the leader before did to pods is in `fleet`. Absent where that is not known: its last steps may be yet to appear. */
+  /** `pods` shows all changes that the previous leader made. If this is absent, its last changes may still appear. */
   readonly isCaughtUp?: boolean;
   readonly now: Millis;
-  /** The actions on the Reload of the present rollout. Null where that Reload was not seen yet: then no action is new, and none was taken back. */
+  /** The actions on the Reload of the current rollout. Null if that Reload was not seen yet. Then no action counts as new or as withdrawn. */
   readonly actions: Actions | null;
   /** Requests for a revision that have no answer yet, oldest first. */
   readonly requests: readonly RevisionRequest[];
@@ -48,21 +48,21 @@ export type Situation = {
   readonly turn: { readonly kind: 'begun' | 'refused'; readonly policy: string } | null;
   /** The newest template of each workload whose pods got another spec. */
   readonly newest: readonly NewestTemplate[];
-  /** A workload was changed, and its controller has not looked at that yet: another template may come. */
+  /** A workload has a change that its controller has not observed yet, so another template may follow. */
   readonly isChanging?: boolean;
   /** Releases whose first pod has to prove itself. Absent for a policy without `releases: Canary`. */
   readonly releases?: Releases;
-  /** PodDisruptionBudgets over the fleet, where pods are replaced. A hot reload disrupts nothing, and asks none. */
+  /** The PodDisruptionBudgets that cover the pods. Empty if pods reload, because a reload is no disruption. */
   readonly budgets: readonly Budget[];
-  /** What was measured for the open wave's bake. Null where nothing was yet. */
+  /** The measurements of the open wave's bake. Null before the first one. */
   readonly measured: Measured | null;
   /** The revision in `<source>-stable`, for a policy that knows no stable. Null where there is none, or where it does not matter. */
   readonly bootable: Revision | null;
   /** The workloads that make the pods, where pods are replaced. Absent where sidecars bring the config. */
   readonly owners?: readonly Owner[];
-  /** Pods reload, but the sources' revision has changes for which they are replaced. */
+  /** Pods reload now, but the sources' revision has changes that need a replacement. */
   readonly isReplacingNext?: boolean;
-  /** What machines renew, such as `Secret/app-tls`, and the digest of its present content. Absent where that is unknown, or where sidecars bring the config. */
+  /** The renewed sources, such as `Secret/app-tls`, with their current digests. Absent if they are unknown, or if sidecars deliver the config. */
   readonly renewed?: readonly { readonly source: string; readonly digest: string }[];
   /** No webhook answers: new pods read the live objects. */
   readonly isWebhookAway?: boolean;
@@ -74,10 +74,10 @@ export type Situation = {
   readonly isPinning?: boolean;
 };
 
-/** The situation beside the progress that a step looks at: the recorded one, or what this reconcile has made of it so far. */
+/** The situation with the progress that a step starts from: the recorded progress, or the result of earlier steps in this reconcile. */
 export type Snapshot = Omit<Situation, 'progress'> & { readonly progress: Progress };
 
-/** What a step answers: the next progress, and when the clock alone could change it. */
+/** The result of a step: the next progress, and the time when it could change without an event. */
 export type StepResult = { readonly progress: Progress; readonly wakeAt: Millis | null };
 
 /** A Deployment, StatefulSet or DaemonSet. */
@@ -85,13 +85,13 @@ export type Owner = {
   readonly name: string;
   /** How many pods the workload wants. */
   readonly wanted: number;
-  /** How many of these do not exist. */
+  /** How many of the wanted pods do not exist. */
   readonly missing: number;
-  /** How many pods more than wanted there may be while pods are replaced. 0: an old pod goes before its successor comes. */
+  /** How many extra pods may exist during a replacement. With 0, an old pod goes before its successor comes. */
   readonly surge: number;
-  /** How many of the wanted pods the workload's own strategy lets be away. */
+  /** How many pods may be unavailable, by the workload's own strategy. */
   readonly unavailable: number;
-  /** A StatefulSet makes its pods in the order of their numbers. This is the first one. Null for others. */
+  /** The first ordinal of a StatefulSet, which makes its pods in order. Null for other kinds. */
   readonly firstOrdinal: number | null;
   /** Pods that were detached from the workload and still serve, oldest first. The planner does not count them as target pods. */
   readonly detached: readonly Uid[];
@@ -115,7 +115,7 @@ export type NewestTemplate = {
   readonly changedAt: Millis;
   /** Templates with another spec whose pods are still there. */
   readonly before: readonly { readonly template: string; readonly spec: string }[];
-  /** When the owner has replaced these pods, if no pod changes any more. 0 where there are none. */
+  /** The time after which the owner counts as finished with these pods, unless a pod changes again. 0 if `before` is empty. */
   readonly until: Millis;
   /** The owner went back to this template, as `kubectl rollout undo` does. */
   readonly isBack: boolean;
@@ -124,7 +124,7 @@ export type NewestTemplate = {
 };
 
 export type Releases = {
-  /** Why the new pods of some Deployments cannot wait, and what to set. */
+  /** For each Deployment whose new pods cannot be held: the setting that it needs. */
   readonly unfit: readonly string[];
   readonly underWay: readonly Release[];
 };
@@ -137,7 +137,7 @@ export type Release = Pick<NewestTemplate, 'owner' | 'template' | 'spec' | 'chan
   readonly held: readonly HeldPod[];
   /** The other new pods. */
   readonly started: readonly StartedPod[];
-  /** Pods of older templates that have proved themselves. If there are none: those that are Ready. */
+  /** Counts the pods of older templates that passed their release. If there are none, it counts the older pods that are Ready. */
   readonly older: { readonly pods: number; readonly ready: number };
   /** How many pods the Deployment wants. */
   readonly wanted: number;
@@ -153,10 +153,10 @@ export type StartedPod = {
   readonly name: string;
   readonly bornAt: Millis;
   readonly ready: boolean;
-  /** Null where it never was Ready. */
+  /** Null if the pod was never Ready. */
   readonly firstReadyAt: Millis | null;
   readonly unreadySince: Millis | null;
-  /** Starts of its containers after it was Ready for the first time. */
+  /** How often the pod's containers started after it was first Ready. */
   readonly restarts: number;
 };
 
@@ -169,7 +169,7 @@ export type Window =
 /** `left`: how many of its pods may be disrupted now. */
 export type Budget = { readonly name: string; readonly left: number; readonly uids: ReadonlySet<Uid> };
 
-/** What people write on the Reload of the present rollout. An action stands until it is taken back, and is taken up once. */
+/** The actions that people write on the Reload of the current rollout. An action stays until it is withdrawn, and is applied once. */
 export type Actions = {
   readonly abort: Attribution | null;
   readonly pause: Attribution | null;
@@ -186,7 +186,7 @@ export type RevisionRequest = {
   /** `retry`: try the revision that failed in that Reload's rollout. `goTo`: a Reload that a person made. */
   readonly kind: 'retry' | 'goTo';
   readonly revision: Revision;
-  /** Of a retry: the rollout that failed. */
+  /** For a retry: the rollout that failed. */
   readonly rollout: number | null;
   readonly by: string;
   readonly reason: string;
@@ -194,15 +194,15 @@ export type RevisionRequest = {
   readonly missing: string | null;
 };
 
-/** What the planner answers. The shell records `progress`, then publishes `assignments`. */
+/** The planner's output. The reconcile records `progress` first, and then publishes `assignments`. */
 export type Plan = {
   readonly progress: Progress;
   readonly assignments: readonly Assignment[];
-  /** When to look again if nothing happens first. */
+  /** When to reconcile again if no event comes first. */
   readonly wakeAt: Millis | null;
   /** What to measure now. Null: measuring ends. */
   readonly measure: Measure | null;
-  /** How the measured gates stand in this bake, for people. */
+  /** The state of the measured gates in this bake, for display. */
   readonly gates: readonly GateVerdict[];
   /** The answer to a request. It is written once the progress is recorded. */
   readonly answer: { readonly reload: string; readonly refused: string | null } | null;
@@ -212,7 +212,7 @@ export type Plan = {
   readonly holding?: PodHolds;
 };
 
-/** What becomes of the new pods of a release. */
+/** Says which new pods of a release wait, start, or are deleted. */
 export type PodHolds = {
   /** The templates, such as `web-5d9c7b`, whose new pods wait. */
   readonly templates: readonly string[];
@@ -227,11 +227,11 @@ export type Restarts = {
   readonly slots: number;
   /** Pods to replace now. */
   readonly replace: readonly Replacement[];
-  /** Released pods that may be deleted: their successors serve. */
+  /** Detached pods that may be deleted, because their successors serve. */
   readonly leave: readonly Uid[];
 };
 
-/** `release`: the successor comes first, then the pod goes. `delete`: the pod does not serve, so no PodDisruptionBudget is asked. */
+/** `release`: the pod is detached, and goes after its successor has come. `delete`: the pod does not serve, so no PodDisruptionBudget applies. */
 export type Replacement = { readonly uid: Uid; readonly pod: string; readonly way: 'release' | 'evict' | 'delete' };
 
 /** The revision that a pod should run. Every reconcile assigns one to every pod that has reported, so a lost message does no harm. */
@@ -239,10 +239,10 @@ export type Assignment = { readonly uid: Uid; readonly pod: string; readonly rev
 
 /** The sources' present content. `unknown`: reading failed. That is never a change. */
 export type Source =
-  /** `isRenewal`: what a machine renewed, beside the last good edit. */
+  /** `isRenewal`: the revision combines renewed content with the last good edit. */
   | { readonly kind: 'present'; readonly revision: Revision; readonly isRenewal?: boolean }
   | { readonly kind: 'unknown'; readonly message: string }
-  /** A source is gone, too large, or cannot be stored: nothing new rolls out, and a person must look. */
+  /** A source is missing, too large, or cannot be stored, or preflight holds it. Nothing new rolls out. */
   | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string };
 
 /** What to measure in one bake. The canary runs the candidate, the control runs stable. Both are in the order of the rollout. */
@@ -255,7 +255,7 @@ export type Measure = {
   readonly control: readonly Uid[];
 };
 
-/** What was measured in one bake. The measurements of another bake do not count. */
+/** The measurements of one bake. They do not count for another bake. */
 export type Measured = {
   readonly rollout: number;
   readonly wave: number;
@@ -275,10 +275,10 @@ export type Measurement =
       readonly wrong: readonly { readonly pod: string; readonly message: string }[];
     }
   | { readonly kind: 'job'; readonly at: Millis; readonly state: 'running' | 'succeeded' | 'failed'; readonly words: string }
-  /** Measuring failed: neither pass nor fail. `mistake`: it will fail until a person mends the policy. */
+  /** The measurement itself failed, which is neither pass nor fail. `mistake`: it will fail until a person fixes the policy. */
   | { readonly kind: 'unknown'; readonly at: Millis; readonly message: string; readonly mistake: boolean };
 
-/** How a measured gate stands. `unknown`: measuring failed. `pause`: it will fail until a person does something. */
+/** The state of a measured gate. `unknown`: measuring failed. `pause`: the gate cannot be judged until a person acts. */
 export type GateVerdict = {
   readonly gate: string;
   readonly kind: 'pass' | 'wait' | 'fail' | 'unknown' | 'pause';

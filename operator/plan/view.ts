@@ -3,21 +3,21 @@ import { orderPods, reachedPods, type TemplateRule, templateRule } from './pods/
 import { type Trial, judgeTrial } from './pods/evidence.ts';
 import type { TargetPod, Owner, Progress, Situation, Snapshot } from './situation.ts';
 
-/** What a step looks at: the situation, one progress, and what follows from both. Each of these values is worked out once, here. */
+/** The input of a step: the situation, one progress, and the values that follow from both. Each value is computed once, here. */
 export type View = Snapshot & {
-  /** What a pod's template means for the candidate. */
+  /** Says how a pod gets the candidate, depending on its template. */
   readonly ruleFor: TemplateRule;
   /** All started pods in the order of the rollout. Empty without a candidate, as are the next two. */
   readonly order: readonly TargetPod[];
   /** The pods that the open wave reaches, in that order. */
   readonly reached: readonly TargetPod[];
-  /** What each of the reached pods says of the candidate. */
+  /** The answer of each reached pod for the candidate. */
   readonly answers: readonly AnsweredPod[];
-  /** Two pods are being compared, since none was left on stable. */
+  /** The comparison of two pods, which runs when no pod is left on stable. */
   readonly trial: Trial | null;
 };
 
-/** `before`: an earlier view of the same reconcile. Its order is used again where nothing can have changed it, since a large fleet takes long to order. */
+/** `before`: an earlier view of the same reconcile. Its order is reused if it cannot have changed, because sorting many pods is slow. */
 export function createView(situation: Situation, progress: Progress, before?: View): View {
   const snapshot: Snapshot = { ...situation, pods: podsInRollout(situation, progress), progress };
   const { candidate } = progress;
@@ -35,8 +35,8 @@ function hasSameOrder({ pods, progress }: Snapshot, before: View): boolean {
 }
 
 /**
- * The fleet as the rollout sees it, where pods are replaced. A pod runs the revision whose objects it refers to. A pod for which the candidate changes nothing is not
- * part of the rollout. A pod that its owner has yet to make is, because shares are of the wanted pods.
+ * Returns the pods that count in the rollout. Where pods are replaced, a pod runs the revision whose objects it refers to. Pods for which the candidate changes
+ * nothing are left out. Pods that are yet to be made are added, because shares refer to the wanted number of pods.
  */
 export function podsInRollout({ owners, pods, now }: Situation, progress: Progress): readonly TargetPod[] {
   if (owners === undefined) return pods;
@@ -59,7 +59,7 @@ function withRevision(pod: TargetPod, { candidate, stable }: Progress): TargetPo
   const { pin, bornAt } = pod;
   if (pin === undefined) return pod;
   const { on } = pin;
-  // A pod without a pin started on what was there before: a wave replaces it like the others.
+  // A pod without a pin counts as running stable, so a wave replaces it like the others.
   const known = [candidate, stable].find((revision) => revision !== null && on?.includes(revision));
   const revision = on === null ? stable : (known ?? on[0] ?? 'other');
   return { ...pod, running: { revision, at: bornAt, proof: 'Booted' } };
@@ -69,10 +69,10 @@ function isUnaffected({ pin }: TargetPod, { candidate, stable }: Progress): bool
   return candidate !== null && stable !== null && pin?.on?.includes(candidate) === true && pin.on.includes(stable);
 }
 
-/** A workload may want two billion pods, and its quota allow none. This many stand for all of them: as many as a fleet has pods. */
+/** The limit for placeholder pods. A workload may want two billion pods while its quota allows none. */
 export const MAX_MISSING = 10_000;
 
-/** Pods that stand for pods which are yet to be made. They count in shares, and are asked nothing. */
+/** Placeholders for pods that are yet to be made. They count in shares, and get no assignment. */
 function missingPods(owners: readonly Owner[], now: number): readonly TargetPod[] {
   const missing: TargetPod[] = [];
   for (const owner of owners)

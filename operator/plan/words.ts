@@ -16,7 +16,7 @@ export function countWave(wave: number, { waves }: Policy): { readonly wave: num
   return { wave: wave + 1, waves: Math.max(waves.length, wave + 1) };
 }
 
-/** One failure for several pods: its code is that of the pod that is named first. */
+/** Joins the failures of several pods. The result has the code of the pod that is named first. */
 export function joinFailures(failures: readonly Failure[]): Failure {
   const [first] = failures.toSorted((a, b) => (a.message < b.message ? -1 : 1));
   return { reason: first?.reason ?? 'GateFailed', message: sentence(failures.map(({ message }) => message)) };

@@ -1,25 +1,25 @@
-/** What a pod says of a revision, by its sidecar's ack or by its pod's state. */
+/** Reads whether a pod runs a revision well, from its sidecar's ack or from the pod's state. */
 
 import type { Failure, TargetPod, Millis, Pin, Revision, Running, Snapshot } from '../situation.ts';
 import { type TemplateRule, templateRule } from './order.ts';
 import { awaySince, hasStopped, isExhausted, nextTryAt, timeoutMs, UNREADY_MS } from './state.ts';
 
-/** `until`: when silence alone becomes a failure. */
+/** `until`: the time when the wait becomes a failure. */
 export type PodAnswer =
   | { readonly kind: 'applied' }
-  /** `isOutside`: the pod waits for something that the revision cannot have caused, and that only a person mends. */
+  /** `isOutside`: the pod has a problem that the revision cannot have caused, such as a missing node. */
   | { readonly kind: 'awaited'; readonly until: Millis | null; readonly message: string; readonly isOutside?: true }
   | { readonly kind: 'failed'; readonly failure: Failure };
 
-/** A pod that was given the revision, and what it says. */
+/** A pod that was given the revision, and its answer. */
 export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer };
 
-/** Many apps need another start until their proxy or database is there. So many failed starts before the first Ready are forgiven. */
+/** This many failed starts before the first Ready are allowed. Many apps restart until their proxy or database is available. */
 const FORGIVEN_STARTS = 3;
 
-/** Kubernetes tells of starts to the second: one in the second of the ack may have been before it, or after. */
+/** Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before or after the ack. */
 const SECOND_MS: Millis = 1_000;
-/** A readiness probe fails sooner than the kubelet sees that the container has ended. */
+/** A readiness probe may fail up to this long before the kubelet reports that the container ended. */
 const KUBELET_LAG_MS: Millis = 4_000;
 
 export function readAnswer(
@@ -39,7 +39,7 @@ function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revisio
 
   const away = awaySince(pod, leaderSince);
   if (asked?.revision === revision) return awaited('MemberLost', asked.at, `${name} did not answer within ${policy.timeoutMs / 1000}s`);
-  // A pod that is being asked for something else may not run any more what it ran before.
+  // A pod that is being asked for another revision may have left this one already.
   if (running?.revision !== revision || asked !== null) {
     if (away !== null) return awaited('MemberLost', away, `${name} was asked and has been away since`);
     const next = nextTryAt(progress, pod);
@@ -71,20 +71,20 @@ function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revisio
   }
 }
 
-/** Of a pod that was made with the revision. Only what its config can have caused is a failure. */
+/** Reads the answer of a pod that is replaced. Only a problem that its config can have caused is a failure. */
 function readPodState({ policy, now }: Snapshot, pod: TargetPod & { readonly pin: Pin }, revision: Revision): PodAnswer {
   const { name, pin, running, ready, bornAt, unreadySince, startedAt: restarts } = pod;
   const { trouble, begunAt, firstReadyAt, readyAt } = pin;
   if (running?.revision !== revision) return { kind: 'awaited', until: null, message: `${name} is yet to be replaced` };
   const why = trouble?.message ?? 'its container started again';
-  // It refers to objects that never change: what cannot start now cannot start later.
+  // The pod refers to immutable objects, so a container that cannot start now will never start.
   if (!ready && trouble?.cause === 'config') return failed('MemberNotReady', `${name} failed on ${revision}: ${why}`);
   const hasEnded = !ready && trouble?.cause === 'ended';
   const isUpAgain = (at: Millis) => firstReadyAt !== null && at > firstReadyAt;
   const afterReady = restarts.filter(isUpAgain);
   const failedStarts = restarts.length - afterReady.length + (hasEnded && !hasStopped(pod) ? 1 : 0);
   if (failedStarts > FORGIVEN_STARTS) return failed('MemberRestarted', `${name} failed on ${revision}: ${why}`);
-  // The others may be about to restart as well. So an answer takes a while.
+  // The failure is reported after a delay, because pods on stable may be about to restart too.
   const lastRestart = Math.max(0, ...afterReady);
   if (afterReady.length + (hasEnded && hasStopped(pod) ? 1 : 0) > policy.restarts)
     return within(

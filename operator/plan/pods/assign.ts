@@ -7,8 +7,8 @@ import { hasSlot } from './order.ts';
 import { hasRefused, isCalledBack, isExhausted, needsSending, isOnSuperseded, startedPods, nextAttempt } from './state.ts';
 
 /**
- * The revision that every pod should run. Rollback is no case of its own: without a candidate no pod is reached, so every pod is assigned stable. Pods
- * that have to go back get it at once. Pods that were passed over in an earlier rollout get it as far as there is budget.
+ * Assigns a revision to every pod. Rollback needs no special case: without a candidate no pod is reached, so every pod is assigned stable. Pods that have to go
+ * back get stable at once. Pods that an earlier rollout skipped get it when there is budget.
  */
 export function assignRevisions(view: View): readonly Assignment[] {
   const { progress, pods, ruleFor, trial } = view;
@@ -45,15 +45,15 @@ function createAssignment(view: View, pod: TargetPod, revision: Revision): Assig
 /** `waiting`: pods that are assigned nothing until there is budget. */
 type Admission = { readonly admitted: ReadonlyMap<Uid, Attempt>; readonly waiting: ReadonlySet<Uid>; readonly budget: ReloadBudget };
 
-/** Between rollouts. Stable is nothing new: pods catch up with it also while a source is gone. */
+/** The admission between rollouts. Pods may catch up with stable even while a source is missing. */
 function admitNobody(view: View): Admission {
   const returning = returningPods(view, () => false);
   return { admitted: new Map(), waiting: new Set(), budget: createBudget(view, currentStop(view) !== null, returning) };
 }
 
 /**
- * Pods that have the candidate keep it. Pods to be asked, or to be asked again, are admitted as far as `maxUnavailable` has budget. `leaving`: pods that were
- * not admitted and go back in this reconcile, so that they use up budget themselves.
+ * Pods that have the candidate keep it. Other reached pods are admitted within `maxUnavailable`. `leaving`: pods that were not admitted and go back to stable in
+ * this reconcile. They use budget too.
  */
 function admit(view: View, candidate: Revision, leaving: ReadonlySet<TargetPod> = new Set()): Admission {
   const { progress } = view;
@@ -70,7 +70,8 @@ function admit(view: View, candidate: Revision, leaving: ReadonlySet<TargetPod> 
     if (hasSlot(view, pod) && !mayRetry) admitted.set(uid, next);
     else if (budget.take(pod)) admitted.set(uid, next);
     else if (mayRetry && refused !== null) admitted.set(uid, refused.attempt);
-    // Assign nothing until there is budget. Sent to stable first, the pod would reload twice and lose its slot. On a failed revision it does not wait.
+    // The pod gets no assignment until there is budget. If it went to stable first, it would reload twice and lose its slot. A pod on a failed revision does not
+    // wait.
     else if (isOnSuperseded(pod, progress) && !isQuarantined(progress, pod.running?.revision ?? '') && budget.isFreedSoon())
       waiting.add(uid);
   }
@@ -79,7 +80,7 @@ function admit(view: View, candidate: Revision, leaving: ReadonlySet<TargetPod> 
   return { admitted, waiting, budget };
 }
 
-/** Pods that are told to go back in this reconcile, whatever budget there is. */
+/** Pods that go back to stable in this reconcile, regardless of the budget. */
 function returningPods(view: View, stays: (pod: TargetPod) => boolean): readonly TargetPod[] {
   const { progress, pods, ruleFor } = view;
   const { stable } = progress;

@@ -1,4 +1,4 @@
-/** When pods that are unhealthy speak against the edit that they run. A shared dependency that is away makes all pods unhealthy, whatever they run. */
+/** Decides whether unhealthy pods are evidence against an edit. The outage of a shared dependency makes all pods unhealthy, whatever they run. */
 
 import type { Failure, TargetPod, Millis, Owner, Revision, Snapshot, Uid } from '../situation.ts';
 import { earliest, joinFailures } from '../words.ts';
@@ -11,7 +11,7 @@ export type Evidence =
   | { readonly kind: 'undecided'; readonly failure: Failure }
   | { readonly kind: 'alone' };
 
-/** Compares the pods that failed on the candidate with the pods of the same workloads that run stable. Where sidecars bring the config nothing is compared: a failure fails the rollout. */
+/** Compares the pods that failed on the candidate with the same workloads' pods on stable. With sidecars there is no comparison: a failure fails the rollout. */
 export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
   const { owners, progress, pods } = snapshot;
   const failures = answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : []));
@@ -22,11 +22,11 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   const onStable = startedPods(pods).filter(
     ({ pin, running }) => pin !== undefined && running?.revision === progress.stable && failed.includes(pin.owner),
   );
-  // A pod that was unhealthy before the rollout says nothing.
+  // A pod that was unhealthy before the rollout is no evidence.
   const comparable = onStable.filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
   const concerned = owners.filter(({ name }) => failed.includes(name));
   const sumOverOwners = (count: (owner: Owner) => number) => concerned.reduce((sum, owner) => sum + count(owner), 0);
-  // Pods that were released for this rollout run stable, too.
+  // Pods that were detached for this rollout run stable too.
   const others = comparable.length + sumOverOwners(({ detached }) => detached.length);
   const wanted = sumOverOwners((owner) => owner.wanted);
   if (others === 0 && wanted > 1 && answers.length > 1) return { kind: 'alone' };
@@ -41,12 +41,12 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   return { kind: isSecondTry ? 'refuse' : 'undecided', failure: withText(failure, `but only ${counts} pods on stable are healthy`) };
 }
 
-/** A pod that is back on stable has this time to get well. */
+/** A pod that is back on stable has this time to recover. */
 const RECOVERY_MS: Millis = 10_000;
 
 /**
- * Pods that reload go back at once when one fails, since nobody is away for it. Whether pods on stable are unhealthy, too, is seen a moment later: each pod has its own
- * probe. Answers why the last failure proves nothing, or null.
+ * Returns the last failure with the reason why it proves nothing, or null. Pods that reload go back as soon as one fails, because a reload costs no availability.
+ * Whether pods on stable are unhealthy too shows only later, because each pod has its own probe.
  */
 export function findOtherCause(snapshot: Snapshot): Failure | null {
   const { progress, pods, now } = snapshot;
@@ -55,7 +55,7 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
   if (last === null) return null;
   const started = startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, startedAt ?? 0));
   const untouched = started.filter(({ running }) => running?.revision === stable && running.at < (startedAt ?? 0));
-  // The last wave reached all. If most of them stay unhealthy on stable, too, there is another cause.
+  // The last wave reached all pods. If most of them stay unhealthy on stable too, the failure has another cause.
   const isProved = waves.some(({ passedAt }) => passedAt !== null) && started.every((pod) => recoversUntil(pod, stable) <= now);
   const others = untouched.length > 0 ? untouched : isProved || started.length === 1 ? started : [];
   const healthy = others.filter(({ ready }) => ready).length;
@@ -67,7 +67,7 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
   return withText(last, compared);
 }
 
-/** When it can be told whether pods got well on stable. Null where nothing is awaited. */
+/** The next time when an unhealthy pod should have recovered on stable. Null if no pod is awaited. */
 export function recoveredAt(snapshot: Snapshot): Millis | null {
   const { pods, progress, now } = snapshot;
   const { candidate, stable } = progress;
@@ -76,7 +76,7 @@ export function recoveredAt(snapshot: Snapshot): Millis | null {
   return earliest(times.filter((time) => time > now && Number.isFinite(time)));
 }
 
-/** The rollout has just failed since pods were unhealthy, and that may have another cause. */
+/** Returns the failure if the rollout has just failed because of unhealthy pods. Such a failure may have another cause. */
 function recentHealthFailure({ progress, owners, now }: Snapshot): Failure | null {
   const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
   const isHealthFailure = last?.reason === 'MemberNotReady' || last?.reason === 'MemberRestarted';
@@ -96,7 +96,7 @@ function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
   return !isServing(pod) && !isSince(Math.max(unreadySince ?? 0, bornAt), startedAt);
 }
 
-/** The pod stopped being Ready, or its container started again, since the rollout began; or it was made since, and does not get Ready. */
+/** Since the rollout began, the pod stopped being Ready or restarted, or it was created and does not get Ready. */
 function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, startedAt: Millis): boolean {
   const { pin, bornAt, startedAt: restarts } = pod;
   const hasRestarted = restarts.filter((at) => isSince(at, startedAt) && at > (pin?.firstReadyAt ?? 0)).length > policy.restarts;
@@ -109,12 +109,12 @@ function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, startedAt: 
   );
 }
 
-/** A pod that was not Ready for so long, while most others were, is unhealthy for a reason of its own. */
+/** A pod that is not Ready for this long, while most others are Ready, has a problem of its own. */
 const OWN_REASON_MS: Millis = 600_000;
 
 /**
- * When the pods have been Ready for so long: then an undecided edit is tried once more. Null where half of them are not Ready. Pods that were unhealthy before the rollout, such
- * as standbys, are not waited for.
+ * Returns when the pods will have been Ready for `bakeMs`. An undecided edit is tried again at that time. Null if at least half of the pods are not Ready. Pods
+ * that were unhealthy before the rollout, such as standbys, do not count.
  */
 export function healthyAt({ pods: allPods, progress }: Pick<Snapshot, 'pods' | 'progress'>, bakeMs: Millis): Millis | null {
   const pods = startedPods(allPods).filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
@@ -129,14 +129,13 @@ export function healthyAt({ pods: allPods, progress }: Pick<Snapshot, 'pods' | '
 }
 
 /**
- * In the last wave no pod is left on stable to compare with. If pods fail there, two unhealthy ones are replaced: one on stable, and one on the candidate. Which of them gets
- * well tells whether the edit is at fault, or a restart was all that they needed.
+ * In the last wave, no pod is left on stable to compare with. If pods fail there, a trial replaces two unhealthy pods: one on stable, and one on the candidate.
+ * Their health shows whether the edit is at fault, or whether the pods only needed a restart.
  */
-
 export type Trial = {
-  /** `keep`: the pod that started again on the candidate is healthy. `refuse`: it is unhealthy, and the one on stable is healthy. `wait`: neither is known. */
+  /** `keep`: the new pod on the candidate is healthy. `refuse`: that pod is unhealthy, and the pod on stable is healthy. `wait`: there is no result yet. */
   readonly verdict: 'keep' | 'refuse' | 'wait';
-  /** Unhealthy pods that are replaced on stable, or were. */
+  /** Pods that the trial puts on stable, or has put there. */
   readonly onStable: ReadonlySet<Uid>;
   /** How many new pods have to start on stable before others may start on the candidate. */
   readonly stableWanted: number;
@@ -144,7 +143,7 @@ export type Trial = {
   readonly restart: readonly TargetPod[];
 };
 
-/** Null where there is no trial. It needs nothing but when it began: pods that were made since are those that were replaced for it. */
+/** Null if no trial runs. Only the start time is stored: pods that are younger than the trial are its replacements. */
 export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
   const { progress, pods: allPods, owners = [], policy, now } = snapshot;
   const { trialStartedAt: since, candidate, stable } = progress;
@@ -157,18 +156,18 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
   const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? [pod] : []));
   const missing = owners.reduce((sum, owner) => sum + owner.missing, 0);
   const isAnyHealthy = pods.some(({ ready }) => ready);
-  // While no pod serves, also one that started again may go back.
+  // While no pod serves, a pod that the trial restarted may go back to stable too.
   const unhealthy = isAnyHealthy ? failed.filter((pod) => !isNew(pod)) : failed;
 
   if (restarted.some(({ ready }) => ready)) return { verdict: 'keep', onStable: new Set(), stableWanted: 0, restart: unhealthy };
-  // The others got well by themselves. The pod on stable goes forward, and is the one that starts again on the candidate.
+  // The other pods recovered by themselves. The pod on stable now moves to the candidate, and serves as the restarted pod.
   if (isAnyHealthy && unhealthy.length + restarted.length + missing === 0)
     return { verdict: 'wait', onStable: new Set(), stableWanted: 0, restart: [] };
   const isStableHealthy = onStable.some(({ ready }) => ready) || (onStable.length === 0 && isAnyHealthy);
   const verdict = isStableHealthy && failed.some(isNew) ? 'refuse' : 'wait';
-  // While no pod serves, one more may go back after each timeout: nothing gets worse by it.
+  // While no pod serves, one more pod may go back after each timeout. That cannot make things worse.
   const more = isAnyHealthy ? 0 : Math.floor((now - since) / timeoutMs(policy));
-  // A single unhealthy pod among well ones only starts again: the others show that the candidate can run.
+  // A single unhealthy pod among healthy pods is only restarted. The others show that the candidate can run.
   const stableWanted = onStable.length > 0 || unhealthy.length > 1 || !isAnyHealthy ? 1 + more : 0;
   const next = missing > 0 ? [] : unhealthy.slice(0, Math.max(0, stableWanted - onStable.length));
   const isTurnOfCandidate = restarted.length === 0 && missing === 0 && onStable.length >= Math.min(stableWanted, 1);

@@ -23,12 +23,12 @@ export function countReached(share: Share, podCount: number): number {
   return Math.min(typeof share === 'number' ? share : Math.ceil(portion(share, podCount)), podCount);
 }
 
-/** 25% of 10 pods is 2: what may be unavailable rounds down, and is at least 1, or nothing would ever move. */
+/** 25% of 10 pods is 2: the limit rounds down. It is at least 1, or the rollout could never move. */
 export function allowedUnavailable(share: Share, podCount: number): number {
   return Math.max(1, typeof share === 'number' ? share : Math.floor(portion(share, podCount)));
 }
 
-/** 5% of 10 pods is 0: what may fail rounds down. */
+/** 5% of 10 pods is 0: the limit rounds down. */
 export function allowedFailures(share: Share, podCount: number): number {
   return typeof share === 'number' ? share : Math.floor(portion(share, podCount));
 }
@@ -39,7 +39,7 @@ function portion(share: `${number}%`, podCount: number): number {
 
 // ── Pods that reload
 
-/** What is left of `maxUnavailable`, taken pod by pod. Pods that get the candidate or catch up with stable need budget. Pods that are called back never wait. */
+/** The rest of `maxUnavailable`. Pods that get the candidate or catch up with stable need budget. Pods that are called back never wait for it. */
 export type ReloadBudget = {
   /** False where there is no budget for the pod. */
   readonly take: (pod: TargetPod) => boolean;
@@ -48,8 +48,8 @@ export type ReloadBudget = {
 };
 
 /**
- * The budget for reloads. A hot reload is no disruption, so no PodDisruptionBudget is asked. `isHeld`: there is no budget at all. `returning`: pods that are about to
- * be sent back to stable. No limit holds them, and they use up budget.
+ * Creates the budget for reloads. A reload is no disruption, so PodDisruptionBudgets do not apply. `isHeld`: the budget is 0. `returning`: pods that are about to
+ * go back to stable. They use budget, but never wait for it.
  */
 export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: readonly TargetPod[]): ReloadBudget {
   const { policy, pods, owners } = snapshot;
@@ -73,21 +73,19 @@ export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: rea
   };
 }
 
-/**
- * Why none of the `waiting` pods is asked. Null where some may be, or will be soon: when others have ended their reload, or are Ready again after it.
- */
+/** Why none of the `waiting` pods can be asked. Null if one can be asked now, or as soon as other pods have finished their reload and are Ready. */
 export function whyBlocked(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
   const { policy, pods } = snapshot;
   const started = startedPods(pods);
   if (currentHold(snapshot) !== null || settleDeadlines(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod)))
     return null;
   const lost = lostPods(snapshot).map(({ name }) => name);
-  // In a broken fleet, pods are asked though others are not Ready.
+  // A pod that is not Ready can be asked although other pods are not Ready.
   if (waiting.some(({ ready }) => !ready) || lost.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
   return { reason: 'MembersNotReady', limit: String(policy.maxUnavailable), names: firstNames(lost) };
 }
 
-/** Until when pods may be not Ready because of the revision that they applied. */
+/** For each pod that is not Ready after a reload: the time until which that is allowed. */
 export function settleDeadlines({ pods, policy, now }: Pick<Situation, 'pods' | 'policy' | 'now'>): readonly Millis[] {
   return startedPods(pods)
     .filter(({ ready }) => !ready)
@@ -95,18 +93,18 @@ export function settleDeadlines({ pods, policy, now }: Pick<Situation, 'pods' | 
     .filter((time) => time > now);
 }
 
-/** Pods that were Ready in this rollout, and are not now. Standbys, and pods on a node that is away, were not Ready before it: they use up no budget. */
+/** Pods that stopped being Ready during this rollout. Pods that were not Ready before it, such as standbys, use no budget. */
 function lostPods({ pods, progress }: Snapshot): readonly TargetPod[] {
   const { startedAt } = progress;
   return pods.filter((pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt));
 }
 
-/** A pod that never was Ready is not Ready since before its app first started. */
+/** A pod that was never Ready has an `unreadySince` before the first start of its app. */
 function wasReadySince({ ready, unreadySince, startedAt: [firstStart] }: TargetPod, since: Millis): boolean {
   return !ready && unreadySince !== null && firstStart !== undefined && unreadySince > firstStart && isSince(unreadySince, since);
 }
 
-/** A pod that was asked and stays silent has failed: it does not use up budget for ever. */
+/** A pod that does not answer stops counting after its timeout, so it does not use budget for ever. */
 function isMidReload({ policy, now }: Situation | Snapshot, { asked }: TargetPod): boolean {
   return asked !== null && now < asked.at + timeoutMs(policy);
 }
@@ -114,9 +112,9 @@ function isMidReload({ policy, now }: Situation | Snapshot, { asked }: TargetPod
 // ── Pods that are replaced
 
 /**
- * As many of the pods as may be replaced now, in their order. A pod that is not Ready needs no budget, but its successor has to be Ready, or to have had its time,
- * before the next one goes: what made this pod unhealthy may be no fault of its revision. `isEarly`: the pod came before the config of its template. If it was never Ready, it
- * waits for that config.
+ * Returns the candidates that may be replaced now, in their order. A pod that is not Ready needs no budget. But its successor has to get Ready or time out before
+ * the next pod goes, because the revision may not be the cause. `isEarly`: the pod was created before the config of its template arrived. If it was never Ready,
+ * it is deleted at once.
  */
 export function limitReplacements(
   fullSnapshot: Snapshot,
@@ -178,9 +176,7 @@ function podOrdinal({ pin }: TargetPod): number {
   return pin?.ordinal ?? 0;
 }
 
-/**
- * The pod is unhealthy, and not only for a moment: its revision failed or was superseded, it is in trouble, or its time is over. A pod that is only starting is left alone.
- */
+/** The pod will not recover by itself: its revision failed or was superseded, it is in trouble, or it timed out. A starting pod is not lost. */
 function isLost(snapshot: Snapshot, pod: ReplaceablePod): boolean {
   const { progress } = snapshot;
   return isQuarantined(progress, pod.running?.revision ?? '') || isOnSuperseded(pod, progress) || hasFailed(pod, snapshot);
@@ -191,20 +187,21 @@ function allowedAway({ policy }: Snapshot, { unavailable, wanted }: Owner): numb
   return Math.min(unavailable, allowedUnavailable(policy.maxUnavailable, wanted));
 }
 
-/** How many of the workload's Ready pods may be replaced now: those that its surge and its `maxUnavailable` allow together, less the pods that are missing or not Ready. `replaced`: pods that would go. */
+/** How many of the workload's Ready pods may be replaced now: surge plus `maxUnavailable`, minus the pods that are missing or not Ready. `replaced`: the pods that would go. */
 function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly ReplaceablePod[]): number {
   const { policy, pods } = snapshot;
   const { name, wanted, missing, surge, firstOrdinal } = owner;
   const unready = pods.filter((pod) => pod.pin?.owner === name && !pod.ready && !replaced.includes(pod as ReplaceablePod));
-  // Where successors come first, standbys and broken pods hold nothing up. Else each pod that goes is one less that serves, so all others have to be there.
+  // With a surge, standbys and broken pods do not block. Without a surge, each replacement takes a serving pod away, so every unavailable pod counts.
   const away = missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
   if (firstOrdinal !== null) return away === 0 ? 1 : 0;
   return Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted)) + allowedAway(snapshot, owner) - away;
 }
 
 /**
- * Pods that were away before the rollout, or have failed on stable since. Of the latter, `maxUnavailable` are borne on the way forward, and all on the way back: else a
- * pod that never gets well would keep the others from stable for ever. A new pod on stable may be the successor of a detached one, on the way back: that one is awaited.
+ * Counts the unready pods that do not block replacements: pods that were unavailable before the rollout, and pods that have failed on stable since. A rollout
+ * tolerates `maxUnavailable` failed pods. A rollback tolerates all, or one broken pod would block it for ever. But a rollback waits for a new pod that may be the
+ * successor of a detached pod.
  */
 function countBroken(snapshot: Snapshot, { wanted, detached }: Owner, unready: readonly TargetPod[]): number {
   const { policy, progress } = snapshot;
@@ -216,7 +213,7 @@ function countBroken(snapshot: Snapshot, { wanted, detached }: Owner, unready: r
   return before.length + Math.min(failed.length, allowedUnavailable(policy.maxUnavailable, wanted));
 }
 
-/** Released pods that may go, the oldest first: their successors serve, or there are more of them than the surge, and the workload lets so many pods be away. */
+/** Detached pods that may be deleted, oldest first. Either their successors serve, or they exceed the surge and the workload allows that many unavailable pods. */
 export function detachedToDelete(snapshot: Snapshot): readonly Uid[] {
   const podsByOwner = byOwner(snapshot.pods);
   return (snapshot.owners ?? []).flatMap((owner) => {
@@ -241,8 +238,8 @@ function spentBudget({ uid }: TargetPod, budgets: readonly Budget[]): string | n
 }
 
 /**
- * Why pods cannot be replaced, where no revision is the cause. Such a reason holds the rollout, and no deadline counts. `outside`: what pods on the candidate wait
- * for. `next`: pods that are yet to be replaced.
+ * Why pods cannot be replaced, if no revision is the cause. Such a reason pauses the rollout and its deadline. `outside`: messages of pods that wait for something
+ * else, such as a node. `next`: pods that are yet to be replaced.
  */
 export function whyStuck(
   { owners = [], pods, budgets, policy, now }: Pick<Snapshot, 'owners' | 'pods' | 'budgets' | 'policy' | 'now'>,

@@ -1,4 +1,4 @@
-/** In which order pods get the candidate, and how many of them the open wave reaches. */
+/** Decides the order in which pods get the candidate, and which pods the open wave reaches. */
 
 import { hash } from 'node:crypto';
 import type { TargetPod, NewestTemplate, Policy, Progress, Snapshot, Wave } from '../situation.ts';
@@ -7,9 +7,9 @@ import { countReached } from './limits.ts';
 import { hasRefused, isBroken, isOn, isOnSuperseded, isUnreported, startedPods } from './state.ts';
 
 /**
- * What a pod's template means for the candidate. `candidate`: they came together, so the pod gets it without a wave. `stable`: the candidate came with another
- * template, or the owner is replacing the pod for another reason. `keeps`: the pod has what came with its own template, until its owner replaces it. `waves`: the
- * pod takes its turn.
+ * Says how a pod gets the candidate, depending on its template. `candidate`: the template came with the candidate, so the pod gets it without a wave. `stable`:
+ * the candidate came with another template, or the owner is replacing the pod anyway. `keeps`: the pod keeps the revision of its own template until its owner
+ * replaces it. `waves`: the pod gets the candidate in its wave.
  */
 export type TemplateRule = (template: TargetPod['template']) => 'candidate' | 'stable' | 'keeps' | 'waves';
 
@@ -33,8 +33,8 @@ export function templateRule({ newest, now, progress }: Pick<Snapshot, 'newest' 
 }
 
 /**
- * The started pods in the order of the rollout: by a hash, so that each revision has other canaries, and a restart of the operator picks the same ones. Pods on
- * a superseded revision come first: a burst of edits then has one canary, not many. Pods that were made since the rollout began come last.
+ * Sorts the started pods by a hash, so that each revision has other canaries, and a restarted operator picks the same ones. Pods on a superseded revision come
+ * first, so that a burst of edits uses one canary. Pods that were created during the rollout come last.
  */
 export function orderPods(pods: readonly TargetPod[], progress: Progress): readonly TargetPod[] {
   const group = (pod: TargetPod) => (isLate(pod, progress) ? '2' : isOnSuperseded(pod, progress) ? '0' : '1');
@@ -48,8 +48,8 @@ export function orderPods(pods: readonly TargetPod[], progress: Progress): reado
 }
 
 /**
- * The pods that the open wave reaches: those with a slot already, then the next in `order`. Pods that are away or not Ready are passed over, and get the
- * candidate when they return. A fleet that shrinks takes the candidate from nobody. The place of a pod that is gone goes to the next pod.
+ * The pods that the open wave reaches: first the pods that have a slot, then the next ones in `order`. Pods that are away or not Ready are skipped. A scale-down
+ * takes the candidate from no pod. The slot of a deleted pod goes to the next pod.
  */
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[], ruleFor: TemplateRule): readonly TargetPod[] {
   const { policy, progress } = snapshot;
@@ -72,7 +72,7 @@ export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   return isOn(pod, candidate) || hasRefused(pod, candidate, progress) || isUnreported(snapshot, pod);
 }
 
-/** How many pods the open wave reaches, as the policy said when it was opened. An edit of the policy applies from the next wave on. */
+/** How many pods the open wave reaches. The share was recorded when the wave opened, so an edit of the policy applies from the next wave on. */
 export function waveSize({ pods, progress }: Snapshot, ruleFor: TemplateRule): number {
   const open = progress.waves.at(-1);
   return open === undefined ? 0 : countReached(open.upTo, startedPods(pods).filter(({ template }) => ruleFor(template) === 'waves').length);
@@ -94,17 +94,17 @@ export function nextWave(snapshot: Snapshot): Wave {
   return next ?? waves.at(-1) ?? { upTo: '100%', bakeMs: 0, approval: false, spread: null };
 }
 
-/** The wave reaches more pods than the open one. 10% of ten pods are the canary alone, which the first wave reached. */
+/** The wave reaches more pods than the open wave. For example, 10% of ten pods reaches no further than a first wave of 1. */
 export function reachesFurther(snapshot: Snapshot, { upTo }: Pick<Wave, 'upTo'>): boolean {
   return countReached(upTo, startedPods(snapshot.pods).length) > waveSize(snapshot, templateRule(snapshot));
 }
 
-/** The pod was made after the rollout began: it is last in line, and no reason to bake again. */
+/** The pod was created after the rollout began. It comes last in the order, and does not restart the bake. */
 export function isLate({ bornAt }: TargetPod, { startedAt }: Progress): boolean {
   return startedAt !== null && bornAt > startedAt;
 }
 
-/** The same pods, ordered so that they spread over domains: those of the domain with the fewest come first. `key` is a label of nodes, its values are the domains. */
+/** Orders `waiting` so that the pods spread over domains. The domain with the fewest pods comes first. A domain is one value of the node label `key`. */
 function spreadOver(key: string, taken: readonly TargetPod[], waiting: readonly TargetPod[]): readonly TargetPod[] {
   const domainOf = ({ topology }: TargetPod) => topology[key] ?? '';
   const counts = new Map<string, number>();

@@ -5,10 +5,10 @@ import { lastRenewal } from '../progress.ts';
 import type { Millis, Reason, Snapshot, TargetPod } from '../situation.ts';
 import { firstNames, sentence, formatTime } from '../words.ts';
 
-/** A pod that was made so soon after a renewal, and was never Ready, may be unhealthy for it. */
+/** A pod that was created within this time after a renewal, and was never Ready, may have failed because of the renewal. */
 const SOON_MS: Millis = 600_000;
 
-/** How the last renewal stands. Null where all pods started with the present content, and none of them failed on it. */
+/** The state of the last renewal. Null if all pods started with the current content, and none failed on it. */
 export function sayRenewal(snapshot: Snapshot): Reason | null {
   const behind = snapshot.pods.flatMap((pod) => contentsBehind(snapshot, pod));
   const failed = podsFailedOnRenewal(snapshot);
@@ -25,7 +25,7 @@ export function sayRenewal(snapshot: Snapshot): Reason | null {
   };
 }
 
-/** Pods that started with the present content, and are not well: while others have older content, or soon after a renewal. */
+/** Pods that started with the current content and failed, either while other pods have older content, or soon after a renewal. */
 export function podsFailedOnRenewal(snapshot: Snapshot): readonly TargetPod[] {
   const { progress, pods } = snapshot;
   const isBehind = (pod: TargetPod) => contentsBehind(snapshot, pod).length > 0;
@@ -47,7 +47,7 @@ function sayFailure({ name, pin }: TargetPod): string {
   return `${name} started with it and is not Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`;
 }
 
-/** The pods that read what machines renew, and the workloads that make them. */
+/** Narrows the snapshot to the pods that read renewed sources, and their workloads. */
 export function renewalReaders(snapshot: Snapshot): Snapshot {
   const pods = snapshot.pods.filter(({ managed, pin }) => managed && pin?.renewed !== undefined);
   const reading = new Set(pods.map(({ pin }) => pin?.owner));
@@ -55,35 +55,35 @@ export function renewalReaders(snapshot: Snapshot): Snapshot {
   return { ...snapshot, pods, owners };
 }
 
-/** The pod is to be replaced now. */
+/** The pod has to be replaced for a renewal now. */
 export function isDue(snapshot: Snapshot, pod: TargetPod): boolean {
   return contentsBehind(snapshot, pod).some((content) => content.isDue);
 }
 
-/** What the pod started with older content of. `isDue`: pods are replaced for it now. */
+/** The renewed sources of which the pod has older content. `isDue`: the replacement for that source has begun. */
 function contentsBehind({ renewed = [], progress }: Snapshot, { managed, pin, bornAt }: TargetPod) {
   return (managed ? (pin?.renewed ?? []) : []).flatMap(({ source, digest }) => {
     const present = renewed.find((it) => it.source === source);
     const taken = progress.renewed.find((it) => it.source === source);
     if (present === undefined || taken === undefined) return [];
-    // A pod without a record started with what was there when it was made.
+    // A pod without a recorded digest started with the content that existed when it was created.
     const isOlder = taken.at !== null && !isSince(bornAt, taken.at);
     const startedWith = digest ?? (isOlder ? null : taken.digest);
-    // A pod that is younger than the renewal may still have the content before it. If there was another renewal since, it may have that one.
+    // A pod that is younger than the renewal may still have the earlier content. It may also have the content of a later renewal that has not begun yet.
     const isTakenUp = taken.at === null || isOlder || taken.digest === present.digest;
     return startedWith === present.digest ? [] : [{ source, isDue: isTakenUp && startedWith !== taken.digest }];
   });
 }
 
-/** What people write, and what machines renew, each under one name. */
+/** The two parts of a revision, each as one digest: the sources that people write, and the sources that machines renew. */
 export type ContentParts = { readonly written: string; readonly renewed: string };
 
-/** `isFinal`: a person took it back. It is not tried again. */
+/** `isFinal`: a person took the content back, so it is not tried again. */
 export type FailedContent = ContentParts & { readonly isFinal?: boolean };
 
 /**
- * What goes out next where a revision has both. Null: nothing does. A renewal goes first, beside the last good edit. An edit that failed is tried once more beside another
- * renewal, since it may have waited for it.
+ * Picks the content that rolls out next, or null. A renewal goes first, together with the last good edit. A failed edit is tried once more with a newer renewal,
+ * because the edit may have needed that renewal.
  */
 export function nextContent(live: ContentParts, stable: ContentParts, failed: readonly FailedContent[]): ContentParts | null {
   const hasFailed = ({ written, renewed }: ContentParts) => failed.some((it) => it.written === written && it.renewed === renewed);

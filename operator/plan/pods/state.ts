@@ -17,27 +17,27 @@ import type {
 } from '../situation.ts';
 import { firstNames, formatTime } from '../words.ts';
 
-/** The time for an answer to arrive, beyond the policy's `timeout` that the sidecar keeps. A sidecar that was killed needs some seconds to be back. */
+/** The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed needs some seconds to come back. */
 export const ACK_GRACE_MS: Millis = 5_000;
 
 /**
- * The time that a sidecar needs to find a new leader when the last one fell silent. The sidecar gives the old leader up after 50 s at most. At least 13 s of
- * these are over when the new leader begins.
+ * The time that a sidecar needs to find a new leader. The sidecar gives up a silent leader after at most 50 s. At least 13 s of that time have passed when the new
+ * leader starts.
  */
 export const REPORT_MS: Millis = 45_000;
 
-/** On the way back a refusal is tried twice more, even where the policy allows fewer retries: the app may be restarting. */
+/** Rollback retries at least twice, even if the policy allows fewer retries: the app may be restarting. */
 const ROLLBACK_RETRIES = 2;
-/** The time between these tries. A container needs it to start and to be seen. */
+/** The time between the retries of a rollback. A container needs that long to start and to be reported. */
 const ROLLBACK_RETRY_MS: Millis = 3_000;
 
 type Clock = Pick<Situation, 'policy' | 'leaderSince' | 'now'>;
 type PodsAndClock = Pick<Situation, 'pods'> & Clock;
 
-/** A pod that was Ready gets so long to be Ready again. A shared dependency that fails over takes all pods away for some seconds. */
+/** A pod that was Ready has this time to be Ready again. The failover of a shared dependency makes all pods unready for some seconds. */
 export const UNREADY_MS: Millis = 30_000;
 
-/** For how long to wait for a pod that was asked, or was lost afterwards, or starts. A startup probe may allow the app more time than the policy. */
+/** How long to wait for a pod that was asked, lost its stream, or is starting. A startup probe may allow more time than the policy. */
 export function timeoutMs(policy: Policy, pin?: Pick<Pin, 'startupMs'>): Millis {
   return Math.max(policy.timeoutMs, pin?.startupMs ?? 0) + ACK_GRACE_MS;
 }
@@ -47,42 +47,41 @@ export function isServing({ ready, pin }: TargetPod): boolean {
   return ready || pin?.readyAt != null;
 }
 
-/** The pod is not Ready, and has had its time. */
+/** The pod is not Ready, and is in trouble or has used up its grace period. */
 export function hasFailed(pod: TargetPod, { policy, now }: Pick<Snapshot, 'policy' | 'now'>): boolean {
   return !isServing(pod) && (pod.pin?.trouble != null || now >= graceEndsAt(pod, policy));
 }
 
-/** Until when a pod that is not Ready may start, or get well again. */
+/** The end of the time in which an unready pod may start or recover. */
 export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
   const { pin, bornAt, unreadySince } = pod;
   return hasStopped(pod) ? (unreadySince ?? 0) + UNREADY_MS : (pin?.begunAt ?? bornAt) + timeoutMs(policy, pin);
 }
 
-/** The pod was Ready before, and is not now. A pod is not Ready when it is made: if it stopped being Ready later than that, it was Ready in between. */
+/** The pod was Ready before, and is not Ready now. If `unreadySince` is later than its first container's start, the pod was Ready in between. */
 export function hasStopped(pod: TargetPod): boolean {
   const { pin, unreadySince } = pod;
   return !isServing(pod) && pin?.begunAt != null && (pin.firstReadyAt !== null || (unreadySince ?? 0) > pin.begunAt);
 }
 
 /**
- * Until when a new leader waits for pods that have not reported. Never shorter than a reconnect, however short the policy's timeout is: a canary that is
- * merely late would lose its slot to another pod, and two pods would have the candidate.
+ * The end of a new leader's wait for reports. The wait is never shorter than a reconnect. Otherwise a late canary would lose its slot, and two pods would have the
+ * candidate.
  */
 export function reportsDue({ policy, leaderSince }: Clock): Millis {
   return leaderSince + Math.max(timeoutMs(policy), REPORT_MS);
 }
 
-/** The pods that shares are of: the pod has our sidecar, and its app has started. */
+/** The managed pods whose app has started. Shares refer to these pods. */
 export function startedPods(pods: readonly TargetPod[]): readonly TargetPod[] {
   return pods.filter(({ managed, phase }) => managed && phase === 'running');
 }
 
-/** There are pods, and none of them takes part. */
 export function areAllUnmanaged(pods: readonly TargetPod[]): boolean {
   return pods.length > 0 && pods.every(({ managed }) => !managed);
 }
 
-/** Started pods that may still report to a new leader. Until they have, it opens no wave and fails no pod. */
+/** Started pods that may still report to a new leader. The leader opens no wave and fails no pod until they have reported. */
 export function unreportedPods(situation: PodsAndClock): readonly TargetPod[] {
   return startedPods(situation.pods).filter((pod) => isUnreported(situation, pod));
 }
@@ -92,15 +91,15 @@ export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
 }
 
 /**
- * No started pod is Ready, and none is just starting. Then a reload makes nothing worse, and a fix has to reach the fleet. A fleet that is only starting is not
- * broken: its apps do not listen yet, and would refuse every config.
+ * No started pod is Ready, and none is still starting. Then unready pods are asked too, so that a fix can land. Starting pods are not broken: their apps do not
+ * listen yet, and would refuse every config.
  */
 export function isBroken(situation: PodsAndClock): boolean {
   const started = startedPods(situation.pods);
   return started.length > 0 && started.every(({ ready }) => !ready) && startsDue(situation).length === 0;
 }
 
-/** Until when pods may be not Ready because their app has only started. The first start counts: an app that starts again and again is not starting. */
+/** For each pod that is still starting: the end of its start time. The time counts from the first start, so a crash loop does not extend it. */
 export function startsDue({ pods, policy, now }: PodsAndClock): readonly Millis[] {
   return startedPods(pods)
     .filter(({ ready }) => !ready)
@@ -113,15 +112,15 @@ export function isOn({ running, asked }: TargetPod, revision: Revision): boolean
   return (asked ?? running)?.revision === revision;
 }
 
-/** The pod runs, or is being asked for, neither stable nor the candidate. It has to be asked for something in any case. */
+/** The pod runs, or is being asked for, a revision that is neither stable nor the candidate. It needs a new assignment in any case. */
 export function isOnSuperseded({ running, asked }: TargetPod, { stable, candidate }: Progress): boolean {
   const revision = asked?.revision ?? running?.revision ?? null;
   return stable !== null && revision !== null && revision !== stable && revision !== candidate;
 }
 
 /**
- * The pod goes back to stable at once, without waiting for budget: its revision failed or was given up, or it is being asked. A pod that runs an earlier
- * stable only catches up, and waits for budget. So does a pod on a revision that another edit superseded: two good edits must not reload the whole fleet at once.
+ * The pod goes back to stable without waiting for budget: its revision failed or was given up, or it is being asked. A pod on an earlier stable waits for budget.
+ * A pod on a superseded revision waits too, so that two good edits do not reload all pods at once.
  */
 export function isCalledBack({ running, asked }: TargetPod, progress: Progress): boolean {
   // If the pod's revision is unknown, stable is the safest one.
@@ -191,7 +190,7 @@ function allowedRetries(progress: Progress, { retries }: Policy): number {
   return isGoingBack(progress) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
 }
 
-/** A way back has a series of its own: the pod may have been asked for stable earlier in the same rollout, and each attempt has at most one effect. */
+/** A rollback has its own series of attempts. The pod may have been asked for stable earlier in the rollout, and a sidecar runs each attempt only once. */
 function attemptSeries(progress: Progress): string {
   return isGoingBack(progress) ? `${progress.rollout}.r` : `${progress.rollout}.`;
 }
@@ -201,19 +200,22 @@ function countTries(series: string, attempt: Attempt): number {
   return Number.isInteger(tries) ? tries : 0;
 }
 
-/** The webhook may answer again after this time. Then one pod is made again. If it has no pin either, the next try comes after twice the time, up to `MAX_MS`. */
+/** One unpinned pod is replaced after this time, in case the webhook is back. The wait doubles with each try, up to `MAX_PIN_RETRY_MS`. */
 const PIN_RETRY_MS: Millis = 60_000;
-/** A rollout may have begun days ago. */
+/** The wait needs a limit, because a rollout may have begun days ago. */
 const MAX_PIN_RETRY_MS: Millis = 600_000;
 
 export type Unpinned = {
   readonly pods: readonly TargetPod[];
-  /** When one of them is replaced. */
+  /** When one of the pods is replaced as a test. */
   readonly triedAt: Millis;
   readonly reason: Reason;
 };
 
-/** Those that came since then. Null where each new pod has a pin, or the newest ones have: to replace more pods does no harm. */
+/**
+ * Finds the pods that were created without a pin after `since`, because the webhook did not answer. They read the live objects. Null if there are none, or if a
+ * newer pod has a pin: then it is safe to replace more pods.
+ */
 export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unpinned | null {
   const pods = allPods.filter(({ managed, pin, bornAt }) => managed && pin?.isPinned === false && isSince(bornAt, since));
   if (pods.length === 0) return null;
@@ -227,9 +229,7 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
   };
 }
 
-/**
- * A pod that fails on the live objects. Its successor gets a pin to stable, if the webhook answers again. Without a stable revision the objects are all that there is.
- */
+/** Returns at most one unpinned pod that fails on the live objects. Its successor is pinned to stable if the webhook is back. Without a stable revision, no pod is returned. */
 export function failedUnpinned(snapshot: Snapshot): readonly ReplaceablePod[] {
   const { pods, now, progress } = snapshot;
   const failed = pods.filter(

@@ -23,12 +23,12 @@ import type {
 import { currentStop } from '../steps/holds.ts';
 import { earliest, formatTime } from '../words.ts';
 
-/** By then each webhook knows that new pods get nothing of ours. If one does not, it makes a pod that is replaced once more. */
+/** The time that each webhook needs to see that the policy leaves. A pod from a slower webhook is replaced once more. */
 const WEBHOOK_LAG_MS: Millis = 2_000;
 
 /**
- * The plan of a policy that leaves: its pods are replaced by pods that read the live objects. `managed` pods have a sidecar or a pin. The pods alone tell how many are
- * done. Status remembers only since when the policy leaves.
+ * Plans `spec.leave`: pods with a sidecar or a pin (`managed`) are replaced by pods that read the live objects. The pods themselves show the progress. The status
+ * records only the start time.
  */
 export function replaceAllLeaving(snapshot: Snapshot): Plan {
   const { owners = [], now, pods, progress: before } = snapshot;
@@ -57,8 +57,8 @@ export function replaceAllLeaving(snapshot: Snapshot): Plan {
 }
 
 /**
- * Adds to the plan of a policy with `spec.pin`: pods that read the live objects are replaced by pods that are pinned to stable. Such pods are older than their policy, or
- * were made while the webhook did not answer. A rollout comes first: it replaces them as well.
+ * Adds `spec.pin` to the plan: pods that read the live objects are replaced by pods that are pinned to stable. Such pods are older than their policy, or were
+ * created while the webhook was down. A rollout has priority, because it replaces these pods too.
  */
 export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
   const { pods, now, progress: before } = snapshot;
@@ -73,7 +73,7 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
   const { next, wakeAt } = nextInWaves(snapshot, live, isPinned);
   const unpinned = unpinnedSince(live, Date.parse('at' in since ? since.at : ''));
   const stuck = unpinned?.reason ?? whyStuck(snapshot, failedOnStable(snapshot, isPinned), next);
-  // What is replaced for another reason takes the budget of this reconcile.
+  // Replacements for another reason have used the budget of this reconcile.
   const isHeld = stop !== null || now < replacesFrom(snapshot) || restarts.replace.length > 0;
   const eligible = unpinned === null ? (stuck === null ? next : []) : podToTry(unpinned, now);
   const replace = isHeld ? [] : limitReplacements({ ...snapshot, progress }, eligible);
@@ -90,8 +90,8 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
 }
 
 /**
- * The pods that the next wave replaces, once all pods that are done are Ready, and were so for the bake of the wave before it. `staying`: pods that are yet to be
- * replaced. The pods alone tell which wave is next, so nothing has to be remembered.
+ * Returns the pods that the next wave replaces. The wave begins when all replaced pods are Ready and the previous wave has baked. `staying`: pods that are yet to
+ * be replaced. The wave follows from the number of replaced pods, so no state is stored.
  */
 export function nextInWaves(
   { pods, owners = [], policy, now }: Snapshot,
@@ -117,7 +117,7 @@ export function nextInWaves(
   return { next: eligible.slice(0, Math.max(0, size - done.length)), wakeAt: null };
 }
 
-/** Pods that would come back with a sidecar, or not at all. */
+/** Messages about pods that would come back with a sidecar, or would not come back at all. */
 function strandedPods(staying: readonly TargetPod[], owners: readonly Owner[]): readonly string[] {
   const templates = owners.flatMap(({ name, hasSidecar }) =>
     hasSidecar ? [`${name} has the sidecar in its own template: take it out there`] : [],
@@ -127,7 +127,7 @@ function strandedPods(staying: readonly TargetPod[], owners: readonly Owner[]): 
   return [...templates, ...alone.map(({ name }) => `no controller recreates pod ${name}: delete the pod yourself`)];
 }
 
-/** Pods that read the live objects, and do not get Ready on them. */
+/** Messages about pods that read the live objects and do not get Ready. */
 function failedOnLiveObjects({ pods, policy, now }: Snapshot): readonly string[] {
   const failed = pods.filter((pod) => !pod.managed && hasFailed(pod, { policy, now }));
   return failed.map(({ name, pin }) => `${name} reads the live objects, and is not Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`);
@@ -142,20 +142,23 @@ function readsLiveObjects({ pin }: TargetPod): boolean {
   return pin?.isPinned === false || pin?.mayBeOlder === true;
 }
 
-/** A machine makes a deleted object again. Of those that are gone, so many are remembered. */
+/** The number of deleted renewed sources that are remembered. A machine usually creates such an object again. */
 const MAX_GONE = 16;
 /** Machines renew several objects one after another. No pod is replaced before this time is over. */
 const TOGETHER_MS: Millis = 5_000;
 /** Another object that is renewed a little later joins the same replacement. Few pods have been replaced by then. */
 const JOIN_MS: Millis = 60_000;
 
-/** Takes up what was renewed, unless pods were replaced for another renewal a short time ago. If that one failed, the next one may mend it. */
+/**
+ * Records new digests of renewed sources, such as certificates, which pods always read live. A renewal waits for `renewalIntervalMs` after the previous one,
+ * unless that one failed: the new content may be the fix.
+ */
 export function followRenewals(situation: Situation): Progress {
   const progress = situation.progress ?? INITIAL_PROGRESS;
   const { renewed: present, now, policy } = situation;
   if (present === undefined) return progress;
   const last = lastRenewal(progress);
-  // The pods failed on what was taken up, and not on what is there now.
+  // Failures are judged against the recorded digests, not against the current ones.
   const failed = podsFailedOnRenewal({ ...situation, progress, renewed: progress.renewed });
   const isDue = last === null || now >= last + policy.trigger.renewalIntervalMs || failed.length > 0;
   const renewed = present.map(({ source, digest }): Renewed => {
@@ -171,8 +174,8 @@ export function followRenewals(situation: Situation): Progress {
 }
 
 /**
- * Adds the replacement of pods that started with older content to the plan. A rollout that moves comes first: its new pods read the present content. But it may wait
- * for a pod that is unhealthy on the older content.
+ * Adds a renewal to the plan: pods that started with older content are replaced in waves. A renewal needs no window and no approval, and has no rollback. A moving
+ * rollout has priority, because its new pods read the current content. Only failed pods are replaced then, because the rollout may be waiting for them.
  */
 export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
   const { progress, restarts } = plan;
@@ -185,7 +188,7 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
 
   const { now } = snapshot;
   const last = lastRenewal(progress) ?? 0;
-  // Where successors come first, an unhealthy pod holds up no other, and may be unhealthy for ever. Else it goes first: it serves nobody, and holds up all others.
+  // With a surge, a failed pod goes last: it blocks no other pod, and may never recover. Without a surge it goes first, because it blocks all others.
   const withSurge = new Set((snapshot.owners ?? []).flatMap(({ name, surge }) => (surge > 0 ? [name] : [])));
   const isFirst = (pod: TargetPod) => hasFailed(pod, snapshot) !== withSurge.has(pod.pin?.owner ?? '');
   const first = due.filter(isFirst);
@@ -198,9 +201,9 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
   );
   const stuck = whyStuck(snapshot, outside, next);
   const startsAt = Math.max(last + TOGETHER_MS, replacesFrom(snapshot));
-  // What is replaced for another reason takes the budget of this reconcile.
+  // Replacements for another reason have used the budget of this reconcile.
   const isHeld = stop !== null || isStopped || now < startsAt || restarts.replace.length > 0;
-  // Pods that were away before the renewal are not missed more than before.
+  // Pods that were unavailable before the renewal use no budget.
   const replace = isHeld ? [] : limitReplacements({ ...snapshot, progress: { ...progress, startedAt: last } }, next);
   const isHealthy = progress.phase === 'Healthy';
   const phase = stop?.phase ?? (isStopped ? 'Degraded' : stuck === null ? 'Progressing' : 'Paused');
@@ -227,7 +230,7 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
   };
 }
 
-/** Pods get another revision now. Pods that are back on stable, and not well, may need the renewal. */
+/** A rollout or a rollback is replacing pods now. A rollback whose pods are all on stable does not count, because they may need the renewal. */
 function isMoving({ progress, pods }: Snapshot): boolean {
   const { candidate, stable, phase } = progress;
   if (candidate !== null) return phase === 'Progressing';

@@ -1,4 +1,4 @@
-/** Pods that read their config only as they start: another pod, on another revision, takes their place. */
+/** Decides which pods are replaced, for apps that read their config only at startup. */
 
 import { byOwner, limitReplacements, detachedToDelete } from '../pods/limits.ts';
 import { hasSlot, waveSize } from '../pods/order.ts';
@@ -29,13 +29,16 @@ import { currentHold } from '../steps/holds.ts';
 import type { View } from '../view.ts';
 import { earliest } from '../words.ts';
 
-/** For so long after a change of the leader, pods are yet to appear to which the leader before gave slots. */
+/** After a leader change, pods that got a slot from the previous leader may still appear for this long. */
 const SETTLE_MS: Millis = 10_000;
 
-/** A new pod should have got the candidate, and came on stable. It is not replaced again at once: while the leader cannot be asked, that would never end. */
+/**
+ * A new pod that came on stable instead of the candidate is not replaced for this long. Otherwise pods would be replaced in a loop while the webhook cannot reach
+ * the leader.
+ */
 const YOUNG_MS: Millis = 60_000;
 
-/** What to do so that every pod comes to run the revision that it is assigned. Null where sidecars bring the config. */
+/** Plans the replacements that bring every pod to its assigned revision. Null if sidecars deliver the config. */
 export function replacePods(view: View, assignments: readonly Assignment[]): Restarts | null {
   const { owners, now, progress, pods, reached, ruleFor, trial } = view;
   if (owners === undefined) return null;
@@ -73,19 +76,19 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   };
 }
 
-/** From when a new leader replaces pods: when it knows what the leader before did, or when that has appeared at the latest. */
+/** The time from which a new leader replaces pods: at once if it has seen the previous leader's changes, or else after `SETTLE_MS`. */
 export function replacesFrom({ leaderSince, isCaughtUp = false, pods }: Pick<Situation, 'leaderSince' | 'isCaughtUp' | 'pods'>): Millis {
   // With `handle.restartOn`, sidecars are yet to say which files their pods have.
   const haveSidecars = pods.some(({ pin }) => pin?.isStarting !== undefined);
   return isCaughtUp && !haveSidecars ? leaderSince : leaderSince + SETTLE_MS;
 }
 
-/** Until then each pod that is missing may have a slot from the leader before. Where the wave has budget for all of them, none is one too many. */
+/** Before this time, each missing pod may have a slot from the previous leader. Slots are then offered only if the wave has enough for all missing pods. */
 function isSettled({ leaderSince, now }: View): boolean {
   return now >= leaderSince + SETTLE_MS;
 }
 
-/** When the clock alone lets a pod be replaced. */
+/** The next time when a pod may become replaceable without an event. */
 export function nextReplacementAt({ owners, pods, leaderSince, now, policy }: Situation | Snapshot): Millis | null {
   if (owners === undefined) return null;
   const wakeTimes = (pod: TargetPod) => [pod.pin?.readyAt ?? null, pod.bornAt + YOUNG_MS, pod.ready ? null : graceEndsAt(pod, policy)];
@@ -94,8 +97,8 @@ export function nextReplacementAt({ owners, pods, leaderSince, now, policy }: Si
 }
 
 /**
- * What sidecars are told while pods are replaced: the revision whose files a new pod starts with. It is the revision that the pod's place allowed, like its variables.
- * If that revision is neither the candidate nor stable any more, the pod starts on the objects that it was made with, and is replaced again.
+ * The assignments for starting sidecars while pods are replaced. A new pod gets the files of the revision that it is pinned to, so that files and variables agree.
+ * If that revision is neither the candidate nor stable, the pod gets no assignment and is replaced again.
  */
 export function bootAssignments(situation: Situation, progress: Progress): readonly Assignment[] {
   return situation.pods.flatMap((pod): readonly Assignment[] => {
@@ -109,7 +112,7 @@ export function bootAssignments(situation: Situation, progress: Progress): reado
 }
 
 type RevisionsInUse = {
-  /** One value for all that apps read of a revision only as they start; undefined where the revision is unknown. */
+  /** Returns one value for the keys of a revision that apps read only at startup. Undefined for an unknown revision. */
   readonly startOf: (revision: Revision) => string | undefined;
   readonly progress: Pick<Progress, 'stable' | 'candidate'> | null;
   /** The revisions that pods run. */
@@ -118,18 +121,15 @@ type RevisionsInUse = {
   readonly hasDetached: boolean;
 };
 
-/**
- * For a policy with `handle.restartOn`: whether its pods are replaced now, or told to reload. They are replaced while the revisions in use differ in what apps read only
- * as they start.
- */
+/** For `handle.restartOn`: true if pods are replaced now, false if they reload. Pods are replaced while the revisions in use differ in a key that apps read only at startup. */
 export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
   const inUse = [progress?.stable ?? null, progress?.candidate ?? null, ...running].filter((revision) => revision !== null);
   return hasDetached || new Set([...new Set(inUse)].map((revision) => startOf(revision) ?? revision)).size > 1;
 }
 
 /**
- * A StatefulSet went back to another template, and a pod of the template that it left does not get Ready. The controller waits for the first pod that is not Ready, and so
- * never replaces this one (kubernetes#67250). A pod that was Ready may be so again in a moment.
+ * Finds unready pods of a template that their StatefulSet has left by a rollback. The controller waits for the first unready pod, and so never replaces it
+ * (kubernetes#67250). A pod that was Ready before gets its grace period first.
  */
 function abandonedPods(view: View): readonly TargetPod[] {
   const podsByOwner = byOwner(view.pods);

@@ -5,12 +5,12 @@ import type { View } from '../view.ts';
 import { sayAction } from '../words.ts';
 import { failCandidate } from './roll-back.ts';
 
-/** An action that ends the rollout comes before one that holds it, and that one before one that moves it. */
+/** The priority of actions: ending a rollout comes before holding it, and holding comes before moving it. */
 const ORDER = ['abort', 'pause', 'promote', 'approve'] as const;
 
 /**
- * Takes up at most one action that is new or was taken back. Returns the same progress where there is none. An action is read once: if it is refused, it does not take
- * effect later.
+ * Acknowledges at most one action that is new or was withdrawn. Returns the same progress if there is none. An action is read once, so a refused action does not
+ * take effect later.
  */
 export function acknowledgeAction(view: View): Progress {
   const { actions, progress, now } = view;
@@ -24,14 +24,14 @@ export function acknowledgeAction(view: View): Progress {
   return progress;
 }
 
-/** Who lets the next wave open; null where nobody does yet. */
+/** The user who approved or promoted the next wave, or null. */
 export function findApprover(progress: Progress): string | null {
   const wave = openedWaves(progress) + 1;
   const approve = accepted(progress, 'approve');
   return approve?.wave === wave ? approve.by : findPromoter(progress);
 }
 
-/** Who promotes: the next wave opens without waiting for bakes and gates, or the last wave ends so. */
+/** The user whose promotion covers the next wave, or null. A promotion skips bakes and gates, also those of the last wave. */
 export function findPromoter(progress: Progress): string | null {
   const promote = accepted(progress, 'promote');
   return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(progress)) ? promote.by : null;
@@ -56,7 +56,7 @@ function isRecordedAs(recorded: string | null, given: string | null): boolean {
   return recorded === given || (recorded?.endsWith('…') === true && given?.startsWith(recorded.slice(0, -1)) === true);
 }
 
-/** If a pause is taken back, the rollout goes on. A promotion and an abort stay. */
+/** A withdrawn pause resumes the rollout. Withdrawing a promotion or an abort does not undo its effects. */
 function withdrawAction(progress: Progress, last: Acknowledged, now: number): Progress {
   const heard = progress.heard.filter((entry) => entry !== last);
   return last.verb === 'pause' ? { ...progress, heard, progressedAt: now } : { ...progress, heard };
@@ -83,7 +83,7 @@ function applyAction(view: View, verb: Acknowledged['verb'], given: NonNullable<
   }
 }
 
-/** Why the action cannot be taken up now. */
+/** Why the action is refused, or null. */
 function whyRefused(view: View, action: Acknowledged['verb'], wave: number | null): string | null {
   const { candidate, outcome } = view.progress;
   if (candidate === null)

@@ -14,7 +14,7 @@ import { secondTryAt } from './start.ts';
 import type { View } from '../view.ts';
 import { earliest, firstNames, sentence } from '../words.ts';
 
-/** Between rollouts: says how the fleet stands, by reasons that change only when the fleet does. */
+/** Sets the phase and the reasons between rollouts. The reasons change only when the pods or the sources change. */
 export function rest(view: View): StepResult {
   const { source, progress } = view;
   const { stable } = progress;
@@ -49,7 +49,7 @@ function restBehindSources(view: View, revision: Revision): StepResult {
   return { ...step, wakeAt: earliest([hold.until, step.wakeAt]) };
 }
 
-/** The reasons of the failure, as long as nothing else was recorded since: they also name pods that are not back. */
+/** Keeps the recorded reasons of the failure if they are still there, because they also name the pods that are not back. */
 function quarantineReasons(progress: Progress, failed: Quarantined): readonly Reason[] {
   const { reasons } = progress;
   const { revision } = failed;
@@ -88,7 +88,7 @@ function restOnStable(view: View, stable: Revision): StepResult {
     const reasons = [...(stop?.reasons ?? []), podsBehind(stable, behind)];
     return stay(progress, stop?.phase ?? 'Progressing', reasons, stop?.until ?? null);
   }
-  // No pod takes part. Their kubelets bring every edit to all of them at once.
+  // No pod is managed, so the kubelets deliver every edit to all pods at once.
   if (areAllUnmanaged(pods)) return stay(progress, 'Paused', [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
   const wakeAt = isBehind ? earliest(settleDeadlines(view)) : null;
@@ -118,10 +118,7 @@ function stay(progress: Progress, phase: Progress['phase'], reasons: readonly Re
   return { progress: { ...progress, phase, reasons }, wakeAt };
 }
 
-/**
- * Waits until the pods of a failed rollout are back on stable, and then records how it ended. `assign` sends them back. No pod is asked more often than its
- * retries allow, so nothing goes back and forth.
- */
+/** Waits until the pods of a failed rollout are back on stable, and then records the outcome. `assignRevisions` sends the pods back, within their retries. */
 export function awaitReturn(view: View, stable: Revision): StepResult {
   if (unreportedPods(view).length > 0) return { progress: view.progress, wakeAt: reportsDue(view) };
   const { source, pods, now } = view;
@@ -154,7 +151,7 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   }
 }
 
-/** Pods on stable are as unhealthy as those that ran the candidate: it is not refused, and is tried once more when they are healthy. */
+/** Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy too. The revision is then tried once more when they are healthy. */
 export function reconsider(snapshot: Snapshot): Progress {
   const { progress } = snapshot;
   const excuse = findOtherCause(snapshot);
@@ -168,7 +165,7 @@ export function reconsider(snapshot: Snapshot): Progress {
   };
 }
 
-/** Reasons that each reconcile adds anew while they hold. */
+/** Each reconcile adds these reasons again while they apply. */
 const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set(['RevisionComesNext', 'PodsWait', 'BudgetExhausted']);
 
 /** Why the pods go back, without the reasons that hold only for a while. */

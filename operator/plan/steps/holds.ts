@@ -1,4 +1,4 @@
-/** Why nothing new goes forward. Going back to stable is never held. */
+/** Holds: the reasons why a rollout does not go forward. A rollback is never held. */
 
 import { isDue, renewalReaders, sayRenewal } from '../pods/renewed.ts';
 import { hasFailed, isSince, unpinnedSince } from '../pods/state.ts';
@@ -11,28 +11,28 @@ import { recallFailure } from './roll-back.ts';
 /** The time from the beginning of a rollout until another edit may supersede it. */
 const SUPERSEDE_MS: Millis = 5_000;
 
-/** How often to look whether another policy has gone on with the same edit, and whether it still refuses it. */
+/** How often to poll whether another policy has passed the same edit, or still refuses it. */
 const TURN_POLL_MS: Millis = 3_000;
 const REFUSED_POLL_MS: Millis = 30_000;
 
-/** `until`: when the clock alone ends the hold. */
+/** `until`: the time when the hold ends by itself, or null. */
 export type Hold = { readonly reasons: readonly Reason[]; readonly until: Millis | null; readonly phase: Progress['phase'] };
 
-/** What holds the rollout under way, or the one that would begin. */
+/** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
   return holdForPerson(snapshot) ?? holdBySuccessor(snapshot);
 }
 
-/** What holds the sources' revision from beginning to roll out. Null: it may begin now. A failure of the present rollout does not hold it. */
+/** The hold that keeps the sources' revision from starting a rollout, or null. A failure of the current rollout is no such hold. */
 export function holdBeforeStart(snapshot: Snapshot): Hold | null {
-  // A fix needs no person to let it begin. It needs an open window, though the present rollout may have been allowed to pass one over.
+  // A fix starts without a person's decision. It needs an open window, even if the current rollout was exempt from windows.
   const next: Snapshot = { ...snapshot, progress: { ...snapshot.progress, failed: null, startedBy: { kind: 'Edit' } } };
   const isRenewal = snapshot.source.kind === 'present' && snapshot.source.isRenewal === true;
   if (isRenewal) return holdForPerson({ ...next, window: { open: true, changesAt: null } }) ?? holdByPace(snapshot);
   return holdForPerson(next) ?? holdByPace(snapshot) ?? holdByInterval(snapshot) ?? holdByRenewal(snapshot) ?? holdByTurn(snapshot);
 }
 
-/** What holds every assignment but the way back: also that of a pod that catches up with stable. */
+/** A pause, a freeze or a closed window. It stops every assignment except a rollback, including pods that catch up with stable. */
 export function currentStop({ policy, freeze, window, progress }: Snapshot): Hold | null {
   if (policy.paused) return paused({ reason: 'PolicyPaused' });
   const pause = progress.candidate === null ? undefined : progress.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
@@ -46,13 +46,13 @@ export function currentStop({ policy, freeze, window, progress }: Snapshot): Hol
   return null;
 }
 
-/** An edit that preflight holds has failed, like one that a pod refused. Other faults of the sources may be what somebody wants. */
+/** An edit that preflight rejects has failed, like an edit that a pod refused. Other faults of the sources may be intended, so they only pause. */
 export function phaseOfFault({ reason }: Situation['source'] & { readonly kind: 'held' }): Progress['phase'] {
   if (reason === 'PreflightRunning') return 'Progressing';
   return reason === 'PreflightFailed' ? 'Degraded' : 'Paused';
 }
 
-/** These reasons hold an edit. They do not hold an undo, which goes to a revision that the fleet has run. */
+/** These reasons hold an edit. They do not hold an undo, which goes to a revision that the pods have run before. */
 export function holdsOnlyTheEdit({ reason }: Situation['source'] & { readonly kind: 'held' }): boolean {
   return reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge';
 }
@@ -72,7 +72,7 @@ function holdForPerson(snapshot: Snapshot): Hold | null {
   return paused(...(stop?.reasons ?? []), failure, next);
 }
 
-/** Another rollout begins in a moment: no pod is asked for this one any more. */
+/** Another rollout begins in a moment, so no more pods get this candidate. */
 function holdBySuccessor(snapshot: Snapshot): Hold | null {
   const { source, policy, progress } = snapshot;
   const { candidate, stable, undone } = progress;
@@ -83,7 +83,7 @@ function holdBySuccessor(snapshot: Snapshot): Hold | null {
   return pace && { ...pace, reasons: [{ reason: 'RevisionComesNext', revision }, ...pace.reasons] };
 }
 
-/** A burst of edits, or a writer in a loop. */
+/** Slows down a burst of edits, or a writer in a loop. */
 function holdByPace(snapshot: Snapshot): Hold | null {
   const { policy, edited, now, progress } = snapshot;
   // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with them.
@@ -105,14 +105,14 @@ function holdByInterval({ policy, now, progress }: Snapshot): Hold | null {
   return null;
 }
 
-/** Pods are being replaced for a renewal. If one of them fails, the edit shall not be its cause. A renewal that cannot go on holds no edit: that may be what mends it. */
+/** An edit waits for a renewal, so that a failure has only one possible cause. A stuck renewal holds no edit, because the edit may be the fix. */
 function holdByRenewal(snapshot: Snapshot): Hold | null {
   const renewal = sayRenewal(snapshot);
   if (renewalReaders(snapshot).pods.some((pod) => hasFailed(pod, snapshot) && !isDue(snapshot, pod))) return null;
   return renewal?.reason === 'Renewing' ? { reasons: [renewal], until: null, phase: 'Progressing' } : null;
 }
 
-/** No event tells when the other policy has gone on, so the clock makes us look. */
+/** Waits for another policy that has the same edit first. No event reports its progress, so this hold polls. */
 function holdByTurn({ turn, now }: Snapshot): Hold | null {
   if (turn === null) return null;
   const names = [turn.policy];
@@ -120,11 +120,11 @@ function holdByTurn({ turn, now }: Snapshot): Hold | null {
   return { reasons: [{ reason: 'RefusedElsewhere', names }], until: now + REFUSED_POLL_MS, phase: 'Paused' };
 }
 
-/** A new pod came without a pin, and so reads the live objects: to replace another pod would bring one more of these. */
+/** Holds the rollout if a new pod came without a pin. Each further replacement would create another pod that reads the live objects. */
 function holdByUnpinnedPods({ pods, progress, now }: Snapshot): Hold | null {
   const { startedAt, candidate } = progress;
   if (candidate === null || startedAt === null) return null;
-  // If no pod of its owner takes part, the new pod is no successor of one.
+  // An unpinnable pod matters only if its owner has managed pods. Otherwise it is not the successor of a replaced pod.
   const unpinnable = pods.filter(({ pin, bornAt }) => pin?.unpinnable != null && isSince(bornAt, startedAt));
   const takingPart = new Set(unpinnable.length === 0 ? [] : pods.filter(({ managed }) => managed).map(({ pin }) => pin?.owner));
   const refused = unpinnable.find(({ pin }) => takingPart.has(pin?.owner));
@@ -134,7 +134,7 @@ function holdByUnpinnedPods({ pods, progress, now }: Snapshot): Hold | null {
   return came && { ...paused(came.reason), until: came.triedAt > now ? came.triedAt : null };
 }
 
-/** A person asked for this rollout. Windows are for edits. */
+/** Windows apply only to rollouts that an edit started. */
 function isExemptFromWindows({ candidate, startedBy }: Progress): boolean {
   return candidate !== null && startedBy !== null && startedBy.kind !== 'Edit';
 }

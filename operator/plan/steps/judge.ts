@@ -20,10 +20,10 @@ export type WaveVerdict =
 
 type Wait = {
   readonly kind: 'wait';
-  /** `pods`: not all of them are where they should be. `bake`: they are, and the gates have to hold. */
+  /** `pods`: some pods do not run the candidate yet. `bake`: all do, and the gates have to pass. */
   readonly stage: 'pods' | 'bake';
   readonly until: Millis | null;
-  /** To be recorded: the bake begins, goes on, or (null) has to begin again. */
+  /** The value to record: the start of the bake, or null if the bake has to begin again. */
   readonly bakeStartedAt: Millis | null;
   readonly reason: Reason;
   /** `Paused`: a gate cannot be judged until a person does something. */
@@ -126,7 +126,7 @@ function isRestarting({ link, running, asked }: TargetPod, candidate: Revision, 
   return link.kind === 'connected' && asked === null && running?.revision === candidate && running.at <= (bakeStartedAt ?? 0);
 }
 
-/** A pod took a slot in the wave that the bake so far did not include. In the last wave all slots are taken: newcomers only join. */
+/** A pod that the bake did not include has taken a slot in the wave. New pods and pods of the last wave join without restarting the bake. */
 function beginsBakeAgain(pod: TargetPod, candidate: Revision, progress: Progress): boolean {
   return !isLastWave(progress) && pod.running?.revision !== candidate && !isLate(pod, progress);
 }

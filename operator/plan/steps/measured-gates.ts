@@ -1,4 +1,4 @@
-/** What to measure in a bake, and what the measurements say. The measuring itself is in `lib/gates/`. */
+/** Plans the measurements of a bake, and judges their results. `lib/gates/` does the measuring. */
 
 import { allowedFailures } from '../pods/limits.ts';
 import { isOn, startedPods } from '../pods/state.ts';
@@ -6,10 +6,10 @@ import type { Assignment, Gate, GateVerdict, Measure, Measurement, TargetPod, Si
 import type { View } from '../view.ts';
 import { sentence } from '../words.ts';
 
-/** In a larger wave, so many pods stand for all. */
+/** In a larger wave, a sample of this many pods is enough. */
 const SAMPLE_SIZE = 256;
 
-/** What to measure now: the open wave, from the start of its bake on, for as long as it is open. */
+/** Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if there is nothing to measure. */
 export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
   const { rollout, wave, candidate, bakeStartedAt: since } = view.progress;
   if (candidate === null || since === null || view.policy.gates.length === 0) return null;
@@ -20,7 +20,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
   return { rollout, wave, since, candidate, canary, control };
 }
 
-/** How each gate stands in the present bake. Unknown is neither pass nor fail. */
+/** Judges each gate in the current bake. Unknown is neither pass nor fail. */
 export function judgeGates(view: View): readonly GateVerdict[] {
   const { measured, policy, progress } = view;
   const isOfThisBake =
@@ -59,7 +59,7 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
   return inARow >= needed ? verdict('fail', fault) : verdict('wait', 'its last measurement did not hold');
 }
 
-/** Why the measurement does not hold; null where it does, or says nothing. */
+/** Why the measurement fails the gate. Null if it passes, or is unknown. */
 export function faultIn(gate: Gate, measurement: Measurement, { policy }: Pick<Situation, 'policy'>): string | null {
   switch (measurement.kind) {
     case 'unknown':
@@ -85,7 +85,7 @@ function faultInValues({ min, max, noData }: Gate & { readonly kind: 'values' },
   return below === undefined ? null : `${below} is below ${min}`;
 }
 
-/** Nothing is wrong, but not all is proved: the Job runs, or some pods were not asked yet. */
+/** Why a gate without a fault cannot pass yet: its Job still runs, or some pods were not asked. Null if it can pass. */
 function proofMissing(last: Measurement, canary: readonly TargetPod[]): string | null {
   if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job runs';
   if (last.kind !== 'answers') return null;

@@ -8,14 +8,14 @@ import { type View, createView } from '../view.ts';
 import { earliest, sayVerdict, sentence, formatTime } from '../words.ts';
 import { judgeGates } from './measured-gates.ts';
 
-/** Two minutes, less what it takes to see the first pod Ready, and to let the others start. */
+/** The longest hold after the first pod is Ready: two minutes, minus the time to see that pod and to start the others. */
 export const MAX_PROVING_MS: Millis = 115_000;
-/** As many as status has room for (RELEASES_MAX in crds/rollout.ts). */
+/** Equals RELEASES_MAX in crds/rollout.ts, the limit of the status. */
 const MAX_RELEASES = 10;
 
-/** A pod that waits with other config than its release has is made again when it is so old, so that pods are not made again all the time. */
+/** A held pod with outdated config is recreated only at this age, so that pods are not recreated in a loop. */
 const STALE_MS: Millis = 3_000;
-/** After this time it starts as it is: another pod may have the same config. */
+/** After this time, a held pod starts with the config that it has. Its successor might get the same config again. */
 const REMAKE_MS: Millis = 30_000;
 
 const RELEASE_REASONS: readonly Reason['reason'][] = ['ReleaseStarting', 'ReleaseProving', 'ReleaseStopped', 'ReleaseUnheld'];
@@ -25,7 +25,7 @@ export function proveReleases(situation: Situation, planned: Plan): Plan {
   const { releases, now } = situation;
   const known = situation.progress?.releases ?? [];
   const progress = withoutOwnReasons(planned.progress);
-  // Pods that still wait for such a policy are let go by restart/hold-pods.ts.
+  // act/hold-pods.ts starts the pods that are still held for such a policy.
   if (releases === undefined) return { ...planned, progress: progress.releases.length === 0 ? progress : { ...progress, releases: [] } };
   const view = createView(situation, progress);
   const steps = releases.underWay.slice(0, MAX_RELEASES).map((release) => {
@@ -34,10 +34,10 @@ export function proveReleases(situation: Situation, planned: Plan): Plan {
   });
   const others = known
     .filter((it) => it.state !== 'Passed' && !releases.underWay.some((release) => isSameRelease(it, release)))
-    // Its Deployment went on to another version before it had proved itself.
+    // The Deployment went on to another version before this release had passed.
     .map((it): ProvenRelease => (it.state === 'Failed' ? it : { ...it, state: 'Failed', since: now }));
   const current = steps.flatMap(({ after }) => after ?? []);
-  // In a moment it may be known that the sources' new revision belongs to the release.
+  // If another reconcile follows at once, it may find that the sources' new revision belongs to the release.
   const isSettled = planned.wakeAt === null || planned.wakeAt > now;
   const holding = steps.map(({ release, after }) => holdPods(view, release, after, isSettled));
   const baking = steps.find(({ release, after }) => isMeasured(view, release, after));
@@ -46,7 +46,7 @@ export function proveReleases(situation: Situation, planned: Plan): Plan {
     progress: withReasons({ ...progress, releases: [...current, ...others].slice(0, MAX_RELEASES) }, current, releases.unfit),
     measure: planned.measure ?? (baking === undefined ? null : planMeasurement(view, baking.release, baking.after?.readyAt ?? now)),
     holding: {
-      // What failed before may come once more.
+      // A failed template stays held, because its Deployment may return to it.
       templates: [...holding.flatMap(({ templates }) => templates), ...others.map(({ template }) => template)],
       start: holding.flatMap(({ start }) => start),
       remove: holding.flatMap(({ remove }) => remove),
@@ -59,17 +59,17 @@ function isSameRelease(record: ProvenRelease, { owner, spec }: Release): boolean
   return record.owner === owner && record.spec === spec;
 }
 
-/** Null where nobody waits, and nothing has to be remembered. */
+/** Returns the next record of the release. Null if no pod waits and there is nothing to record. */
 function judgeRelease(view: View, release: Release, before: ProvenRelease | undefined): ProvenRelease | null {
   const { now } = view;
   const { owner, template, spec, changedAt, older, wanted, isFit, isBack, started } = release;
   const revision = releaseRevision(view, release);
-  // Somebody may bring out once more what failed, retry its config, or mend its config.
+  // A failed release gets another try if it is released again, or if its config is retried or changed.
   const triedAt = Math.max(changedAt, bringsConfig(view, release) ? (view.progress.startedAt ?? 0) : 0);
   if (before === undefined || (before.state === 'Failed' && (triedAt > before.since || revision !== before.revision))) {
     if (older.pods === 0) return null;
     const record = { owner, template, spec, revision, since: now, readyAt: null };
-    // What ran before has proved itself.
+    // A template that the Deployment goes back to needs no proof.
     if (!isFit || (isBack && before === undefined)) return { ...record, state: 'Passed', message: null };
     const message =
       older.ready < Math.min(older.pods, wanted)
@@ -82,7 +82,7 @@ function judgeRelease(view: View, release: Release, before: ProvenRelease | unde
   const same = before.template === template && before.revision === revision ? before : { ...before, template, revision };
   switch (before.state) {
     case 'Failed':
-      // A person promoted its config.
+      // A person promoted the release's config.
       return bringsConfig(view, release) && view.progress.failed === null ? { ...same, state: 'Passed', since: now, message: null } : same;
     case 'Passed':
       return older.pods === 0 ? null : same;
@@ -100,12 +100,12 @@ function firstReadyAt({ started }: Release, now: Millis): Millis | null {
   return earliest(started.map((pod) => (pod.firstReadyAt === null ? null : Math.min(pod.firstReadyAt, now))));
 }
 
-/** With which its new pods start. */
+/** The revision that the new pods of the release start with. */
 function releaseRevision(view: View, release: Release): Revision | null {
   return bringsConfig(view, release) ? view.progress.candidate : view.progress.stable;
 }
 
-/** The sources' new revision came with this release: then its rollout has the gates. */
+/** The candidate came with this release. Then the candidate's rollout runs the gates. */
 function bringsConfig({ progress }: View, release: Release): boolean {
   const { candidate, templates } = progress;
   return candidate !== null && templates.some((it) => it.owner === release.owner && it.spec === release.spec && it.revision === candidate);
@@ -115,7 +115,7 @@ function findFailure(view: View, release: Release, readyAt: Millis | null): Fail
   const { progress, policy, now } = view;
   if (bringsConfig(view, release)) return progress.failed;
   const { older, started } = release;
-  // What makes old pods unhealthy as well is no fault of the release.
+  // If older pods are unhealthy too, the release is not at fault.
   if (readyAt === null || older.ready < older.pods) return null;
   const broken = started.filter(({ firstReadyAt: at, ready, unreadySince, restarts }) => {
     const isGone = !ready && now >= (unreadySince ?? now) + UNREADY_MS;
@@ -140,7 +140,7 @@ function releaseBakeMs({ waves }: View['policy']): Millis {
   return Math.min(waves[0]?.bakeMs ?? 0, MAX_PROVING_MS);
 }
 
-// ── Gates of a release without new config: there is no rollout that has them
+// ── Gates of a release without new config, which has no rollout to run them
 
 function isMeasured(view: View, release: Release, after: ProvenRelease | null): boolean {
   return (
@@ -178,16 +178,16 @@ function holdPods(view: View, release: Release, after: ProvenRelease | null, isS
   if (after === null || after.state === 'Passed') return { templates: [], start: fresh, remove: old };
   const templates = [template];
   if (after.state === 'Failed') {
-    // The successor would not wait, and fail as well.
+    // Without the webhook, the successor would not be held, and would fail too.
     const isSafe = !isWebhookAway && older.ready > 0;
     return { templates, start: [], remove: isSafe ? started.filter(({ bornAt }) => bornAt <= after.since).map(({ uid }) => uid) : [] };
   }
-  // The first pod may have a broken node: then another one tries.
+  // The first pod may be on a broken node, so one more pod starts after each timeout.
   const tries = after.readyAt === null ? 1 + Math.floor((now - after.since) / timeoutMs(policy, { startupMs })) : 1;
   return { templates, start: fresh.slice(0, Math.max(0, tries - started.length)), remove: old };
 }
 
-/** Pods that wait, and were made with other config than their release has now. */
+/** Held pods that were created with another revision than their release has now. */
 function stalePods(view: View, release: Release, after: ProvenRelease | null): Release['held'] {
   const revision = releaseRevision(view, release);
   if (after === null || revision === null || view.now >= after.since + REMAKE_MS) return [];
@@ -205,7 +205,7 @@ function nextWakeAt(view: View, release: Release, after: ProvenRelease | null): 
   return earliest([readyAt + releaseBakeMs(policy), readyAt + MAX_PROVING_MS, now + UNREADY_MS].map((time) => (time > now ? time : null)));
 }
 
-// ── What people read
+// ── Reasons
 
 function withoutOwnReasons(progress: Progress): Progress {
   const reasons = progress.reasons.filter(({ reason }) => !RELEASE_REASONS.includes(reason));
@@ -231,7 +231,7 @@ function withReasons(progress: Progress, releases: readonly ProvenRelease[], unf
   };
 }
 
-/** `ReleaseStopped` says the same, and what to do: that must not be cut off. */
+/** `ReleaseStopped` repeats this reason and adds advice. The duplicate is dropped, so that the advice is not cut off. */
 function isDuplicate(failed: readonly ProvenRelease[], it: Reason): boolean {
   if (it.reason === 'AwaitingRelease' || it.reason === 'ReleaseBringsConfig' || it.reason === 'ReleaseInProgress') return true;
   return 'text' in it && failed.some(({ message }) => message === it.text);

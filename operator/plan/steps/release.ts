@@ -7,8 +7,8 @@ import { failCandidate } from './roll-back.ts';
 import { startRollout } from './start.ts';
 
 /**
- * Follows workloads that have a template with another spec. The sources' new revision belongs to the template if they came together. If a workload went back to an
- * older template, its pods' earlier revision belongs to it. Otherwise stable does. Returns the same progress where no template is new.
+ * Records a revision for each new template. A template that came together with the candidate gets the candidate. A template that a workload went back to gets its
+ * earlier revision. Any other template gets stable. Returns the same progress if no template is new.
  */
 export function followTemplates(snapshot: Snapshot): Progress {
   const { progress: before } = snapshot;
@@ -60,7 +60,7 @@ function followFromRest(snapshot: Snapshot, newest: NewestTemplate, stable: Revi
   return withTemplate(progress, newest, stable, stable);
 }
 
-/** The first wave has not passed, and either the workload is still bringing out a template as new as the edit, or none of its pods is Ready on stable. */
+/** The template and the candidate came together: the first wave is still open, and the template is new and rolling out, or has no Ready pod. */
 function cameTogether({ pods, now, progress }: Snapshot, { owner, spec, changedAt, before }: NewestTemplate): boolean {
   if (openedWaves(progress) > 1) return false;
   const isServing = pods.some(({ template, ready }) => ready && template?.owner === owner && template.spec === spec);

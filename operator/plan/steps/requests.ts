@@ -6,16 +6,13 @@ import { currentStop, holdsOnlyTheEdit } from './holds.ts';
 import { addToQuarantine, failCandidate } from './roll-back.ts';
 import { startRollout } from './start.ts';
 
-/**
- * Takes up the oldest request for a revision that has no answer: another progress, an answer, both, or neither for now. One at a time: the next one waits until this
- * one's answer is written on its Reload.
- */
+/** Handles the oldest unanswered request for a revision. The next request waits until this answer is written on its Reload. */
 export function takeRequest(snapshot: Snapshot): { readonly progress: Progress; readonly answer: Plan['answer'] } {
   const { requests, progress, source } = snapshot;
   const [request] = requests;
   if (request === undefined) return { progress, answer: null };
   const { reload } = request;
-  // An earlier pass recorded the request, and ended before it answered.
+  // An earlier reconcile recorded the request, and ended before it wrote the answer.
   if (progress.request === reload) return { progress, answer: { reload, refused: null } };
   // Pods on their way back to stable have to arrive first.
   if (isReturning(progress) || source.kind === 'unknown') return { progress, answer: null };
@@ -47,7 +44,7 @@ function whyRefused(snapshot: Snapshot, request: RevisionRequest): string | null
   return stoppedBy(snapshot);
 }
 
-/** A request is for now, so it needs no open window. It does not lift a pause or a freeze: a person said these, and has to lift them. */
+/** A request needs no open window. A paused policy or a freeze refuses it, because a person has to lift these. */
 function stoppedBy(snapshot: Snapshot): string | null {
   const stop = currentStop({ ...snapshot, window: { open: true, changesAt: null }, progress: { ...snapshot.progress, heard: [] } });
   return stop === null ? null : sayReasons(stop.reasons);
@@ -63,7 +60,7 @@ function retry(snapshot: Snapshot, request: RevisionRequest): Progress {
   const { source, policy, freeze, progress } = snapshot;
   const { by, reason } = request;
   const startedBy: StartCause = { kind: 'Retry', by, reason };
-  // The new try passes over the same revision of the sources as the first one.
+  // The retry skips the same revision of the sources as the first try did.
   if (waitsForDecision(progress, request) && progress.candidate !== null)
     return { ...startRollout(snapshot, progress.candidate, startedBy), undone: progress.undone };
   const lifted = rolloutFailures(progress, request);
@@ -73,7 +70,7 @@ function retry(snapshot: Snapshot, request: RevisionRequest): Progress {
   return startRollout({ ...snapshot, progress: next }, source.revision, startedBy);
 }
 
-/** Goes to another revision than the sources have. Theirs is passed over until they change. */
+/** Goes to the requested revision. The sources' own revision is skipped until they change. */
 function goTo(snapshot: Snapshot, request: RevisionRequest): Progress {
   const { source, now, progress } = snapshot;
   const { candidate, stable } = progress;
@@ -84,7 +81,8 @@ function goTo(snapshot: Snapshot, request: RevisionRequest): Progress {
     const next = passedOver === null || passedOver === candidate ? progress : addToQuarantine(progress, passedOver, undone, now);
     return candidate === null ? next : failCandidate(next, candidate, undone, now);
   }
-  // The fleet goes on from stable, so the present candidate is undone, too. Its own rollout is recorded with it: a retry is written on that one's Reload.
+  // The new rollout starts from stable, so the current candidate is undone too. Its quarantine entry names its own rollout, because a retry is written on that
+  // Reload.
   const next = candidate === null ? progress : addToQuarantine(progress, candidate, undone, now);
   return { ...startRollout({ ...snapshot, progress: next }, request.revision, startedBy), undone: passedOver };
 }

@@ -3,7 +3,7 @@ import { isQuarantined } from '../progress.ts';
 import type { Failure, Millis, Progress, Reason, Revision } from '../situation.ts';
 import { sayStart } from '../words.ts';
 
-/** How much of a failure's text status keeps, alone and in a list. The text is cut once, here: later passes compare it with what was recorded. */
+/** The maximum length of a failure's message in the status, alone and in a list. It is cut only here, because later reconciles compare it with the record. */
 export const MESSAGE_MAX = 512;
 export const LISTED_MESSAGE_MAX = 180;
 
@@ -13,7 +13,7 @@ const MAX_QUARANTINED = 20;
 export function failCandidate(progress: Progress, candidate: Revision, seen: Failure, now: Millis): Progress {
   const failure = cutFailure(seen);
   const { undone, stable } = progress;
-  // A person went from the sources' revision to this one, which failed. That alone does not bring the sources' revision back, unless it is stable.
+  // A person left the sources' revision for this candidate. The candidate's failure must not bring that revision back, unless it is stable.
   const isKnown = undone === null || undone === stable || isQuarantined(progress, undone);
   const passedOver = isKnown ? progress : addToQuarantine(progress, undone, undoneBy(progress), now);
   return {
@@ -53,7 +53,7 @@ export function reasonOfFailure(revision: Revision, { reason, message }: Failure
   return { reason, revision, text: message };
 }
 
-/** The failure in the words of the moment when it happened, if `reasons` still has them. Elsewhere status keeps only their beginning. */
+/** Returns the failure with its full message if `reasons` still has it. The quarantine list keeps only the beginning. */
 export function recallFailure({ reasons }: Progress, failed: Failure & { readonly revision: Revision }): Reason {
   const recorded = reasons.find((it) => it.reason === failed.reason && 'revision' in it && it.revision === failed.revision);
   return recorded ?? reasonOfFailure(failed.revision, failed);

@@ -31,9 +31,9 @@ export function followSources(snapshot: Snapshot): Progress {
     const next = startRollout({ ...snapshot, progress: left }, revision, startCause(source));
     return { ...next, templates: overtaken(snapshot, candidate) };
   }
-  // Nobody is left on what was stable before the release: its pods have never run on that.
+  // All pods run the release's revision, and have never run the old stable. So the release's revision becomes stable.
   const served = { ...left, stable: candidate, stableSince: now };
-  // A template that a workload is bringing out may belong to the edit: it is looked at as a new one.
+  // A template that is still rolling out may belong to the edit, so it counts as new again.
   const isComing = (it: TemplateRevision) =>
     newest.some(({ owner, spec, before }) => before.length > 0 && it.owner === owner && it.spec === spec);
   const templates = progress.templates.filter((it) => !isComing(it));
@@ -56,8 +56,7 @@ export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy:
     edits,
     releases,
     renewed,
-    // If the policy was deleted and made again, counting goes on. Otherwise a new Reload would need a name that is taken, and pods would refuse an attempt
-    // as one that they made before.
+    // The count continues if the policy was deleted and recreated. Otherwise the Reload's name would be taken, and pods would reject attempts as duplicates.
     rollout: Math.max(progress.rollout, lastReload) + 1,
     candidate,
     startedAt: now,
@@ -97,8 +96,8 @@ function followFromRest(snapshot: Snapshot, revision: Revision): Progress {
   const isProved = files.includes(revision) && !hasOthers;
   if (bootable === null || isProved)
     return hasOthers || isQuarantined(progress, revision) ? startIfAllowed(snapshot, revision) : adopt(snapshot, revision);
-  // Pods boot on `bootable`. It was stable before the policy was deleted or its status was lost, so there is something to return to. Pods on other revisions may
-  // have had them before or since. Nobody knows, so they are not called back. Where no pod runs, all would start on the sources' content at once.
+  // `bootable` was stable before the policy was deleted or lost its status, so it becomes stable again. Pods on other revisions are not called back, because their
+  // history is unknown. Without this stable, all new pods would start on the sources' content at once.
   const again: Progress = { ...progress, stable: bootable, stableSince: now, reasons: [{ reason: 'AdoptedAgain', revision: bootable }] };
   return revision === bootable ? again : startIfAllowed({ ...snapshot, progress: again }, revision);
 }
@@ -114,14 +113,14 @@ function startIfAllowed(snapshot: Snapshot, revision: Revision): Progress {
   return startRollout(snapshot, revision, startCause(snapshot.source));
 }
 
-/** An edit may have waited for what a machine has renewed since, such as the password of a new user. */
+/** An undecided edit is retried when the pods are healthy. A failed edit is retried after a renewal that it may have needed, such as a new password. */
 function isTimeForSecondTry(snapshot: Snapshot, { reason, at, isFinal = false }: Quarantined): boolean {
   const healthySince = secondTryAt(snapshot);
   if (reason === 'Undecided') return healthySince !== null && healthySince <= snapshot.now;
   return !isFinal && !isByPerson(reason) && (lastRenewal(snapshot.progress) ?? 0) > at;
 }
 
-/** When all pods have been healthy for the first bake, or for as long as a pod may be not Ready. Null where one is not Ready. */
+/** When the pods will have been healthy for the first wave's bake, and for at least `UNREADY_MS`. Null if half of them are not Ready. */
 export function secondTryAt(snapshot: Snapshot): Millis | null {
   return healthyAt(snapshot, Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0));
 }
@@ -143,8 +142,8 @@ function callBack(progress: Progress, reason: Reason): Progress {
 }
 
 /**
- * Takes the sources' content as stable at once, where there is no stable and no pod has other files. Pods that have these files get no signal, and pods
- * without files boot on them. So nothing happens when a policy is made again, or installed over a running fleet.
+ * Makes the sources' content stable without a rollout, if there is no stable and no pod has other files. No pod reloads. So a policy can be recreated, or added to
+ * running pods, without an effect on them.
  */
 function adopt({ now, progress }: Snapshot, revision: Revision): Progress {
   return { ...progress, stable: revision, stableSince: now, phase: 'Healthy', reasons: [{ reason: 'Adopted', revision }] };

@@ -45,15 +45,15 @@ export function approvalNeeded(snapshot: Snapshot): Reason | null {
 }
 
 /**
- * When the rollout fails for want of progress: `deadline` after a pod's last step, or after the end of the last hold. A bake that runs is progress. Null where
- * there is no pod that could make any.
+ * The time when the rollout fails for lack of progress: `deadline` after the last step of a pod, or after the end of the last hold. A running bake counts as
+ * progress. Null if there are no pods.
  */
 export function progressDeadline({ policy, pods, now, progress }: Snapshot, candidate: Revision): Millis | null {
   const started = startedPods(pods);
   if (started.length === 0) return null;
   const baked = progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + openBakeMs(policy, progress);
   const applied = started.map(({ running }) => (running?.revision === candidate ? running.at : 0));
-  // An empty fleet makes no progress. The deadline counts from when there is a pod.
+  // The deadline does not count while there are no pods.
   const firstBorn = started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Number.POSITIVE_INFINITY);
   const steps = [firstBorn, progress.startedAt ?? 0, progress.waves.at(-1)?.openedAt ?? 0, progress.progressedAt ?? 0, baked];
   const latest = [...steps, ...applied].reduce((last, at) => Math.max(last, at), 0);
@@ -100,13 +100,13 @@ function fail(view: View, candidate: Revision, failure: Failure): StepResult {
   // A template and the config that came with it go back together. The person who released them undoes the release.
   if (policy.onFailure === 'Rollback' && !isRelease(progress))
     return { progress: failCandidate(progress, candidate, failure, now), wakeAt: now };
-  // The first failure stays: what fails while the rollout waits changes nothing.
+  // The first failure stays recorded. Later failures change nothing while the rollout waits.
   return wait(withProgress(view, { failed: progress.failed ?? cutFailure(failure) }), null);
 }
 
 /**
- * Pods on stable are as unhealthy as those on the candidate. Its pods go back, and it is tried once more. Where a failure waits for a person, or belongs to a release, the
- * pods stay: the rollout waits until pods on stable are healthy, and is judged then.
+ * Handles a failure while pods on stable are unhealthy too. The pods go back, and the candidate is tried once more later. With `onFailure: Pause`, or in a
+ * release, the pods stay, and the wave is judged when pods on stable are healthy.
  */
 function setAside(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
@@ -135,14 +135,14 @@ function succeed(progress: Progress, candidate: Revision, now: Millis): Progress
     bakeStartedAt: null,
     trialStartedAt: null,
     undone: null,
-    // After an edit, a template's pods run something else.
+    // After a plain edit, the recorded revisions of the templates are out of date.
     templates: isRelease(progress) ? progress.templates : [],
     outcome: 'Succeeded',
     phase: 'Healthy',
     reasons: [{ reason: 'Succeeded', revision: candidate }],
   };
   const { undone } = progress;
-  // The sources still say the revision that a person left. Without this entry it would begin again. It has one where its own rollout was under way then.
+  // The sources still have the revision that a person left. It goes into quarantine, or it would roll out again.
   return undone === null || isQuarantined(progress, undone) ? done : addToQuarantine(done, undone, undoneBy(progress), now);
 }
 
@@ -154,7 +154,7 @@ function promotionWaiting(progress: Progress): Waiting | null {
 
 type Waiting = { readonly reason: Reason; readonly until: Millis | null; readonly phase: 'Progressing' | 'Paused' };
 
-/** The rollout stays where it is. Its reasons say what holds it, what it waits for, and which revision comes next. */
+/** The rollout stays where it is. Its reasons name the hold, the thing that it waits for, and the next revision. */
 function wait(view: View, waiting: Waiting | null): StepResult {
   const hold = currentHold(view);
   const next = revisionBehind(view, hold);
@@ -184,7 +184,7 @@ function revisionBehind(snapshot: Snapshot, hold: Hold | null): Pick<Hold, 'reas
   return { reasons: [next, ...(isDeepStrictEqual(before.reasons, hold?.reasons) ? [] : before.reasons)], until: before.until };
 }
 
-/** The same view with other records in its progress. What the pods answered stays as it was read. */
+/** Returns the view with changed progress fields. The pods' answers are not computed again. */
 function withProgress(view: View, changes: Partial<Pick<Progress, 'waves' | 'bakeStartedAt' | 'trialStartedAt' | 'failed'>>): View {
   return { ...view, progress: { ...view.progress, ...changes } };
 }
