@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { completions } from './completion.ts';
-import { program } from './program.ts';
+import { createProgram } from './program.ts';
 
 const names = async (argument: string) => (argument === 'name' ? ['web', 'checkout'] : null);
 
@@ -17,4 +17,4 @@ for (const [words, says, message] of [
   [['nothing', ''], [], 'a command that is not there'],
 ] as const)
   test(`${words.join(' ')}| is completed by ${says.join(', ') || 'nothing'}: ${message}`, async () =>
-    assert.deepEqual(await completions(program(), { words, names }), says));
+    assert.deepEqual(await completions(createProgram(), { words, names }), says));

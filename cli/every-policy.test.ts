@@ -11,7 +11,7 @@ import type { ReloadPolicyStatus } from '../crds/reload-policy-status.ts';
 import { ReloadPolicySpec } from '../crds/reload-policy.ts';
 import { type Structural, structural } from '../crds/structural.ts';
 import type { Kube } from '../lib/kube/client.ts';
-import { commands, program } from './program.ts';
+import { commands, createProgram } from './program.ts';
 import type { Outcome } from './terminal/outcome.ts';
 import { aReload, CANDIDATE, counts, healthy, rolling, STABLE } from './testing/objects.ts';
 
@@ -134,8 +134,8 @@ async function said(line: string, spec: object, status?: ReloadPolicyStatus): Pr
   const policy = { ...written, metadata, spec: withDefaults(structural(ReloadPolicySpec), spec), ...(status && { status }) };
   const outcomes: Outcome[] = [];
   const open = async () => ({ namespace: 'shop', kube: apiOf(policy) });
-  await program({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(line.split(' '), { from: 'user' });
-  return outcomes.map((outcome) => outcome.stdout + outcome.said.join('\n')).join('');
+  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(line.split(' '), { from: 'user' });
+  return outcomes.map((outcome) => outcome.stdout + outcome.stderr.join('\n')).join('');
 }
 
 /** As the API server fills in the defaults of the definition. */

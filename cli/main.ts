@@ -25,8 +25,8 @@ if (tooOld !== null) {
 
 // Loaded only now: on an older Node what they import ends in a stack.
 try {
-  if (word === '__complete') process.stdout.write(await (await import('./completion.ts')).completeHere(words));
-  else await (await import('./program.ts')).program().parseAsync();
+  if (word === '__complete') process.stdout.write(await (await import('./completion.ts')).completeForKubectl(words));
+  else await (await import('./program.ts')).createProgram().parseAsync();
 } catch (error) {
   if (!(error instanceof CommanderError)) console.error(error instanceof Error ? error.message : error);
   // Help was asked for, and is no mistake.

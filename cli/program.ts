@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { createCluster } from './cluster/cluster.ts';
-import type { Entry, Surroundings } from './commands/command.ts';
+import type { CommandEntry, CommandContext } from './commands/command.ts';
 import { doctor } from './commands/doctor.ts';
 import { freeze, unfreeze } from './commands/freeze.ts';
 import { diff, history } from './commands/history-diff.ts';
@@ -16,7 +16,7 @@ import { dashboard } from './dashboard/dashboard-command.ts';
 import type { Outcome } from './terminal/outcome.ts';
 
 /** In the order of the help. */
-export const commands: readonly Entry[] = [
+export const commands: readonly CommandEntry[] = [
   list,
   get,
   dashboard,
@@ -42,7 +42,7 @@ export const commands: readonly Entry[] = [
   uninstall,
 ];
 
-export function program(surroundings: Surroundings = { open: createCluster, end }): Command {
+export function createProgram(surroundings: CommandContext = { open: createCluster, end }): Command {
   const whole = new Command('kubectl reload')
     .usage('COMMAND')
     .description('Look at and steer the rollouts of Fleet Reload: a ConfigMap or Secret reaches one pod first, then the others.')
@@ -51,8 +51,8 @@ export function program(surroundings: Surroundings = { open: createCluster, end 
   return whole;
 }
 
-function end({ stdout, said, exitCode }: Outcome): void {
+function end({ stdout, stderr, exitCode }: Outcome): void {
   process.stdout.write(stdout);
-  for (const line of said) console.error(line);
+  for (const line of stderr) console.error(line);
   process.exitCode = exitCode;
 }

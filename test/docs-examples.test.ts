@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lint } from '../cli/manifests/lint.ts';
+import { lintFiles } from '../cli/manifests/lint.ts';
 import { unknownFields } from '../cli/manifests/policies.ts';
 import { parseAllDocuments } from 'yaml';
 import { ExternalConfig } from '../crds/external-config.ts';
@@ -12,7 +12,7 @@ const manifests = examples();
 for (const { page, line, text } of manifests)
   test(`the example in ${page}:${line} is what the API server takes, without a field that it does not know`, () => {
     const at = `${page}:${line}`;
-    if (/^kind: ReloadPolicy$/m.test(text)) assert.deepEqual(lint([{ name: at, text }]).said, []);
+    if (/^kind: ReloadPolicy$/m.test(text)) assert.deepEqual(lintFiles([{ name: at, text }]).stderr, []);
     for (const document of parseAllDocuments(text)) {
       const object = document.toJS() as { readonly kind?: string; readonly metadata?: object; readonly spec?: unknown };
       const schema = { Reload, ExternalConfig }[object.kind ?? ''];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, aReload, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
-import { before } from './past-revisions.ts';
+import { previousStable } from './past-revisions.ts';
 
 const policy = aPolicy({ ...healthy, stableRevision: CANDIDATE });
 const ended = (outcome: 'Succeeded' | 'RolledBack', spec: object = {}) => aReload(7, spec, { outcome });
@@ -13,4 +13,4 @@ for (const [reloads, revision, message] of [
   [[ended('Succeeded', { policy: 'other' })], null, 'another policy says nothing of this one'],
   [[ended('Succeeded', { from: 'older' }), ended('Succeeded', { from: 'newer' })], 'newer', 'of two that brought it, the last one counts'],
 ] as const)
-  test(`before stable there was ${revision}: ${message}`, () => assert.equal(before(policy, reloads), revision));
+  test(`before stable there was ${revision}: ${message}`, () => assert.equal(previousStable(policy, reloads), revision));

@@ -4,7 +4,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { aPolicy, counts, healthy } from '../testing/objects.ts';
-import { progressOf, versionsOf } from './progress.ts';
+import { judgeProgress, readSourceVersions } from './progress.ts';
 
 const SEEN = new Map([['ConfigMap/web-config', '8']]);
 const condition = (type: 'Ready' | 'Reconciling' | 'Stalled', status: 'True' | 'False' = 'True') => ({
@@ -58,14 +58,14 @@ for (const [status, versions, kind, message] of [
     'names that are cut to the same beginning are told apart by what was read of them',
   ],
 ] as const)
-  test(`${kind}: ${message}`, () => assert.equal(progressOf(at(status), versions).kind, kind));
+  test(`${kind}: ${message}`, () => assert.equal(judgeProgress(at(status), versions).kind, kind));
 
 const applied = { ...counts, applied: 3, confirmed: 0 };
 
 test('apps that were told and proved nothing are counted, unless a gate asks them', () => {
   const ready = { ...healthy, observedGeneration: 1, observedSources: observed('8'), conditions: [condition('Ready')], pods: applied };
   const unproved = (spec: object) => {
-    const progress = progressOf(aPolicy(ready, 'web', spec), SEEN);
+    const progress = judgeProgress(aPolicy(ready, 'web', spec), SEEN);
     return progress.kind === 'succeeded' ? progress.unproved : progress.kind;
   };
   assert.equal(unproved({}), '3 told, 0 proved: set handle.verify');
@@ -76,7 +76,7 @@ test('apps that were told and proved nothing are counted, unless a gate asks the
 
 test('a fleet that an undo holds back does not run what the sources say', () => {
   const status = { conditions: [condition('Ready')], reasons: [{ reason: 'HeldByUndo', revision: 'r2', text: 'undone by alice' }] };
-  assert.equal(progressOf(at(status), SEEN).kind, 'failed');
+  assert.equal(judgeProgress(at(status), SEEN).kind, 'failed');
 });
 
 const cluster: Cluster = {
@@ -87,5 +87,5 @@ const cluster: Cluster = {
 test('of a policy that names no sources, those are looked at that the operator has found: else an edit that nobody has seen yet would pass for done', async () => {
   const observedSources = [{ kind: 'ConfigMap', name: 'web-config', resourceVersion: '6' }];
   const policy = { spec: { sources: [] }, status: { observedSources } } as unknown as ReloadPolicy;
-  assert.deepEqual([...(await versionsOf(cluster, policy))], [['ConfigMap/web-config', '7']]);
+  assert.deepEqual([...(await readSourceVersions(cluster, policy))], [['ConfigMap/web-config', '7']]);
 });

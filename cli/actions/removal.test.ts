@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import { program } from '../program.ts';
+import { createProgram } from '../program.ts';
 
 const OURS = { 'app.kubernetes.io/name': 'fleet-reload', 'app.kubernetes.io/instance': 'fleet-reload' };
 const SYSTEM = 'fleet-reload-system';
@@ -88,25 +88,25 @@ async function uninstall(...flags: readonly string[]) {
   };
   const outcomes: Outcome[] = [];
   const open = async () => ({ namespace: 'default', kube: kube as Kube });
-  await program({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(['uninstall', ...flags], { from: 'user' });
+  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(['uninstall', ...flags], { from: 'user' });
   const [outcome] = outcomes;
   assert.ok(outcome);
   return { objects, patches, writes, ...outcome };
 }
 
 test('without --yes it changes nothing, and says what it would do', async () => {
-  const { writes, stdout, said } = await uninstall();
+  const { writes, stdout, stderr } = await uninstall();
   assert.deepEqual(writes, []);
   assert.match(stdout, /^○ 1 × webhook configurations\n/);
   assert.match(
-    said[0] ?? '',
+    stderr[0] ?? '',
     /^To do: mend the sources of policy shop\/web, since new pods start on them, and they failed before: web-1 refused it$/,
   );
 });
 
 test('the webhook goes first and the definitions last; what is not ours stays', async () => {
-  const { objects, writes, exitCode, said } = await uninstall('--yes');
-  assert.deepEqual([exitCode, said.length], [0, 1]);
+  const { objects, writes, exitCode, stderr } = await uninstall('--yes');
+  assert.deepEqual([exitCode, stderr.length], [0, 1]);
   assert.match(writes[0] ?? '', /mutatingwebhookconfigurations/);
   assert.match(writes.at(-1) ?? '', /customresourcedefinitions\/reloadpolicies/);
   assert.deepEqual(

@@ -12,7 +12,7 @@ import { MANAGER } from '../cluster/cluster.ts';
 import { poll } from '../terminal/poll.ts';
 
 /** Steps that say the same are counted together. Without `run`: a person has to do it. */
-export type Step = { readonly says: string; readonly run?: () => Promise<unknown> };
+export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };
 
 type Metadata = {
   readonly name: string;
@@ -23,11 +23,11 @@ type Metadata = {
   readonly finalizers?: readonly string[];
   readonly ownerReferences?: readonly { readonly uid: string }[];
 };
-type Found = { readonly metadata: Metadata };
+type Listed = { readonly metadata: Metadata };
 type Named = { readonly name: string };
-type Copying = Found & { readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } } };
-type Templated = Found & { readonly spec: { readonly template: { readonly spec: Referring } } };
-type Pod = Found & {
+type ExternalConfig = Listed & { readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } } };
+type Workload = Listed & { readonly spec: { readonly template: { readonly spec: Referring } } };
+type Pod = Listed & {
   readonly spec: Referring & { readonly schedulingGates?: readonly { readonly name: string }[] };
   readonly status?: { readonly phase?: string };
 };
@@ -47,70 +47,72 @@ const INSTALLED = [
   ...resource('monitoring.coreos.com/v1', 'servicemonitors', 'podmonitors', 'prometheusrules'),
   ...resource('cert-manager.io/v1', 'certificates', 'issuers'),
 ];
-const OURS = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
-const MARK = 'fleetreload.dev/';
-const ENDED_MS = 60_000;
+const BY_OUR_LABEL = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
+const KEY_PREFIX = 'fleetreload.dev/';
+const DELETION_TIMEOUT_MS = 60_000;
 
 /** Each answers its steps when those before it are done. */
-export const phases: readonly ((kube: Kube) => Promise<readonly Step[]>)[] = [
-  warnings,
+export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[] = [
+  warnOfFailedEdits,
   // New pods start without us from here on.
-  webhooks,
-  programs,
-  async (kube) => (await Promise.all(RULES.map((rule) => removed(kube, rule, 'admission rules', { query: OURS })))).flat(),
-  gatedPods,
-  detachedPods,
-  keptObjects,
-  copiedObjects,
-  markedNamespaces,
-  installed,
-  definitions,
+  deleteWebhooks,
+  deleteOperators,
+  async (kube) => (await Promise.all(RULES.map((rule) => deleteSteps(kube, rule, 'admission rules', { query: BY_OUR_LABEL })))).flat(),
+  ungatePods,
+  reattachPods,
+  deleteRevisionCopies,
+  orphanExternalCopies,
+  unlabelNamespaces,
+  deleteChartObjects,
+  deleteCrds,
 ];
 
 /** New pods read the live objects. */
-async function warnings(kube: Kube): Promise<readonly Step[]> {
-  const policies = await listed<ReloadPolicy>(kube, POLICIES);
+async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
+  const policies = await listObjects<ReloadPolicy>(kube, POLICIES);
   const releases = policies.flatMap(({ metadata: { namespace }, status }) =>
     (status?.releases ?? [])
       .filter(({ state }) => state === 'Failed')
       .map(({ owner, message }) => ({
-        says: `undo the release of ${owner} in ${namespace} first, since its pods start now, and its first one failed: ${message}`,
+        description: `undo the release of ${owner} in ${namespace} first, since its pods start now, and its first one failed: ${message}`,
       })),
   );
   const edits = policies
     .filter(({ status }) => status?.phase === 'Degraded' || status?.reasons?.some(({ reason }) => reason === 'HeldByUndo'))
     .map(({ metadata: { namespace, name }, status }) => ({
-      says: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
+      description: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
     }));
   return [...releases, ...edits];
 }
 
-async function webhooks(kube: Kube): Promise<readonly Step[]> {
-  return await removed(kube, WEBHOOKS, 'webhook configurations', { query: OURS });
+async function deleteWebhooks(kube: Kube): Promise<readonly RemovalStep[]> {
+  return await deleteSteps(kube, WEBHOOKS, 'webhook configurations', { query: BY_OUR_LABEL });
 }
 
-async function programs(kube: Kube): Promise<readonly Step[]> {
-  const steps = await removed(kube, DEPLOYMENTS, 'Deployments of the operator', { query: OURS });
+async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
+  const steps = await deleteSteps(kube, DEPLOYMENTS, 'Deployments of the operator', { query: BY_OUR_LABEL });
   const arePodsGone = async () => {
-    const pods = await listed<Pod>(kube, PODS, {
+    const pods = await listObjects<Pod>(kube, PODS, {
       labelSelector: 'app.kubernetes.io/name in (fleet-reload, fleet-reload-webhook, fleet-reload-external)',
     });
     return pods.length === 0 ? true : null;
   };
   // An operator that still runs would write again what is deleted here. On a node that is away it does no harm.
-  return steps.length === 0 ? [] : [...steps, { says: 'operators that have to end first', run: () => poll(arePodsGone, ENDED_MS) }];
+  return steps.length === 0
+    ? []
+    : [...steps, { description: 'operators that have to end first', run: () => poll(arePodsGone, DELETION_TIMEOUT_MS) }];
 }
 
-async function gatedPods(kube: Kube): Promise<readonly Step[]> {
-  const pods = await listed<Pod>(kube, PODS, {}, 'status.phase=Pending');
-  const isOurs = ({ name }: { readonly name: string }) => name.startsWith(MARK);
+async function ungatePods(kube: Kube): Promise<readonly RemovalStep[]> {
+  const pods = await listObjects<Pod>(kube, PODS, {}, 'status.phase=Pending');
+  const isOurs = ({ name }: { readonly name: string }) => name.startsWith(KEY_PREFIX);
   return pods
     .filter(({ spec }) => spec.schedulingGates?.some(isOurs))
     .map(({ metadata, spec }) => ({
-      says: 'pods that waited for a release, and start now',
+      description: 'pods that waited for a release, and start now',
       run: () =>
         kube.patch(
-          at(PODS, metadata),
+          objectPath(PODS, metadata),
           {
             metadata: { labels: { [HELD_LABEL]: null } },
             spec: { schedulingGates: spec.schedulingGates?.filter((gate) => !isOurs(gate)) },
@@ -122,12 +124,15 @@ async function gatedPods(kube: Kube): Promise<readonly Step[]> {
 }
 
 /** Pods that were to go when their successor serves. Their ReplicaSet takes them back, and deletes one pod, which is not Ready if there is such a one. */
-async function detachedPods(kube: Kube): Promise<readonly Step[]> {
-  const pods = (await listed<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(({ metadata }) =>
+async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
+  const pods = (await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(({ metadata }) =>
     metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED),
   );
   if (pods.length === 0) return [];
-  const sets = await listed<Found & { readonly spec: { readonly replicas?: number } }>(kube, { ...DEPLOYMENTS, plural: 'replicasets' });
+  const sets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(kube, {
+    ...DEPLOYMENTS,
+    plural: 'replicasets',
+  });
   return pods.map(({ metadata }) => {
     const { name, namespace, uid, labels = {} } = metadata;
     const hash = labels[TEMPLATE_HASH]?.slice(DETACHED.length) ?? '';
@@ -135,54 +140,58 @@ async function detachedPods(kube: Kube): Promise<readonly Step[]> {
     const isWanted = sets.some(
       (set) => set.metadata.namespace === namespace && set.metadata.labels?.[TEMPLATE_HASH] === hash && (set.spec.replicas ?? 1) > 0,
     );
-    if (!isWanted) return { says: `delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it` };
+    if (!isWanted) return { description: `delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it` };
     const given = { uid, labels: { [TEMPLATE_HASH]: hash }, ownerReferences: null, annotations: { [SAFE_TO_EVICT]: null } };
     return {
-      says: 'pods that their ReplicaSet takes back',
-      run: () => kube.patch(at(PODS, metadata), { metadata: given }, 'merge', { query: MANAGER }),
+      description: 'pods that their ReplicaSet takes back',
+      run: () => kube.patch(objectPath(PODS, metadata), { metadata: given }, 'merge', { query: MANAGER }),
     };
   });
 }
 
 /** Copies of config that a pod starts its containers with stay until that pod is gone: then Kubernetes deletes them, since the pod owns them. */
-async function keptObjects(kube: Kube): Promise<readonly Step[]> {
+async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]> {
   const kept = (
     await Promise.all(
       Object.entries({ ConfigMap: 'configmaps', Secret: 'secrets' }).map(async ([kind, plural]) => {
-        const its = { apiVersion: 'v1', plural };
-        const marked = await listed<Found>(kube, its, { labelSelector: KEPT_LABEL });
-        const authorities = kind === 'ConfigMap' ? await listed<Found>(kube, its, {}, 'metadata.name=fleetreload-ca') : [];
-        return [...marked, ...authorities].map(({ metadata }) => ({ metadata, path: at(its, metadata), ref: `${kind}/${metadata.name}` }));
+        const sourceResource = { apiVersion: 'v1', plural };
+        const marked = await listObjects<Listed>(kube, sourceResource, { labelSelector: KEPT_LABEL });
+        const authorities = kind === 'ConfigMap' ? await listObjects<Listed>(kube, sourceResource, {}, 'metadata.name=fleetreload-ca') : [];
+        return [...marked, ...authorities].map(({ metadata }) => ({
+          metadata,
+          path: objectPath(sourceResource, metadata),
+          ref: `${kind}/${metadata.name}`,
+        }));
       }),
     )
   ).flat();
   const namespaces = [...new Set(kept.flatMap(({ metadata }) => metadata.namespace ?? []))];
-  const users = new Map(await Promise.all(namespaces.map(async (it) => [it, await usersIn(kube, it)] as const)));
+  const users = new Map(await Promise.all(namespaces.map(async (it) => [it, await findUsers(kube, it)] as const)));
   return kept.map(({ metadata, path, ref }) => {
     const ownerReferences = (users.get(metadata.namespace ?? '') ?? [])
       .filter(({ refersTo }) => refersTo.has(ref))
       .map(({ owner }) => owner);
     return ownerReferences.length === 0
-      ? { says: 'copies of config that no pod uses', run: () => kube.remove(path) }
+      ? { description: 'copies of config that no pod uses', run: () => kube.remove(path) }
       : {
-          says: 'copies of config that Kubernetes deletes with the last pod that uses them',
+          description: 'copies of config that Kubernetes deletes with the last pod that uses them',
           run: () => kube.patch(path, { metadata: { ownerReferences } }, 'merge', { query: MANAGER }),
         };
   });
 }
 
 /** What an ExternalConfig copied stays: apps read it. Kubernetes would delete it along with its owner. */
-async function copiedObjects(kube: Kube): Promise<readonly Step[]> {
-  const copying = await listed<Copying>(kube, { apiVersion: API_VERSION, plural: 'externalconfigs' });
+async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]> {
+  const copying = await listObjects<ExternalConfig>(kube, { apiVersion: API_VERSION, plural: 'externalconfigs' });
   const steps = copying.map(async ({ metadata: { namespace = '', uid }, spec: { to } }) => {
     const resource = { apiVersion: 'v1', plural: to.secret === undefined ? 'configmaps' : 'secrets' };
     const name = (to.secret ?? to.configMap)?.name ?? '';
-    const copies = await listed<Found>(kube, resource, {}, `metadata.name=${name}`, namespace);
+    const copies = await listObjects<Listed>(kube, resource, {}, `metadata.name=${name}`, namespace);
     return copies.map(({ metadata }) => {
       const ownerReferences = (metadata.ownerReferences ?? []).filter((owner) => owner.uid !== uid);
       return {
-        says: 'ConfigMaps and Secrets that were copied from elsewhere, and stay as they are now',
-        run: () => kube.patch(at(resource, metadata), { metadata: { ownerReferences } }, 'merge', { query: MANAGER }),
+        description: 'ConfigMaps and Secrets that were copied from elsewhere, and stay as they are now',
+        run: () => kube.patch(objectPath(resource, metadata), { metadata: { ownerReferences } }, 'merge', { query: MANAGER }),
       };
     });
   });
@@ -190,90 +199,99 @@ async function copiedObjects(kube: Kube): Promise<readonly Step[]> {
 }
 
 /** Pods, and workloads whose own template refers to what is kept. */
-async function usersIn(kube: Kube, namespace: string) {
-  const pods = await listed<Pod>(kube, PODS, {}, '', namespace);
+async function findUsers(kube: Kube, namespace: string) {
+  const pods = await listObjects<Pod>(kube, PODS, {}, '', namespace);
   const user = (apiVersion: string, kind: string, { name, uid }: Metadata, spec: Referring) => ({
     owner: { apiVersion, kind, name, uid },
     refersTo: new Set(referencesIn(spec)),
   });
   const workloads = await Promise.all(
     Object.entries({ Deployment: 'deployments', StatefulSet: 'statefulsets', DaemonSet: 'daemonsets' }).map(async ([kind, plural]) => {
-      const found = await listed<Templated>(kube, { apiVersion: 'apps/v1', plural }, {}, '', namespace);
+      const found = await listObjects<Workload>(kube, { apiVersion: 'apps/v1', plural }, {}, '', namespace);
       return found.map(({ metadata, spec }) => user('apps/v1', kind, metadata, spec.template.spec));
     }),
   );
   return [...pods.map(({ metadata, spec }) => user('v1', 'Pod', metadata, spec)), ...workloads.flat()];
 }
 
-async function markedNamespaces(kube: Kube): Promise<readonly Step[]> {
-  const resourceOf = { apiVersion: 'v1', plural: 'namespaces' };
+async function unlabelNamespaces(kube: Kube): Promise<readonly RemovalStep[]> {
+  const namespaces = { apiVersion: 'v1', plural: 'namespaces' };
   const without = (marks: Readonly<Record<string, string>> = {}) =>
-    Object.fromEntries(Object.keys(marks).flatMap((key) => (key.startsWith(MARK) ? [[key, null]] : [])));
-  return (await listed<Found>(kube, resourceOf)).flatMap(({ metadata }) => {
+    Object.fromEntries(Object.keys(marks).flatMap((key) => (key.startsWith(KEY_PREFIX) ? [[key, null]] : [])));
+  return (await listObjects<Listed>(kube, namespaces)).flatMap(({ metadata }) => {
     const [labels, annotations] = [without(metadata.labels), without(metadata.annotations)];
     if (Object.keys({ ...labels, ...annotations }).length === 0) return [];
-    const run = () => kube.patch(at(resourceOf, metadata), { metadata: { labels, annotations } }, 'merge', { query: MANAGER });
-    return [{ says: 'Namespaces with our labels', run }];
+    const run = () => kube.patch(objectPath(namespaces, metadata), { metadata: { labels, annotations } }, 'merge', { query: MANAGER });
+    return [{ description: 'Namespaces with our labels', run }];
   });
 }
 
 /** Also what the operator made for itself, and Helm's records of the release. */
-async function installed(kube: Kube): Promise<readonly Step[]> {
-  const accounts = await listed<Found>(kube, { apiVersion: 'v1', plural: 'serviceaccounts' }, OURS);
-  const homes = new Map(accounts.map(({ metadata }) => [metadata.namespace ?? '', metadata.labels?.['app.kubernetes.io/instance'] ?? '']));
-  const made = [...homes].flatMap(([namespace, release]) => [
+async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
+  const accounts = await listObjects<Listed>(kube, { apiVersion: 'v1', plural: 'serviceaccounts' }, BY_OUR_LABEL);
+  const releaseByNamespace = new Map(
+    accounts.map(({ metadata }) => [metadata.namespace ?? '', metadata.labels?.['app.kubernetes.io/instance'] ?? '']),
+  );
+  const made = [...releaseByNamespace].flatMap(([namespace, release]) => [
     ...['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys', `${release}-webhook-keys`].map((name) =>
-      at({ apiVersion: 'v1', plural: 'secrets' }, { namespace, name }),
+      objectPath({ apiVersion: 'v1', plural: 'secrets' }, { namespace, name }),
     ),
-    at({ apiVersion: 'coordination.k8s.io/v1', plural: 'leases' }, { namespace, name: 'fleet-reload' }),
+    objectPath({ apiVersion: 'coordination.k8s.io/v1', plural: 'leases' }, { namespace, name: 'fleet-reload' }),
   ]);
   const records = await Promise.all(
-    [...homes].map(([namespace, release]) =>
-      removed(kube, { apiVersion: 'v1', plural: 'secrets' }, "Helm's records of the release", {
+    [...releaseByNamespace].map(([namespace, release]) =>
+      deleteSteps(kube, { apiVersion: 'v1', plural: 'secrets' }, "Helm's records of the release", {
         query: { labelSelector: `owner=helm,name=${release}` },
         namespace,
       }),
     ),
   );
-  const labelled = await Promise.all(INSTALLED.map((each) => removed(kube, each, 'objects that the chart installed', { query: OURS })));
-  const own = made.map((path) => ({ says: 'keys and Leases of the operator', run: () => kube.remove(path) }));
+  const labelled = await Promise.all(
+    INSTALLED.map((each) => deleteSteps(kube, each, 'objects that the chart installed', { query: BY_OUR_LABEL })),
+  );
+  const own = made.map((path) => ({ description: 'keys and Leases of the operator', run: () => kube.remove(path) }));
   return [...labelled.flat(), ...own, ...records.flat()];
 }
 
 /** Last, since all policies and Reloads go with them. A finalizer of somebody who is gone, too, would hold them for ever. */
-async function definitions(kube: Kube): Promise<readonly Step[]> {
+async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
   const crds = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
-  const there = (await listed<Found>(kube, crds)).filter(({ metadata }) => metadata.name.endsWith('.fleetreload.dev'));
+  const ourCrds = (await listObjects<Listed>(kube, crds)).filter(({ metadata }) => metadata.name.endsWith('.fleetreload.dev'));
   const held = await Promise.all(
-    there.map(async ({ metadata: { name } }) => {
+    ourCrds.map(async ({ metadata: { name } }) => {
       const kind = { apiVersion: API_VERSION, plural: name.slice(0, name.indexOf('.')) };
-      return (await listed<Found>(kube, kind))
+      return (await listObjects<Listed>(kube, kind))
         .filter(({ metadata }) => (metadata.finalizers ?? []).length > 0)
         .map(({ metadata }) => ({
-          says: 'objects with a finalizer, which would hold their definition',
-          run: () => kube.patch(at(kind, metadata), { metadata: { finalizers: null } }, 'merge', { query: MANAGER }),
+          description: 'objects with a finalizer, which would hold their definition',
+          run: () => kube.patch(objectPath(kind, metadata), { metadata: { finalizers: null } }, 'merge', { query: MANAGER }),
         }));
     }),
   );
-  const says = 'definitions, with all policies and Reloads';
-  const removeAll = async ({ metadata }: Found) => {
-    await kube.remove(at(crds, metadata));
+  const description = 'definitions, with all policies and Reloads';
+  const removeAll = async ({ metadata }: Listed) => {
+    await kube.remove(objectPath(crds, metadata));
     // The API server deletes its objects first. Until then, nobody can install the definition again.
-    const isGone = async () => ((await listed<Found>(kube, crds)).some((it) => it.metadata.name === metadata.name) ? null : true);
-    await poll(isGone, ENDED_MS);
+    const isGone = async () => ((await listObjects<Listed>(kube, crds)).some((it) => it.metadata.name === metadata.name) ? null : true);
+    await poll(isGone, DELETION_TIMEOUT_MS);
   };
-  return [...held.flat(), ...there.map((definition) => ({ says, run: () => removeAll(definition) }))];
+  return [...held.flat(), ...ourCrds.map((definition) => ({ description, run: () => removeAll(definition) }))];
 }
 
-type Which = { readonly query?: { readonly labelSelector: string }; readonly namespace?: string };
+type DeleteScope = { readonly query?: { readonly labelSelector: string }; readonly namespace?: string };
 
-async function removed(kube: Kube, kind: Resource, says: string, { query = OURS, namespace }: Which): Promise<readonly Step[]> {
-  const found = await listed<Found>(kube, kind, query, '', namespace);
-  return found.map(({ metadata }) => ({ says, run: () => kube.remove(at(kind, metadata)) }));
+async function deleteSteps(
+  kube: Kube,
+  kind: Resource,
+  description: string,
+  { query = BY_OUR_LABEL, namespace }: DeleteScope,
+): Promise<readonly RemovalStep[]> {
+  const found = await listObjects<Listed>(kube, kind, query, '', namespace);
+  return found.map(({ metadata }) => ({ description, run: () => kube.remove(objectPath(kind, metadata)) }));
 }
 
 /** None where the cluster does not have that kind. */
-async function listed<T>(
+async function listObjects<T>(
   kube: Kube,
   kind: Resource,
   query = {},
@@ -289,6 +307,6 @@ async function listed<T>(
   }
 }
 
-function at(kind: Resource, { namespace, name }: Pick<Metadata, 'namespace' | 'name'>): string {
+function objectPath(kind: Resource, { namespace, name }: Pick<Metadata, 'namespace' | 'name'>): string {
   return pathOf(kind, { name, ...(namespace !== undefined && { namespace }) });
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { aPolicy, rolling } from '../testing/objects.ts';
-import { say, stillHeld } from './request.ts';
+import { requestAction, describeRemainingHolds } from './request.ts';
 
 type Acknowledged = NonNullable<typeof rolling.heard>[number];
 
@@ -29,8 +29,8 @@ const SAID = { wave: 3, reason: 'it looks good' };
 
 test('an action is written as a whole, in our own name, and ends when it is heard', async () => {
   const { writes, cluster: of } = cluster([HEARD]);
-  const outcome = await say(of, aPolicy(rolling), 'approve', SAID, 'may open wave 3');
-  assert.deepEqual(outcome, { exitCode: 0, stdout: 'web-7 may open wave 3\n', said: [] });
+  const outcome = await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may open wave 3');
+  assert.deepEqual(outcome, { exitCode: 0, stdout: 'web-7 may open wave 3\n', stderr: [] });
   assert.deepEqual(writes, [
     [
       '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-7',
@@ -43,22 +43,22 @@ test('an action is written as a whole, in our own name, and ends when it is hear
 
 test('who is not told who they are says it without a name', async () => {
   const { writes, cluster: of } = cluster([{ ...HEARD, by: 'field manager kubectl-reload' }], null);
-  assert.equal((await say(of, aPolicy(rolling), 'approve', SAID, 'may')).exitCode, 0);
+  assert.equal((await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may')).exitCode, 0);
   assert.deepEqual(JSON.stringify(writes).includes('"by"'), false);
 });
 
 test('what the operator refuses is refused, with its words', async () => {
   const { cluster: of } = cluster([{ ...HEARD, refused: 'wave 2 comes before wave 3' }]);
-  const { exitCode, said } = await say(of, aPolicy(rolling), 'approve', SAID, 'may');
+  const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may');
   assert.equal(exitCode, 1);
-  assert.match(said[0] ?? '', /^web-7 refuses to approve: wave 2 comes before wave 3/);
+  assert.match(stderr[0] ?? '', /^web-7 refuses to approve: wave 2 comes before wave 3/);
 });
 
 test('what nobody takes up is said to be so, and is no success', async () => {
   const { cluster: of } = cluster([{ ...HEARD, reason: 'what was said before' }]);
-  const { exitCode, said } = await say(of, aPolicy(rolling), 'approve', SAID, 'may', 0);
+  const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may', 0);
   assert.deepEqual(
-    [exitCode, said],
+    [exitCode, stderr],
     [1, ['web-7 has your request, but no operator answered within 0s: the operator handles the request when it has a leader']],
   );
 });
@@ -69,12 +69,12 @@ for (const [status, says, message] of [
 ] as const)
   test(`nothing is written where nobody would hear it: ${message}`, async () => {
     const { writes, cluster: of } = cluster([]);
-    assert.deepEqual(await say(of, aPolicy(status), 'abort', {}, 'is'), { exitCode: 1, stdout: '', said: [says] });
+    assert.deepEqual(await requestAction(of, aPolicy(status), 'abort', {}, 'is'), { exitCode: 1, stdout: '', stderr: [says] });
     assert.deepEqual(writes, []);
   });
 
 test('an approval of a rollout that a person paused says that it is still paused, and by whom', () => {
   const paused = { reason: 'RolloutPaused', by: 'admin', text: '' };
-  assert.equal(stillHeld(aPolicy({ ...rolling, reasons: [paused] })), 'paused by admin');
-  assert.equal(stillHeld(aPolicy({ ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] })), null);
+  assert.equal(describeRemainingHolds(aPolicy({ ...rolling, reasons: [paused] })), 'paused by admin');
+  assert.equal(describeRemainingHolds(aPolicy({ ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] })), null);
 });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import { program } from '../program.ts';
+import { createProgram } from '../program.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
 
 const at = '2026-11-02T10:44:00Z';
@@ -36,8 +36,8 @@ async function undo(flags: string, before: ReloadPolicyStatus, after = before) {
   const outcomes: Outcome[] = [];
   const open = async () => ({ namespace: 'shop', kube: kube as Kube });
   const args = `undo web ${flags}`.trim().split(' ');
-  await program({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(args, { from: 'user' });
-  return { writes, says: outcomes.map(({ stdout, said }) => stdout + said.join('\n')).join('') };
+  await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(args, { from: 'user' });
+  return { writes, says: outcomes.map(({ stdout, stderr }) => stdout + stderr.join('\n')).join('') };
 }
 
 test('at rest it says how long the waves take, and offers the quick way', async () => {

@@ -6,20 +6,20 @@ import type { SourceContent } from '../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
 import { keptName, type SourceRef } from '../../lib/sources/revisions.ts';
 import type { Cluster } from './cluster.ts';
-import { policiesIn, reloadsIn } from './objects.ts';
+import { listPolicies, listReloads } from './objects.ts';
 
 /** By name: what each revision is made of that the policies of the namespace can go to. */
-export async function revisionsIn(cluster: Cluster): Promise<ReadonlyMap<string, readonly SourceRef[]>> {
-  const [policies, reloads] = await Promise.all([policiesIn(cluster), reloadsIn(cluster)]);
-  return revisionsOf(policies, reloads);
+export async function readRevisions(cluster: Cluster): Promise<ReadonlyMap<string, readonly SourceRef[]>> {
+  const [policies, reloads] = await Promise.all([listPolicies(cluster), listReloads(cluster)]);
+  return indexRevisions(policies, reloads);
 }
 
-export function revisionsOf(policies: readonly ReloadPolicy[], reloads: readonly Reload[]): ReadonlyMap<string, readonly SourceRef[]> {
+export function indexRevisions(policies: readonly ReloadPolicy[], reloads: readonly Reload[]): ReadonlyMap<string, readonly SourceRef[]> {
   return new Map(policies.flatMap((policy) => [...keptRevisions(policy, reloads)]));
 }
 
 /** As it is kept, source by source. Throws in words where one of them is gone. */
-export function contentsOf({ kube, namespace }: Cluster, sources: readonly SourceRef[]): Promise<readonly SourceContent[]> {
+export function readContents({ kube, namespace }: Cluster, sources: readonly SourceRef[]): Promise<readonly SourceContent[]> {
   return Promise.all(
     sources.map(async ({ kind, name, digest }) => {
       if (digest == null) return { kind, name, digest: null, files: [] };

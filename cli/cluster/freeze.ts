@@ -16,7 +16,7 @@ export async function annotateFreeze({ kube }: Cluster, name: string, reason: st
 }
 
 /** Why nothing goes forward in the namespace, in the operator's words; null where it is not frozen, or where Namespaces may not be read. */
-export async function frozen({ kube, namespace }: Cluster, system: string): Promise<string | null> {
+export async function readFreeze({ kube, namespace }: Cluster, system: string): Promise<string | null> {
   const reasonOf = async (name: string) =>
     freezeIn((await kube.get<Namespace>(pathOf(NAMESPACES, { name })).catch(() => null))?.metadata.annotations);
   const reasons = new Map(await Promise.all([namespace, system].map(async (name) => [name, await reasonOf(name)] as const)));

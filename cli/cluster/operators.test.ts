@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { type Deployment, operatorOf } from './operators.ts';
+import { type Deployment, parseOperator } from './operators.ts';
 
 test('of what the chart installs one is the operator, and everything is found that a doctor asks for', () => {
   const documents = parseAllDocuments(readFileSync('test/integration/charts/default.yaml', 'utf8')).map((it) => it.toJS() as object);
   const deployments = documents.filter((it): it is Deployment => 'kind' in it && it.kind === 'Deployment');
-  const [operator, ...more] = deployments.flatMap((it) => operatorOf(it, deployments) ?? []);
+  const [operator, ...more] = deployments.flatMap((it) => parseOperator(it, deployments) ?? []);
   assert.deepEqual(more, []);
   const { metadata } = deployments.find((it) => it.metadata.name === operator?.name) ?? {};
   assert.equal(metadata?.labels?.['app.kubernetes.io/name'], 'fleet-reload');
@@ -18,7 +18,7 @@ test('of what the chart installs one is the operator, and everything is found th
 });
 
 test('what it does not say is as the operator takes it', () => {
-  const operator = operatorOf({
+  const operator = parseOperator({
     metadata: { name: 'by-hand', namespace: 'system' },
     spec: { template: { spec: { containers: [{ name: 'operator' }] } } },
   });
@@ -41,6 +41,6 @@ test('what it does not say is as the operator takes it', () => {
 test('where it looks is said by its options', () => {
   const args = ['--namespaces=shop,blog', '--secrets-in=shop', '--lease=my-lease'];
   const spec = { template: { spec: { containers: [{ name: 'proxy' }, { name: 'operator', args }] } } };
-  const operator = operatorOf({ metadata: { name: 'my', namespace: 'system' }, spec });
+  const operator = parseOperator({ metadata: { name: 'my', namespace: 'system' }, spec });
   assert.deepEqual([operator?.namespaces, operator?.secretsIn, operator?.lease], [['shop', 'blog'], ['shop'], 'my-lease']);
 });

@@ -3,7 +3,7 @@ import { pathOf } from '../../lib/kube/paths.ts';
 import type { Cluster } from './cluster.ts';
 
 /** Where it is looked for by whoever may not look everywhere. */
-export const USUAL = 'fleet-reload-system';
+const DEFAULT_NAMESPACE = 'fleet-reload-system';
 
 const LABELS = 'app.kubernetes.io/name=fleet-reload';
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
@@ -28,25 +28,25 @@ export type Operator = {
 };
 
 /** By the labels of its Deployment: of that namespace, or of all; of the usual one where all may not be looked at. */
-export async function operatorsIn({ kube }: Cluster, system?: string): Promise<readonly Operator[]> {
+export async function findOperators({ kube }: Cluster, system?: string): Promise<readonly Operator[]> {
   const found = async (namespace?: string) => {
     const at = pathOf(DEPLOYMENTS, namespace === undefined ? {} : { namespace });
     const { items } = await kube.list<Deployment>(at, { query: { labelSelector: LABELS } });
-    return items.flatMap((it) => operatorOf(it, items) ?? []);
+    return items.flatMap((it) => parseOperator(it, items) ?? []);
   };
   if (system !== undefined) return await found(system);
   try {
     return await found();
   } catch (error) {
     if (!isKube(error, 'Forbidden')) throw error;
-    return await found(USUAL);
+    return await found(DEFAULT_NAMESPACE);
   }
 }
 
 /** The namespace of the operator: a freeze of that one is a freeze of all. The usual one where nobody may say. */
-export async function systemOf(cluster: Cluster): Promise<string> {
-  const [operator] = await operatorsIn(cluster).catch(() => []);
-  return operator?.namespace ?? USUAL;
+export async function findOperatorNamespace(cluster: Cluster): Promise<string> {
+  const [operator] = await findOperators(cluster).catch(() => []);
+  return operator?.namespace ?? DEFAULT_NAMESPACE;
 }
 
 type Container = { readonly name: string; readonly image?: string; readonly args?: readonly string[] };
@@ -62,35 +62,35 @@ export type Deployment = {
 };
 
 /** Null for what only bears its labels, such as its webhook, and the app that `helm test` rolls out to. `beside`: Deployments with these labels. */
-export function operatorOf({ metadata, spec, status }: Deployment, beside: readonly Deployment[] = []): Operator | null {
-  const container = containerOf(spec, 'operator');
+export function parseOperator({ metadata, spec, status }: Deployment, beside: readonly Deployment[] = []): Operator | null {
+  const container = findContainer(spec, 'operator');
   if (!container) return null;
-  const said = (flag: string) => saidIn(container, flag);
+  const flagValue = (flag: string) => readFlag(container, flag);
   const webhook = beside.find((it) => it.metadata.namespace === metadata.namespace && it.metadata.name === `${metadata.name}-webhook`);
   return {
     namespace: metadata.namespace,
     name: metadata.name,
     version: metadata.labels?.['app.kubernetes.io/version'] ?? null,
     image: container.image ?? '',
-    sidecarImage: saidIn(webhook && containerOf(webhook.spec, 'webhook'), 'sidecar-image') ?? null,
-    lease: said('lease') ?? 'fleet-reload',
-    webhook: said('webhook-configuration') || metadata.name,
+    sidecarImage: readFlag(webhook && findContainer(webhook.spec, 'webhook'), 'sidecar-image') ?? null,
+    lease: flagValue('lease') ?? 'fleet-reload',
+    webhook: flagValue('webhook-configuration') || metadata.name,
     webhookReady: webhook?.status?.readyReplicas ?? 0,
-    namespaces: namesIn(said('namespaces') || '*'),
-    secretsIn: namesIn(said('secrets-in') ?? '*'),
+    namespaces: parseNamespaces(flagValue('namespaces') || '*'),
+    secretsIn: parseNamespaces(flagValue('secrets-in') ?? '*'),
     ready: status?.readyReplicas ?? 0,
     replicas: spec.replicas ?? 1,
   };
 }
 
-function containerOf({ template }: Deployment['spec'], program: string): Container | undefined {
+function findContainer({ template }: Deployment['spec'], program: string): Container | undefined {
   return template.spec.containers.find(({ name }) => name === program);
 }
 
-function saidIn(container: Container | undefined, flag: string): string | undefined {
+function readFlag(container: Container | undefined, flag: string): string | undefined {
   return container?.args?.find((arg) => arg.startsWith(`--${flag}=`))?.slice(flag.length + 3);
 }
 
-function namesIn(text: string): readonly string[] | null {
+function parseNamespaces(text: string): readonly string[] | null {
   return text === '*' ? null : text.split(',').filter((name) => name !== '');
 }

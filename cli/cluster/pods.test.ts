@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
-import { targetPodsOf } from './pods.ts';
+import { observePods } from './pods.ts';
 import { aPolicy, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
 
 const sources = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'web', digest }];
@@ -28,9 +28,9 @@ test('of pods that restart in waves, each is shown with the revision that it is 
   const pods = [aPod('web-1', `web-${NEW}`, slot), aPod('web-2', `web-${OLD}`, slot), aPod('web-3', 'web')];
   const kube = { list: async () => ({ metadata: {}, items: pods }) } as unknown as Kube;
   const policy = aPolicy(status, 'web', { sources: [], handle: { restart: {} } });
-  const targetPods = await targetPodsOf({ kube, namespace: 'shop' } as never, policy);
+  const targetPods = await observePods({ kube, namespace: 'shop' } as never, policy);
   assert.deepEqual(
-    targetPods.map(({ name, managed, words }) => [name, managed, typeof words === 'object' && words?.running]),
+    targetPods.map(({ name, managed, report }) => [name, managed, typeof report === 'object' && report?.running]),
     [
       ['web-1', true, { revision: CANDIDATE, proof: 'Booted' }],
       ['web-2', true, { revision: STABLE, proof: 'Booted' }],

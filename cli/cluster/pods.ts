@@ -7,54 +7,54 @@ import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
-import { sentenceOf } from '../terminal/outcome.ts';
+import { describeError } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
-import { type Words, wordsIn } from './sidecar-log.ts';
+import { type PodReport, parseSidecarLog } from './sidecar-log.ts';
 
-export type TargetPod = {
+export type ObservedPod = {
   readonly name: string;
   readonly ready: boolean;
   readonly managed: boolean;
   /** What its sidecar said, or its pin says; a sentence where its log cannot be read, null where it was not. */
-  readonly words: Words | string | null;
+  readonly report: PodReport | string | null;
 };
 
 /** More logs are not read: a request each. Of the others the policy's status names those that refused. */
-const LOGS_MAX = 50;
-const LINES = 200;
-const BYTES = 256 * 1024;
+const MAX_LOGS = 50;
+const MAX_LOG_LINES = 200;
+const MAX_LOG_BYTES = 256 * 1024;
 
 /** The pods that the policy selects and that are not on their way out, by name. */
-export async function podsOf({ kube }: Cluster, { metadata: { namespace }, spec }: ReloadPolicy): Promise<readonly Pod[]> {
+export async function listPods({ kube }: Cluster, { metadata: { namespace }, spec }: ReloadPolicy): Promise<readonly Pod[]> {
   const { matchLabels = {} } = spec.targets.selector;
   const labelSelector = Object.entries(matchLabels)
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
   const { items } = await kube.list<RawPod>(pathOf(PODS, { namespace }), { query: { labelSelector } });
-  return selected(
+  return selectPods(
     items.map((pod) => stripPod(pod)),
     spec,
   );
 }
 
 /** Those of the policy's namespace that it selects and that are not on their way out, by name. */
-export function selected(pods: readonly Pod[], { targets }: ReloadPolicy['spec']): readonly Pod[] {
+export function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec']): readonly Pod[] {
   return pods
     .filter(({ labels, phase, terminating, isJob }) => matches(targets.selector, labels) && phase !== 'ended' && !terminating && !isJob)
     .toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
 /** The same, with what their sidecars say. */
-export async function targetPodsOf(cluster: Cluster, policy: ReloadPolicy): Promise<readonly TargetPod[]> {
-  const pods = await podsOf(cluster, policy);
+export async function observePods(cluster: Cluster, policy: ReloadPolicy): Promise<readonly ObservedPod[]> {
+  const pods = await listPods(cluster, policy);
   const isManaged = managedBy(policy);
   if (isReplacing(policy))
-    return pods.map((pod) => ({ name: pod.name, managed: isManaged(pod), ready: isReady(pod), words: pinIn(pod, policy) }));
-  const its = sidecarOf(policy);
+    return pods.map((pod) => ({ name: pod.name, managed: isManaged(pod), ready: isReady(pod), report: reportFromPin(pod, policy) }));
+  const sidecarIn = sidecarOf(policy);
   const read = new Set(
     pods
-      .filter((pod) => its(pod) !== null)
-      .slice(0, LOGS_MAX)
+      .filter((pod) => sidecarIn(pod) !== null)
+      .slice(0, MAX_LOGS)
       .map(({ name }) => name),
   );
   return await Promise.all(
@@ -62,22 +62,22 @@ export async function targetPodsOf(cluster: Cluster, policy: ReloadPolicy): Prom
       name: pod.name,
       managed: isManaged(pod),
       ready: isReady(pod),
-      words: read.has(pod.name) ? await wordsOf(cluster.kube, policy.metadata.namespace, pod.name, its(pod)) : null,
+      report: read.has(pod.name) ? await readSidecarReport(cluster.kube, policy.metadata.namespace, pod.name, sidecarIn(pod)) : null,
     })),
   );
 }
 
 /** Whether a pod takes part: it has the sidecar or, where the policy replaces pods, a pin. The next rollout gives a pin to pods that are older than their policy. */
 export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
-  const its = sidecarOf(policy);
-  if (!isReplacing(policy)) return (pod) => its(pod) !== null;
+  const sidecarIn = sidecarOf(policy);
+  if (!isReplacing(policy)) return (pod) => sidecarIn(pod) !== null;
   // The label may be that of the namespace, which the operator has seen.
   const isLabelled = policy.status?.pods?.managed !== 0;
   return ({ slot, owner, unpinnable }) => slot !== undefined || (isLabelled && owner !== null && unpinnable === undefined);
 }
 
 /** The revision whose objects the pod refers to. */
-export function pinIn({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): Words {
+export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): PodReport {
   const { candidateRevision, stableRevision, revisions = [], rollout = 0 } = status;
   const isOn = (revision: string | undefined) =>
     revisions
@@ -107,13 +107,13 @@ export function isReady({ unreadySince, containers }: Pod): boolean {
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 
 /** A sentence where its log cannot be read. */
-export async function wordsOf(kube: Kube, namespace: string, name: string, sidecar: string | null): Promise<Words | string> {
-  const query = { watch: undefined, container: sidecar ?? SIDECAR_CONTAINER, tailLines: LINES, limitBytes: BYTES };
+export async function readSidecarReport(kube: Kube, namespace: string, name: string, sidecar: string | null): Promise<PodReport | string> {
+  const query = { watch: undefined, container: sidecar ?? SIDECAR_CONTAINER, tailLines: MAX_LOG_LINES, limitBytes: MAX_LOG_BYTES };
   try {
     // A log is a stream of lines, as a watch is.
     const log = await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), { query, signal: AbortSignal.timeout(10_000) });
-    return wordsIn(await text(log));
+    return parseSidecarLog(await text(log));
   } catch (error) {
-    return sentenceOf(error);
+    return describeError(error);
   }
 }

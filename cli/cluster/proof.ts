@@ -9,7 +9,7 @@ export function provesEdits({ handle, gates }: Pick<Spec, 'handle' | 'gates'>): 
 }
 
 /** `3 told, 0 proved: set handle.verify`; null where edits are proved, or nobody was told. */
-export function sayUnproved({ spec, status }: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
+export function describeUnproved({ spec, status }: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
   // A pod that starts on an edit runs it. One that is not confirmed is not Ready yet.
   if (spec.handle.restart !== undefined) return null;
   const { applied = 0, confirmed = 0 } = status?.pods ?? {};

@@ -5,27 +5,27 @@ import { KubeError } from '../../lib/kube/errors.ts';
 type Api = Pick<Kube, 'watch'>;
 
 /** Asks pods through the API server, since none can be reached from here. A host is a pod's name. It needs `get` of `pods/proxy`. */
-export function throughPods(kube: Api, namespace: string): Ask {
-  return askThrough(kube, (host) => ({ namespace, plural: 'pods', name: host }));
+export function createPodProxy(kube: Api, namespace: string): Ask {
+  return createProxy(kube, (host) => ({ namespace, plural: 'pods', name: host }));
 }
 
 /** Asks Services the same way: it needs `get` of `services/proxy`. */
-export function throughServices(kube: Api): Ask {
-  return askThrough(kube, (host) => {
-    const { service, namespace } = serviceIn(host) ?? { service: host, namespace: '' };
+export function createServiceProxy(kube: Api): Ask {
+  return createProxy(kube, (host) => {
+    const { service, namespace } = parseServiceHost(host) ?? { service: host, namespace: '' };
     return { namespace, plural: 'services', name: service };
   });
 }
 
 /** What `prometheus.monitoring` and `prometheus.monitoring.svc.cluster.local` name; null where a host is outside of the cluster. */
-export function serviceIn(host: string): { readonly service: string; readonly namespace: string } | null {
+export function parseServiceHost(host: string): { readonly service: string; readonly namespace: string } | null {
   const [, service, namespace] = /^([a-z0-9-]+)\.([a-z0-9-]+)(?:\.svc(?:\.cluster\.local)?)?$/.exec(host) ?? [];
   return service && namespace ? { service, namespace } : null;
 }
 
 type Target = { readonly namespace: string; readonly plural: 'pods' | 'services'; readonly name: string };
 
-function askThrough(kube: Api, targetOf: (host: string) => Target): Ask {
+function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
   return async ({ origin, path, body, timeoutMs, maxBytes }, signal) => {
     const [, scheme = '', host = '', port] = /^(https?):\/\/([^/:]+)(?::([0-9]+))?$/.exec(origin) ?? [];
     const { namespace, plural, name } = targetOf(host);
@@ -37,15 +37,15 @@ function askThrough(kube: Api, targetOf: (host: string) => Target): Ask {
         query: { watch: undefined },
         signal: timed,
       });
-      return await bodyOf(stream, maxBytes);
+      return await readBody(stream, maxBytes);
     } catch (error) {
       if (timed.aborted) return { kind: 'no answer', message: `does not answer within ${timeoutMs / 1000}s`, code: null };
-      return answerIn(error);
+      return answerFromError(error);
     }
   };
 }
 
-async function bodyOf(stream: AsyncIterable<Buffer>, maxBytes: HttpRequest['maxBytes']): Promise<HttpAnswer> {
+async function readBody(stream: AsyncIterable<Buffer>, maxBytes: HttpRequest['maxBytes']): Promise<HttpAnswer> {
   const pieces: Buffer[] = [];
   let bytes = 0;
   for await (const piece of stream) {
@@ -57,7 +57,7 @@ async function bodyOf(stream: AsyncIterable<Buffer>, maxBytes: HttpRequest['maxB
 }
 
 /** Whose no it is: who was asked says none of the API server's own reasons. Throws where it is the API server's. */
-function answerIn(error: unknown): HttpAnswer {
+function answerFromError(error: unknown): HttpAnswer {
   if (!(error instanceof KubeError)) throw error;
   const { status, reason } = error;
   if (status !== null && (reason === `HTTP${status}` || reason === 'UnknownKind')) return { kind: 'answer', status, body: '' };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { wordsIn } from './sidecar-log.ts';
+import { parseSidecarLog } from './sidecar-log.ts';
 
 const log = (...lines: readonly object[]) => lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 const ASKED = { ts: '2026-11-02T10:43:00.250Z', event: 'Assigned', revision: 'r2', attempt: '7.1' };
@@ -11,28 +11,28 @@ const BACK = [
 ];
 
 test('a pod that refused and went back runs stable, and what it refused is still known', () => {
-  const words = wordsIn(log(ASKED, REFUSED, ...BACK));
-  assert.deepEqual(words.running, { revision: 'r1', proof: 'Confirmed' });
-  assert.deepEqual(words.refused, { attempt: '7.1', revision: 'r2', message: 'nginx kept its workers' });
-  assert.equal(words.answered, true);
+  const report = parseSidecarLog(log(ASKED, REFUSED, ...BACK));
+  assert.deepEqual(report.running, { revision: 'r1', proof: 'Confirmed' });
+  assert.deepEqual(report.refused, { attempt: '7.1', revision: 'r2', message: 'nginx kept its workers' });
+  assert.equal(report.answered, true);
 });
 
 test('one that was asked and has not answered is on it', () => {
-  assert.equal(wordsIn(log(...BACK, ASKED)).answered, false);
+  assert.equal(parseSidecarLog(log(...BACK, ASKED)).answered, false);
 });
 
 test('what is stated again to a pod that answered is no new question', () => {
-  const words = wordsIn(log(ASKED, REFUSED, { ...ASKED, ts: '2026-11-02T11:00:00.000Z' }));
-  assert.deepEqual([words.answered, words.asked?.at], [true, Date.parse(ASKED.ts)]);
+  const report = parseSidecarLog(log(ASKED, REFUSED, { ...ASKED, ts: '2026-11-02T11:00:00.000Z' }));
+  assert.deepEqual([report.answered, report.asked?.at], [true, Date.parse(ASKED.ts)]);
 });
 
 test('a trouble is over when it is connected again', () => {
   const trouble = { event: 'Disconnected', msg: 'not connected to the operator: ECONNREFUSED' };
-  assert.equal(wordsIn(log(trouble)).trouble, trouble.msg);
-  assert.equal(wordsIn(log(trouble, { event: 'Connected' })).trouble, null);
+  assert.equal(parseSidecarLog(log(trouble)).trouble, trouble.msg);
+  assert.equal(parseSidecarLog(log(trouble, { event: 'Connected' })).trouble, null);
 });
 
 test('half a line, what is no JSON and an event of another kind say nothing', () => {
-  assert.equal(wordsIn(log({ ...ASKED, event: 'Forgotten' })).asked, null);
-  assert.equal(wordsIn(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...BACK)}`).running?.revision, 'r1');
+  assert.equal(parseSidecarLog(log({ ...ASKED, event: 'Forgotten' })).asked, null);
+  assert.equal(parseSidecarLog(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...BACK)}`).running?.revision, 'r1');
 });

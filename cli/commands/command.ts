@@ -1,26 +1,26 @@
 import { type Command, Option } from 'commander';
-import type { Cluster, Flags } from '../cluster/cluster.ts';
-import { type Screen, screenOf } from '../show/screen.ts';
-import { Misuse, misused, type Outcome, refused, sentenceOf } from '../terminal/outcome.ts';
+import type { Cluster, ClusterFlags } from '../cluster/cluster.ts';
+import { type Screen, createScreen } from '../show/screen.ts';
+import { Misuse, misused, type Outcome, refused, describeError } from '../terminal/outcome.ts';
 
 export type Help = {
   /** `approve <name>` */
   readonly usage: string;
-  readonly says: string;
+  readonly description: string;
   readonly example: string;
   readonly options?: readonly Option[];
   /** In place of the usual words. */
   readonly exitCodes?: string;
 };
 
-export type Given<O> = { readonly args: readonly string[]; readonly options: O };
-export type Call<O> = Given<O> & { readonly cluster: Cluster; readonly screen: Screen };
+export type CommandInput<O> = { readonly args: readonly string[]; readonly options: O };
+export type ClusterCall<O> = CommandInput<O> & { readonly cluster: Cluster; readonly screen: Screen };
 
 /** How a command finds its cluster, and where its outcome goes. */
-export type Surroundings = { readonly open: (flags: Flags) => Promise<Cluster>; readonly end: (outcome: Outcome) => void };
+export type CommandContext = { readonly open: (flags: ClusterFlags) => Promise<Cluster>; readonly end: (outcome: Outcome) => void };
 
 /** One word of the program: what its help says, and how it is put in. */
-export type Entry = { readonly help: Help; readonly add: (program: Command, surroundings: Surroundings) => void };
+export type CommandEntry = { readonly help: Help; readonly add: (program: Command, surroundings: CommandContext) => void };
 
 const EXIT_CODES = '0 done; 1 failed or refused; 2 the command line is wrong.';
 const FLAGS = [
@@ -30,24 +30,24 @@ const FLAGS = [
 ];
 
 /** A command that needs no cluster. */
-export function offline<O extends object>(help: Help, act: (given: Given<O>) => Outcome): Entry {
+export function offline<O extends object>(help: Help, act: (given: CommandInput<O>) => Outcome): CommandEntry {
   return {
     help,
     add: (program, { end }) =>
-      added(program, help).action((...given: readonly unknown[]) => {
+      addCommand(program, help).action((...given: readonly unknown[]) => {
         const command = given.at(-1) as Command;
         end(act({ args: command.args, options: command.opts<O>() }));
       }),
   };
 }
 
-export function onCluster<O extends object = object>(help: Help, act: (call: Call<O>) => Promise<Outcome>): Entry {
+export function onCluster<O extends object = object>(help: Help, act: (call: ClusterCall<O>) => Promise<Outcome>): CommandEntry {
   return {
     help,
     add: (program, { open, end }) =>
-      added(program, { ...help, options: [...(help.options ?? []), ...FLAGS] }).action(async (...given: readonly unknown[]) => {
+      addCommand(program, { ...help, options: [...(help.options ?? []), ...FLAGS] }).action(async (...given: readonly unknown[]) => {
         const command = given.at(-1) as Command;
-        end(await called(command, open, act));
+        end(await runOnCluster(command, open, act));
       }),
   };
 }
@@ -55,41 +55,41 @@ export function onCluster<O extends object = object>(help: Help, act: (call: Cal
 /** A command on files, or without them on the cluster; `inFiles` answers null where none are named, and no cluster is opened where it answers. */
 export function inFilesOrCluster<O extends object>(
   help: Help,
-  inFiles: (given: Given<O>) => Outcome | null,
-  inCluster: (call: Call<O>) => Promise<Outcome>,
-): Entry {
+  inFiles: (given: CommandInput<O>) => Outcome | null,
+  inCluster: (call: ClusterCall<O>) => Promise<Outcome>,
+): CommandEntry {
   return {
     help,
     add: (program, { open, end }) =>
-      added(program, { ...help, options: [...(help.options ?? []), ...FLAGS] }).action(async (...given: readonly unknown[]) => {
+      addCommand(program, { ...help, options: [...(help.options ?? []), ...FLAGS] }).action(async (...given: readonly unknown[]) => {
         const command = given.at(-1) as Command;
-        end(inFiles({ args: command.args, options: command.opts<O>() }) ?? (await called(command, open, inCluster)));
+        end(inFiles({ args: command.args, options: command.opts<O>() }) ?? (await runOnCluster(command, open, inCluster)));
       }),
   };
 }
 
-async function called<O extends object>(
+async function runOnCluster<O extends object>(
   command: Command,
-  open: Surroundings['open'],
-  act: (call: Call<O>) => Promise<Outcome>,
+  open: CommandContext['open'],
+  act: (call: ClusterCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
   let cluster: Cluster;
   try {
-    cluster = await open(command.opts<Flags>());
+    cluster = await open(command.opts<ClusterFlags>());
   } catch (error) {
-    return misused(sentenceOf(error));
+    return misused(describeError(error));
   }
   try {
-    return await act({ args: command.args, options: command.opts<O>(), cluster, screen: screenOf(process.stdout, process.env) });
+    return await act({ args: command.args, options: command.opts<O>(), cluster, screen: createScreen(process.stdout, process.env) });
   } catch (error) {
-    return error instanceof Misuse ? misused(error.message) : refused(sentenceOf(error));
+    return error instanceof Misuse ? misused(error.message) : refused(describeError(error));
   } finally {
     await cluster.kube.close();
   }
 }
 
-function added(program: Command, { usage, says, example, options = [], exitCodes = EXIT_CODES }: Help): Command {
-  const command = program.command(usage).description(says);
+function addCommand(program: Command, { usage, description, example, options = [], exitCodes = EXIT_CODES }: Help): Command {
+  const command = program.command(usage).description(description);
   for (const option of options) command.addOption(option);
   return command.addHelpText('after', `\nExample:\n  ${example}\n\nExit codes: ${exitCodes}`);
 }

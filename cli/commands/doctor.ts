@@ -5,19 +5,19 @@ import { pathOf } from '../../lib/kube/paths.ts';
 import { INJECT_LABEL, isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { policiesIn } from '../cluster/objects.ts';
-import { wordsOf } from '../cluster/pods.ts';
-import { type Finding, told } from '../doctor/finding.ts';
-import { installation } from '../doctor/installation.ts';
-import { podFindings } from '../doctor/pod.ts';
-import { otherTools, standings } from '../doctor/policy.ts';
-import { rights } from '../doctor/rights.ts';
+import { listPolicies } from '../cluster/objects.ts';
+import { readSidecarReport } from '../cluster/pods.ts';
+import { type Finding, renderFinding } from '../doctor/finding.ts';
+import { checkInstallation } from '../doctor/installation.ts';
+import { checkPod } from '../doctor/pod.ts';
+import { checkOtherTools, checkPolicies } from '../doctor/policy.ts';
+import { checkRights } from '../doctor/rights.ts';
 import { onCluster } from './command.ts';
 
 export const doctor = onCluster<{ readonly system?: string }>(
   {
     usage: 'doctor [pod]',
-    says: 'find out what is wrong in the cluster, or with a pod, and what to change',
+    description: 'find out what is wrong in the cluster, or with a pod, and what to change',
     example: 'kubectl reload doctor web-6d5f7c9b84-8x2lq',
     options: [
       new Option('--system <namespace>', "the operator's namespace; without it, doctor finds the operator by the labels of its Deployment"),
@@ -26,23 +26,23 @@ export const doctor = onCluster<{ readonly system?: string }>(
   },
   async ({ cluster, args: [pod], options: { system } }) => {
     const found = [
-      ...(await rights(cluster)),
-      ...(await installation(cluster, system)),
-      ...(await (pod ? findingsOf(cluster, pod) : standings(cluster))),
-      ...(pod ? [] : await otherTools(cluster)),
+      ...(await checkRights(cluster)),
+      ...(await checkInstallation(cluster, system)),
+      ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
+      ...(pod ? [] : await checkOtherTools(cluster)),
     ];
-    const isUnhealthy = found.some(({ wrong, unknown }) => wrong !== null && !unknown);
-    return { exitCode: isUnhealthy ? 1 : 0, stdout: found.map(told).join(''), said: [] };
+    const isUnhealthy = found.some(({ problem, unknown }) => problem !== null && !unknown);
+    return { exitCode: isUnhealthy ? 1 : 0, stdout: found.map(renderFinding).join(''), stderr: [] };
   },
 );
 
-async function findingsOf(cluster: Cluster, name: string): Promise<readonly Finding[]> {
+async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
   const pod = await kube.get<PodManifest>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }));
   if (pod === null) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
   const sidecars = allContainers(pod).flatMap((it) => (isSidecar(it.name) ? it.name : []));
-  const words = new Map(await Promise.all(sidecars.map(async (it) => [it, await wordsOf(kube, namespace, name, it)] as const)));
-  return podFindings(pod, await policiesIn(cluster), (sidecar) => words.get(sidecar) ?? 'its log was not read', await isLabelled(cluster));
+  const report = new Map(await Promise.all(sidecars.map(async (it) => [it, await readSidecarReport(kube, namespace, name, it)] as const)));
+  return checkPod(pod, await listPolicies(cluster), (sidecar) => report.get(sidecar) ?? 'its log was not read', await isLabelled(cluster));
 }
 
 /** Null where the API server does not let us look. */

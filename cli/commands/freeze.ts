@@ -6,7 +6,8 @@ import { onCluster } from './command.ts';
 export const freeze = onCluster<WithReason>(
   {
     usage: 'freeze <namespace>',
-    says: "make all rollouts of a namespace wait until you run unfreeze. For the whole cluster, name the operator's namespace. Automatic rollback and abort still work",
+    description:
+      "make all rollouts of a namespace wait until you run unfreeze. For the whole cluster, name the operator's namespace. Automatic rollback and abort still work",
     example: "kubectl reload freeze shop --reason 'the audit is on'",
     options: [reasonOption()],
   },
@@ -19,7 +20,7 @@ export const freeze = onCluster<WithReason>(
 export const unfreeze = onCluster(
   {
     usage: 'unfreeze <namespace>',
-    says: 'end a freeze: rollouts go on, if their windows are open',
+    description: 'end a freeze: rollouts go on, if their windows are open',
     example: 'kubectl reload unfreeze shop',
   },
   async ({ cluster, args: [namespace = ''] }) => {

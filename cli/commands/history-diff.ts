@@ -1,17 +1,17 @@
 import { Option } from 'commander';
-import { contentsOf, revisionsIn } from '../cluster/contents.ts';
-import { policyOf, reloadsIn } from '../cluster/objects.ts';
-import { auditOf, auditTable } from '../show/audit.ts';
-import { changes } from '../show/changes.ts';
-import { type Format, listed, outputOption, structured } from '../show/format.ts';
-import { observedEdits, rollouts } from '../show/history.ts';
+import { readContents, readRevisions } from '../cluster/contents.ts';
+import { getPolicy, listReloads } from '../cluster/objects.ts';
+import { auditReloads, auditTable } from '../show/audit.ts';
+import { renderChanges } from '../show/changes.ts';
+import { type Format, asList, outputOption, renderStructured } from '../show/format.ts';
+import { renderObservedEdits, renderRollouts } from '../show/history.ts';
 import { done, refused } from '../terminal/outcome.ts';
 import { onCluster } from './command.ts';
 
 export const history = onCluster<{ readonly output?: Format; readonly observed?: true; readonly audit?: true }>(
   {
     usage: 'history <name>',
-    says: 'list the rollouts of a policy, newest first. `undo --to` can go back to their revisions',
+    description: 'list the rollouts of a policy, newest first. `undo --to` can go back to their revisions',
     example: 'kubectl reload history web -o wide',
     options: [
       new Option(
@@ -26,42 +26,42 @@ export const history = onCluster<{ readonly output?: Format; readonly observed?:
     ],
   },
   async ({ cluster, args: [name = ''], options: { output, observed, audit } }) => {
-    const policy = await policyOf(cluster, name);
+    const policy = await getPolicy(cluster, name);
     if (observed) {
       const { edits = [] } = policy.status ?? {};
-      const shown = structured(edits, output) ?? observedEdits(edits, Date.now());
-      return edits.length > 0 ? done(shown) : { ...done(''), said: [`${name} has observed no edit: set spec.mode to Observe`] };
+      const shown = renderStructured(edits, output) ?? renderObservedEdits(edits, Date.now());
+      return edits.length > 0 ? done(shown) : { ...done(''), stderr: [`${name} has observed no edit: set spec.mode to Observe`] };
     }
-    const kept = (await reloadsIn(cluster))
+    const kept = (await listReloads(cluster))
       .filter(({ spec }) => spec.policy === policy.metadata.name && spec.rollout !== undefined)
       .toSorted((a, b) => (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0));
     if (audit) {
       const { rollout = 0, outcome } = policy.status ?? {};
-      const { records, problems } = auditOf(kept, policy.spec.revisionHistoryLimit, outcome === undefined ? rollout - 1 : rollout);
+      const { records, problems } = auditReloads(kept, policy.spec.revisionHistoryLimit, outcome === undefined ? rollout - 1 : rollout);
       const found = { namespace: policy.metadata.namespace, policy: policy.metadata.name, records, problems };
-      return { exitCode: problems.length === 0 ? 0 : 1, stdout: structured(found, output) ?? auditTable(records), said: problems };
+      return { exitCode: problems.length === 0 ? 0 : 1, stdout: renderStructured(found, output) ?? auditTable(records), stderr: problems };
     }
-    const text = structured(listed(kept), output);
+    const text = renderStructured(asList(kept), output);
     if (text !== null) return done(text);
-    if (kept.length > 0) return done(rollouts(kept, { wide: output === 'wide', now: Date.now() }));
-    return { ...done(''), said: [`no record of a rollout of ${name} is kept`] };
+    if (kept.length > 0) return done(renderRollouts(kept, { wide: output === 'wide', now: Date.now() }));
+    return { ...done(''), stderr: [`no record of a rollout of ${name} is kept`] };
   },
 );
 
 export const diff = onCluster(
   {
     usage: 'diff <from> <to>',
-    says: 'show the difference between two revisions: lines of ConfigMaps, and for Secrets only key names and sizes',
+    description: 'show the difference between two revisions: lines of ConfigMaps, and for Secrets only key names and sizes',
     example: 'kubectl reload diff 3f2a9c01d2e4b6a8 9c01d2e4b6a83f2a',
   },
   async ({ cluster, args: [from = '', to = ''], screen }) => {
-    const kept = await revisionsIn(cluster);
+    const kept = await readRevisions(cluster);
     const [before, after] = [kept.get(from), kept.get(to)];
     if (before === undefined || after === undefined)
       return refused(
         `revision ${before === undefined ? from : to} is not kept in the namespace ${cluster.namespace}: \`kubectl reload history\` names those that are`,
       );
-    const text = changes(await contentsOf(cluster, before), await contentsOf(cluster, after), screen.paint);
+    const text = renderChanges(await readContents(cluster, before), await readContents(cluster, after), screen.paint);
     return done(text === '' ? 'nothing differs' : text);
   },
 );

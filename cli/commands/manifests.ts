@@ -1,21 +1,21 @@
 import { Option } from 'commander';
-import { appended, fileOption, objectsIn, readFiles } from '../manifests/files.ts';
+import { appended, fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { injectInto } from '../manifests/inject.ts';
-import { lint as linted } from '../manifests/lint.ts';
-import { migrate as migrated } from '../migrate/migrate.ts';
-import { readNamespace, type Seen } from '../migrate/objects.ts';
+import { lintFiles } from '../manifests/lint.ts';
+import { migrateObjects } from '../migrate/migrate.ts';
+import { readNamespace, type AnnotatedObject } from '../migrate/objects.ts';
 import { inFilesOrCluster, offline } from './command.ts';
 
 export const lint = offline<{ readonly filename: readonly string[] }>(
   {
     usage: 'lint',
-    says: 'find mistakes in policies in files. It needs no cluster',
+    description: 'find mistakes in policies in files. It needs no cluster',
     example: 'kubectl reload lint -f policy.yaml -f web.yaml',
     options: [fileOption().makeOptionMandatory()],
     exitCodes:
       '0 no mistake; 1 a mistake; 2 the files or the command line are wrong; 3 you can apply the policy, but it has neither handle.verify nor a gate to check the apps after an edit. The output says which to add.',
   },
-  ({ options: { filename } }) => linted(readFiles(filename)),
+  ({ options: { filename } }) => lintFiles(readFiles(filename)),
 );
 
 type InjectOptions = {
@@ -28,7 +28,8 @@ type InjectOptions = {
 export const inject = offline<InjectOptions>(
   {
     usage: 'inject',
-    says: 'print your manifests with the sidecar added, as our admission webhook would add it to pods. Comments and the order of fields are kept',
+    description:
+      'print your manifests with the sidecar added, as our admission webhook would add it to pods. Comments and the order of fields are kept',
     example: 'kubectl reload inject -f policy.yaml -f web.yaml > injected.yaml',
     options: [
       fileOption().makeOptionMandatory(),
@@ -45,12 +46,13 @@ export const inject = offline<InjectOptions>(
 export const migrate = inFilesOrCluster<{ readonly filename?: readonly string[] }>(
   {
     usage: 'migrate',
-    says: 'print policies that replace the annotations of these tools: Stakater Reloader, wave-k8s and the Spring Cloud configuration watcher. stderr lists annotations that have no equivalent',
+    description:
+      'print policies that replace the annotations of these tools: Stakater Reloader, wave-k8s and the Spring Cloud configuration watcher. stderr lists annotations that have no equivalent',
     example: 'kubectl reload migrate -n shop > policies.yaml',
     options: [fileOption('a file of manifests, or - for stdin, in place of the cluster; repeatable')],
     exitCodes: '0 done; 1 there is nothing to migrate, or the API server refused; 2 the files or the command line are wrong.',
   },
   ({ options: { filename } }) =>
-    filename === undefined ? null : migrated(objectsIn(readFiles(filename)).map(({ value }) => value as Seen)),
-  async ({ cluster }) => migrated(await readNamespace(cluster)),
+    filename === undefined ? null : migrateObjects(parseObjects(readFiles(filename)).map(({ value }) => value as AnnotatedObject)),
+  async ({ cluster }) => migrateObjects(await readNamespace(cluster)),
 );

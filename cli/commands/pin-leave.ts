@@ -1,10 +1,10 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { progressOf, versionsOf } from '../actions/progress.ts';
+import { judgeProgress, readSourceVersions } from '../actions/progress.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { findPolicy, policiesIn, policyOf, policyPath } from '../cluster/objects.ts';
-import { durationIn } from '../terminal/options.ts';
+import { findPolicy, listPolicies, getPolicy, policyPath } from '../cluster/objects.ts';
+import { parseDuration } from '../terminal/options.ts';
 import { done, Misuse, refused } from '../terminal/outcome.ts';
 import { poll } from '../terminal/poll.ts';
 import { onCluster } from './command.ts';
@@ -14,23 +14,24 @@ type PinOptions = { readonly timeout: string };
 export const pin = onCluster<PinOptions>(
   {
     usage: 'pin <name>',
-    says: 'replace pods that have no pin, in waves. Such pods read your sources directly, so a bad edit can reach all of them at once. A pod has no pin if it is older than its policy, or was created while our admission webhook was down',
+    description:
+      'replace pods that have no pin, in waves. Such pods read your sources directly, so a bad edit can reach all of them at once. A pod has no pin if it is older than its policy, or was created while our admission webhook was down',
     example: 'kubectl reload pin web -n shop',
     options: [
-      new Option('--timeout <duration>', 'how long to wait; a timeout does not stop the operator').default('1h').argParser(durationIn),
+      new Option('--timeout <duration>', 'how long to wait; a timeout does not stop the operator').default('1h').argParser(parseDuration),
     ],
     exitCodes:
       '0 every pod has a pin; 1 --timeout has passed (run the command again), or the policy reloads its pods and needs no pins; 2 the command line is wrong.',
   },
   async ({ cluster, args: [name = ''], options: { timeout } }) => {
-    const policy = await policyOf(cluster, name);
+    const policy = await getPolicy(cluster, name);
     if (policy.spec.handle.restart === undefined)
       return refused(`${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`);
     const path = policyPath(cluster.namespace, name);
     await cluster.kube.patch(path, { spec: { pin: true } }, 'merge');
     let message = '';
     const isOver = await poll(async () => {
-      const { metadata, status } = await policyOf(cluster, name);
+      const { metadata, status } = await getPolicy(cluster, name);
       const seen = status?.observedGeneration === metadata.generation ? status : undefined;
       message = seen?.message ?? 'the operator has not seen the policy yet';
       return seen?.phase === 'Healthy' ? true : null;
@@ -39,7 +40,7 @@ export const pin = onCluster<PinOptions>(
       return {
         exitCode: 1,
         stdout: '',
-        said: [`${name} has pods without a pin after ${timeout}: ${message}`, 'The operator goes on. Say the same again to wait for it'],
+        stderr: [`${name} has pods without a pin after ${timeout}: ${message}`, 'The operator goes on. Say the same again to wait for it'],
       };
     await cluster.kube.patch(path, { spec: { pin: null } }, 'merge');
     return done(`every pod of ${name} that takes part has a pin`);
@@ -51,21 +52,22 @@ type LeaveOptions = { readonly all?: boolean; readonly timeout: string };
 export const leave = onCluster<LeaveOptions>(
   {
     usage: 'leave [name]',
-    says: 'stop using Fleet Reload for an app. Its pods are replaced, in waves, by pods that read your sources directly. Then the command deletes the policy and its copies of your config',
+    description:
+      'stop using Fleet Reload for an app. Its pods are replaced, in waves, by pods that read your sources directly. Then the command deletes the policy and its copies of your config',
     example: 'kubectl reload leave web -n shop',
     options: [
       new Option('--all', 'every policy of the namespace'),
-      new Option('--timeout <duration>', 'how long to wait; a timeout does not stop the operator').default('1h').argParser(durationIn),
+      new Option('--timeout <duration>', 'how long to wait; a timeout does not stop the operator').default('1h').argParser(parseDuration),
     ],
     exitCodes:
       '0 done; 1 --timeout has passed, or the sources contain an edit that failed; 2 the command line is wrong. After a timeout, run the command again. After a failed edit, the command changes nothing, because new pods would start with that edit: fix the sources first.',
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
     if (all === (name !== undefined)) throw new Misuse('say which policy leaves, or --all for every one of the namespace');
-    const policies = name === undefined ? await policiesIn(cluster) : [await policyOf(cluster, name)];
+    const policies = name === undefined ? await listPolicies(cluster) : [await getPolicy(cluster, name)];
     if (policies.length === 0) return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
-    const warnings = (await Promise.all(policies.map((policy) => warningFor(cluster, policy)))).flat();
-    if (warnings.length > 0) return { exitCode: 1, stdout: '', said: warnings };
+    const warnings = (await Promise.all(policies.map((policy) => warnOfFailedSources(cluster, policy)))).flat();
+    if (warnings.length > 0) return { exitCode: 1, stdout: '', stderr: warnings };
 
     for (const { metadata } of policies)
       await cluster.kube.patch(policyPath(cluster.namespace, metadata.name), { spec: { leave: true } }, 'merge');
@@ -81,13 +83,13 @@ export const leave = onCluster<LeaveOptions>(
     if (staying.length === 0)
       return done(policies.map(({ metadata }) => `${metadata.name} has left: its pods read the live objects`).join('\n'));
     const waits = staying.map(({ metadata, status }) => `${metadata.name} has not left within ${timeout}: ${status?.message}`);
-    return { exitCode: 1, stdout: '', said: [...waits, 'The operator goes on. Say the same again to wait for it'] };
+    return { exitCode: 1, stdout: '', stderr: [...waits, 'The operator goes on. Say the same again to wait for it'] };
   },
 );
 
 /** Pods that leave start on what the sources say now: where that failed before, they would crash on it. */
-async function warningFor(cluster: Cluster, policy: ReloadPolicy): Promise<readonly string[]> {
-  const now = progressOf(policy, await versionsOf(cluster, policy));
+async function warnOfFailedSources(cluster: Cluster, policy: ReloadPolicy): Promise<readonly string[]> {
+  const now = judgeProgress(policy, await readSourceVersions(cluster, policy));
   if (now.kind !== 'failed') return [];
   const { name } = policy.metadata;
   return [

@@ -9,18 +9,18 @@ import { faultsBySchema, buildSchemaInput } from '../../lib/preflight/schema-fau
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { contentsOf, revisionsOf } from '../cluster/contents.ts';
-import { frozen } from '../cluster/freeze.ts';
-import { policiesIn, reloadsIn } from '../cluster/objects.ts';
-import { systemOf } from '../cluster/operators.ts';
-import { isReady, managedBy, podsOf } from '../cluster/pods.ts';
+import { readContents, indexRevisions } from '../cluster/contents.ts';
+import { readFreeze } from '../cluster/freeze.ts';
+import { listPolicies, listReloads } from '../cluster/objects.ts';
+import { findOperatorNamespace } from '../cluster/operators.ts';
+import { isReady, managedBy, listPods } from '../cluster/pods.ts';
 import { appended, fileOption } from '../manifests/files.ts';
-import { checkHere } from '../preview/check.ts';
-import { gatesNow } from '../preview/gates.ts';
-import { proposed } from '../preview/proposal.ts';
-import { compared } from '../preview/sources.ts';
-import { changes, type Comparable } from '../show/changes.ts';
-import { plan as shown } from '../show/plan.ts';
+import { runChecker } from '../preview/check.ts';
+import { previewGates } from '../preview/gates.ts';
+import { readProposal } from '../preview/proposal.ts';
+import { readComparison } from '../preview/sources.ts';
+import { renderChanges, type Comparable } from '../show/changes.ts';
+import { renderPlan } from '../show/plan.ts';
 import { plain } from '../show/screen.ts';
 import { done, Misuse } from '../terminal/outcome.ts';
 import { onCluster } from './command.ts';
@@ -35,7 +35,7 @@ type Options = {
 export const plan = onCluster<Options>(
   {
     usage: 'plan [name]',
-    says: 'show what a rollout would do, with the sources in the cluster or with edited files. No pod is changed',
+    description: 'show what a rollout would do, with the sources in the cluster or with edited files. No pod is changed',
     example: 'kubectl reload plan web --with edited.yaml --check',
     exitCodes: '0 done; 1 failed, or the edit would fail the preflight checks; 2 the command line or a file is wrong.',
     options: [
@@ -47,16 +47,16 @@ export const plan = onCluster<Options>(
     ],
   },
   async ({ cluster: here, args: [name], options, screen }) => {
-    const { policy, present, edits } = await proposed(here, { name, ...options });
+    const { policy, present, edits } = await readProposal(here, { name, ...options });
     const cluster = { ...here, namespace: policy.metadata.namespace };
     const [pods, freeze, policies, reloads] = await Promise.all([
-      podsOf(cluster, policy),
-      systemOf(cluster).then((system) => frozen(cluster, system)),
-      policiesIn(cluster),
-      reloadsIn(cluster),
+      listPods(cluster, policy),
+      findOperatorNamespace(cluster).then((system) => readFreeze(cluster, system)),
+      listPolicies(cluster),
+      listReloads(cluster),
     ]);
-    const kept = revisionsOf([...policies, policy], reloads);
-    const { from, to, unread } = await compared(cluster, policy, kept.get(policy.status?.stableRevision ?? '') ?? [], edits);
+    const kept = indexRevisions([...policies, policy], reloads);
+    const { from, to, unread } = await readComparison(cluster, policy, kept.get(policy.status?.stableRevision ?? '') ?? [], edits);
     const managed = pods.filter(managedBy(policy));
     const { jsonSchema, command } = policy.spec.preflight;
     if (options.check && command === undefined)
@@ -68,65 +68,65 @@ export const plan = onCluster<Options>(
       faultsBySchema(
         buildSchemaInput(
           to,
-          jsonSchema.filter(({ source }) => ![...unread.keys()].some((its) => its.endsWith(` ${source}`))),
+          jsonSchema.filter(({ source }) => ![...unread.keys()].some((label) => label.endsWith(` ${source}`))),
         ),
       ) ??
-      (options.check ? await checkHere(cluster, policy, pods, to) : null);
-    const said = suspicious === null ? [] : [`preflight would hold this edit: ${suspicious}`];
-    const text = shown({
+      (options.check ? await runChecker(cluster, policy, pods, to) : null);
+    const stderr = suspicious === null ? [] : [`preflight would hold this edit: ${suspicious}`];
+    const text = renderPlan({
       policy,
-      edited: present && changes([specIn(present)], [specIn(policy)], screen.paint),
+      edited: present && renderChanges([specAsFile(present)], [specAsFile(policy)], screen.paint),
       pods: { total: pods.length, managed: managed.length, unready: managed.filter((pod) => !isReady(pod)).map((pod) => pod.name) },
       freeze,
-      changes: changes(from, to, screen.paint),
+      changes: renderChanges(from, to, screen.paint),
       unread,
-      quarantined: await quarantinedFor(cluster, policy, kept, to),
-      isCandidate: await isContentOf(cluster, kept.get(policy.status?.candidateRevision ?? ''), to),
-      older: olderOver(policy, pods, policies),
+      quarantined: await findQuarantineMessage(cluster, policy, kept, to),
+      isCandidate: await hasSameContent(cluster, kept.get(policy.status?.candidateRevision ?? ''), to),
+      older: findOlderPolicy(policy, pods, policies),
       reloads: reloads.filter(({ spec }) => spec.policy === policy.metadata.name && spec.rollout !== undefined),
-      gates: await gatesNow(cluster.kube, policy, pods),
+      gates: await previewGates(cluster.kube, policy, pods),
       now: Date.now(),
     });
-    return { ...done(text), exitCode: suspicious === null ? 0 : 1, said };
+    return { ...done(text), exitCode: suspicious === null ? 0 : 1, stderr };
   },
 );
 
 /** As text, to be compared. */
-function specIn({ kind, metadata: { name }, spec }: ReloadPolicy): Comparable {
+function specAsFile({ kind, metadata: { name }, spec }: ReloadPolicy): Comparable {
   return { kind, name, files: [{ key: 'spec', bytes: Buffer.from(stringify(spec, { sortMapEntries: true })) }] };
 }
 
 type Kept = ReadonlyMap<string, readonly SourceRef[]>;
 
 /** Why that content failed before, where it did and is kept. By its bytes: the key that names a revision is the operator's. */
-export async function quarantinedFor(
+async function findQuarantineMessage(
   cluster: Cluster,
   { status }: ReloadPolicy,
   kept: Kept,
   contents: readonly SourceContent[],
 ): Promise<string | null> {
   for (const { revision, message } of status?.quarantined ?? [])
-    if (await isContentOf(cluster, kept.get(revision), contents)) return message;
+    if (await hasSameContent(cluster, kept.get(revision), contents)) return message;
   return null;
 }
 
 /** Not where it may not be read. */
-export async function isContentOf(
+async function hasSameContent(
   cluster: Cluster,
   revision: readonly SourceRef[] | undefined,
   contents: readonly SourceContent[],
 ): Promise<boolean> {
-  const itself = await contentsOf(cluster, revision ?? []).catch(nullWhereForbidden);
-  return itself !== null && itself.length > 0 && changes(itself, contents, plain) === '';
+  const itself = await readContents(cluster, revision ?? []).catch(nullIfForbidden);
+  return itself !== null && itself.length > 0 && renderChanges(itself, contents, plain) === '';
 }
 
-function nullWhereForbidden(error: unknown): null {
+function nullIfForbidden(error: unknown): null {
   if (isKube(error, 'Forbidden')) return null;
   throw error;
 }
 
 /** Which policy has a pod of these already: the older one has it, and this one would send nothing. Null where none has. */
-export function olderOver(policy: ReloadPolicy, pods: readonly Pod[], policies: readonly ReloadPolicy[]): string | null {
+function findOlderPolicy(policy: ReloadPolicy, pods: readonly Pod[], policies: readonly ReloadPolicy[]): string | null {
   const older = policies.filter((it) => it.metadata.name !== policy.metadata.name && isOlder(it, policy));
   return older.find((it) => conflictWith(it, policy, pods) !== null)?.metadata.name ?? null;
 }

@@ -3,19 +3,20 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
-import { before, retryable } from '../actions/past-revisions.ts';
-import { answered, patch, say } from '../actions/request.ts';
-import { byUser, type Cluster, MANAGER } from '../cluster/cluster.ts';
-import { policiesIn, policyOf, reloadPath, reloadsIn } from '../cluster/objects.ts';
-import { estimate } from '../show/estimate.ts';
-import { reasonIn, reasonOption, type WithReason } from '../terminal/options.ts';
+import { previousStable, retryableRevisions } from '../actions/past-revisions.ts';
+import { awaitAnswer, patchReload, requestAction } from '../actions/request.ts';
+import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
+import { listPolicies, getPolicy, reloadPath, listReloads } from '../cluster/objects.ts';
+import { estimateRollout } from '../show/estimate.ts';
+import { reasonField, reasonOption, type WithReason } from '../terminal/options.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { onCluster } from './command.ts';
 
 export const undo = onCluster<WithReason & { readonly to?: string; readonly now?: true }>(
   {
     usage: 'undo <name>',
-    says: 'take back an edit. If the edit is still rolling out, undo is the same as abort, and needs no --now. Otherwise the previous stable revision rolls out, in waves. Your sources are not reverted: their content stays in quarantine until you edit them or run retry',
+    description:
+      'take back an edit. If the edit is still rolling out, undo is the same as abort, and needs no --now. Otherwise the previous stable revision rolls out, in waves. Your sources are not reverted: their content stays in quarantine until you edit them or run retry',
     example: "kubectl reload undo web --now --reason 'v7 takes the shop down'",
     options: [
       new Option('--now', "skip bakes, gates and approvals: all pods go back as fast as the policy's maxUnavailable allows"),
@@ -24,17 +25,19 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
     ],
   },
   async ({ cluster, args: [name = ''], options: { to, now, reason = 'undone' } }) => {
-    const policy = await policyOf(cluster, name);
+    const policy = await getPolicy(cluster, name);
     const { candidateRevision: candidate, startedBy, rollout = 0, outcome: ended } = policy.status ?? {};
     if (candidate !== undefined && startedBy?.kind === 'Undo' && (to ?? candidate) === candidate)
-      return now ? await hurry(cluster, policy, reason) : done(`${name}-${rollout} goes back to ${candidate} already. ${quicker(name)}`);
+      return now
+        ? await promoteFully(cluster, policy, reason)
+        : done(`${name}-${rollout} goes back to ${candidate} already. ${nowHint(name)}`);
     if (candidate !== undefined && to === undefined)
-      return await say(cluster, policy, 'abort', reasonIn({ reason }), 'is aborted: its pods go back to stable');
+      return await requestAction(cluster, policy, 'abort', reasonField({ reason }), 'is aborted: its pods go back to stable');
     // The person on call means the last edit. The edit before it is the good one, which the pods go back to.
     if (to === undefined && rollout > 0 && ended !== 'Succeeded')
       return refused(`${name}-${rollout} did not succeed, so its revision never became stable: undo changes nothing without --to`);
-    const reloads = await reloadsIn(cluster);
-    const revision = to ?? before(policy, reloads);
+    const reloads = await listReloads(cluster);
+    const revision = to ?? previousStable(policy, reloads);
     if (revision === null) return refused(`no record says what ${name} ran before: say where to go with --to`);
     const { metadata } = await cluster.kube.create<Reload>(
       reloadPath(cluster.namespace),
@@ -42,30 +45,30 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
         apiVersion: API_VERSION,
         kind: 'Reload',
         metadata: { generateName: `${name}-undo-` },
-        spec: { policy: name, revision, because: reason, ...(await byUser(cluster)) },
+        spec: { policy: name, revision, because: reason, ...(await readUserField(cluster)) },
       },
       { query: MANAGER },
     );
-    const outcome = await answered(cluster, metadata.name);
+    const outcome = await awaitAnswer(cluster, metadata.name);
     if (outcome.exitCode !== 0) return outcome;
-    if (now) return await hurry(cluster, await policyOf(cluster, name), reason);
-    const its = reloads.filter(({ spec }) => spec.policy === name);
-    const { says } = estimate(toPlannerPolicy(policy.spec).waves, its, policy.status?.pods?.managed);
-    return { ...outcome, said: [`${says} ${quicker(name)}`] };
+    if (now) return await promoteFully(cluster, await getPolicy(cluster, name), reason);
+    const history = reloads.filter(({ spec }) => spec.policy === name);
+    const { message } = estimateRollout(toPlannerPolicy(policy.spec).waves, history, policy.status?.pods?.managed);
+    return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };
   },
 );
 
-async function hurry(cluster: Cluster, policy: ReloadPolicy, reason: string): Promise<Outcome> {
-  return await say(
+async function promoteFully(cluster: Cluster, policy: ReloadPolicy, reason: string): Promise<Outcome> {
+  return await requestAction(
     cluster,
     policy,
     'promote',
-    reasonIn({ reason }),
+    reasonField({ reason }),
     `goes back to ${policy.status?.candidateRevision} without waiting for waves`,
   );
 }
 
-function quicker(name: string): string {
+function nowHint(name: string): string {
   return `If that is too slow: kubectl reload undo ${name} --now`;
 }
 
@@ -74,7 +77,7 @@ type RetryOptions = { readonly reason: string; readonly policy?: string };
 export const retry = onCluster<RetryOptions>(
   {
     usage: 'retry <revision>',
-    says: 'take a revision out of quarantine. If the sources still have this content, it rolls out again',
+    description: 'take a revision out of quarantine. If the sources still have this content, it rolls out again',
     example: "kubectl reload retry 9c01d2e4b6a83f2a --reason 'the disk is empty again'",
     options: [
       new Option('--reason <text>', 'required: why the revision should succeed now').makeOptionMandatory(),
@@ -82,14 +85,14 @@ export const retry = onCluster<RetryOptions>(
     ],
   },
   async ({ cluster, args: [revision = ''], options: { reason, policy } }) => {
-    const found = (await policiesIn(cluster)).flatMap(({ metadata: { name }, status }) => {
-      const rollout = retryable(status).findLast((it) => it.revision === revision)?.rollout;
+    const found = (await listPolicies(cluster)).flatMap(({ metadata: { name }, status }) => {
+      const rollout = retryableRevisions(status).findLast((it) => it.revision === revision)?.rollout;
       return rollout !== undefined && (policy ?? name) === name ? [`${name}-${rollout}`] : [];
     });
     const [reload, another] = found;
     if (reload === undefined) return refused(`no policy of ${cluster.namespace} has ${revision} in quarantine`);
     if (another !== undefined) return refused(`${found.join(' and ')} both failed with ${revision}: say which with --policy`);
-    await patch(cluster, reload, [{ op: 'add', path: '/spec/retry', value: { reason, ...(await byUser(cluster)) } }]);
-    return await answered(cluster, reload, (answer) => answer.reason === reason);
+    await patchReload(cluster, reload, [{ op: 'add', path: '/spec/retry', value: { reason, ...(await readUserField(cluster)) } }]);
+    return await awaitAnswer(cluster, reload, (answer) => answer.reason === reason);
   },
 );

@@ -1,12 +1,13 @@
 import { Option } from 'commander';
-import { phases, type Step } from '../actions/removal.ts';
-import { sentenceOf } from '../terminal/outcome.ts';
+import { phases, type RemovalStep } from '../actions/removal.ts';
+import { describeError } from '../terminal/outcome.ts';
 import { onCluster } from './command.ts';
 
 export const uninstall = onCluster<{ readonly yes?: boolean }>(
   {
     usage: 'uninstall',
-    says: 'remove Fleet Reload from the cluster, even if the operator is broken or gone. Running pods stay as they are. Without --yes it only says what it would do',
+    description:
+      'remove Fleet Reload from the cluster, even if the operator is broken or gone. Running pods stay as they are. Without --yes it only says what it would do',
     example: 'kubectl reload uninstall --yes',
     options: [new Option('--yes', 'do it')],
     exitCodes: '0 done, or --yes was not given; 1 something could not be removed: run the command again; 2 the command line is wrong.',
@@ -17,27 +18,27 @@ export const uninstall = onCluster<{ readonly yes?: boolean }>(
     const failed: string[] = [];
     for (const phase of phases) {
       const steps = await phase(cluster.kube).catch((error: unknown) => {
-        failed.push(sentenceOf(error));
+        failed.push(describeError(error));
         return [];
       });
-      for (const { says, run } of steps) {
-        if (run === undefined) todo.push(says);
-        else if (!yes || (await isDone(run, failed))) counts.set(says, (counts.get(says) ?? 0) + 1);
+      for (const { description, run } of steps) {
+        if (run === undefined) todo.push(description);
+        else if (!yes || (await tryStep(run, failed))) counts.set(description, (counts.get(description) ?? 0) + 1);
       }
     }
     const did = [...counts].map(([what, count]) => `${yes ? '✓' : '○'} ${count} × ${what}\n`);
     const end = yes ? [] : ['Nothing was changed. To do it: kubectl reload uninstall --yes'];
-    return { exitCode: failed.length > 0 ? 1 : 0, stdout: did.join(''), said: [...todo.map((it) => `To do: ${it}`), ...failed, ...end] };
+    return { exitCode: failed.length > 0 ? 1 : 0, stdout: did.join(''), stderr: [...todo.map((it) => `To do: ${it}`), ...failed, ...end] };
   },
 );
 
 /** One refusal does not keep the rest. */
-async function isDone(run: NonNullable<Step['run']>, failed: string[]): Promise<boolean> {
+async function tryStep(run: NonNullable<RemovalStep['run']>, failed: string[]): Promise<boolean> {
   try {
     await run();
     return true;
   } catch (error) {
-    failed.push(sentenceOf(error));
+    failed.push(describeError(error));
     return false;
   }
 }

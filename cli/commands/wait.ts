@@ -1,8 +1,8 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
-import { type Progress, progressOf, versionsOf } from '../actions/progress.ts';
-import { policyOf } from '../cluster/objects.ts';
-import { durationIn } from '../terminal/options.ts';
+import { type Progress, judgeProgress, readSourceVersions } from '../actions/progress.ts';
+import { getPolicy } from '../cluster/objects.ts';
+import { parseDuration } from '../terminal/options.ts';
 import { done, refused } from '../terminal/outcome.ts';
 import { poll } from '../terminal/poll.ts';
 import { onCluster } from './command.ts';
@@ -12,11 +12,11 @@ type Options = { readonly for: 'succeeded'; readonly timeout: string };
 export const wait = onCluster<Options>(
   {
     usage: 'wait <name>',
-    says: 'wait until all pods have the current content of the sources. If the rollout fails, the command ends at once',
+    description: 'wait until all pods have the current content of the sources. If the rollout fails, the command ends at once',
     example: 'kubectl apply -f config.yaml && kubectl reload wait web --for=succeeded --timeout=15m',
     options: [
       new Option('--for <what>', 'what to wait for').choices(['succeeded']).default('succeeded'),
-      new Option('--timeout <duration>', 'how long to wait at most').default('10m').argParser(durationIn),
+      new Option('--timeout <duration>', 'how long to wait at most').default('10m').argParser(parseDuration),
     ],
     exitCodes:
       '0 the rollout succeeded; 1 the rollout failed, or --timeout has passed (this does not stop the rollout); 2 the command line is wrong; 3 the rollout succeeded and all pods have the new files, but nothing checked that the apps loaded them. To get 0 in place of 3, add handle.verify or a gate to the policy.',
@@ -24,16 +24,16 @@ export const wait = onCluster<Options>(
   async ({ cluster, args: [name = ''], options: { timeout } }) => {
     let last = { kind: 'waits', message: '' } as Progress;
     await poll(async () => {
-      const policy = await policyOf(cluster, name);
+      const policy = await getPolicy(cluster, name);
       // Each time anew: of two edits it is the last one that is waited for.
-      last = progressOf(policy, await versionsOf(cluster, policy));
+      last = judgeProgress(policy, await readSourceVersions(cluster, policy));
       return last.kind === 'waits' ? null : last;
     }, millis(timeout));
     switch (last.kind) {
       case 'succeeded':
         return last.unproved === null
           ? done(`${name} runs what its sources say: ${last.message}`)
-          : { ...done(`${name} has the files that its sources say: ${last.message}`), exitCode: 3, said: [`${name}: ${last.unproved}`] };
+          : { ...done(`${name} has the files that its sources say: ${last.message}`), exitCode: 3, stderr: [`${name}: ${last.unproved}`] };
       case 'failed':
         return refused(`${name} failed: ${last.message}`);
       case 'waits':

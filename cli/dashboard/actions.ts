@@ -7,7 +7,7 @@ import type { CallOptions, Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { freezeIn } from '../../lib/policy/windows.ts';
 import { MANAGER } from '../cluster/cluster.ts';
-import { policyOf, policyPath } from '../cluster/objects.ts';
+import { getPolicy, policyPath } from '../cluster/objects.ts';
 import { freeze, unfreeze } from '../commands/freeze.ts';
 import { abort, approve, pause, promote, resume } from '../commands/steer.ts';
 import { retry, undo } from '../commands/undo-retry.ts';
@@ -22,14 +22,14 @@ const RIGHTS: readonly (readonly [right: Right, asked: object])[] = [
   ['patch namespaces', { verb: 'patch', group: '', resource: 'namespaces' }],
 ];
 
-type Copies = {
+type Caches = {
   readonly policy: (namespace: string, name: string) => ReloadPolicy | undefined;
   /** Oldest first. */
   readonly reloads: (namespace: string) => readonly Reload[];
 };
 
 /** What the page sends: the action, and what the person read of it. */
-const Agreed = z.object({
+const ActionRequest = z.object({
   namespace: z.string(),
   policy: z.string(),
   name: z.string(),
@@ -43,31 +43,31 @@ export type Actions = {
   readonly act: (agreed: unknown) => Promise<Outcome>;
 };
 
-export function createActions(kube: Kube, copies: Copies): Actions {
+export function createActions(kube: Kube, caches: Caches): Actions {
   const rightsIn = new Map<string, Promise<ReadonlySet<Right>>>();
 
   const offer = async (policy: ReloadPolicy): Promise<readonly OfferedAction[]> => {
     const { namespace } = policy.metadata;
-    const asked = rightsIn.get(namespace) ?? reviewed(kube, namespace);
+    const asked = rightsIn.get(namespace) ?? reviewRights(kube, namespace);
     rightsIn.set(namespace, asked);
     asked.catch(() => rightsIn.delete(namespace));
     const [rights, isFrozen] = await Promise.all([asked, isFrozenIn(kube, namespace)]);
-    return offeredActions({ policy, reloads: copies.reloads(namespace), rights, isFrozen });
+    return offeredActions({ policy, reloads: caches.reloads(namespace), rights, isFrozen });
   };
   return {
     offers: async (namespace, name) => {
-      const policy = copies.policy(namespace, name);
+      const policy = caches.policy(namespace, name);
       return policy === undefined ? [] : await offer(policy);
     },
     act: async (body) => {
-      const { namespace, policy: policyName, name, does, target, why } = Agreed.parse(body);
+      const { namespace, policy: policyName, name, does, target, why } = ActionRequest.parse(body);
       // The policy is read anew: the watch may be behind, and the next wave or another rollout may have begun.
-      const policy = await policyOf({ kube, namespace }, policyName);
+      const policy = await getPolicy({ kube, namespace }, policyName);
       const action = (await offer(policy)).find((it) => it.name === name && it.lacks === null);
       if (action?.does !== does || !isDeepStrictEqual(action.target, target))
         return refused('The rollout has moved on since you looked. Nothing was done: look again.');
       const reason = action.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
-      return await run({ kube: startingWith(policy, kube), namespace }, [...action.args, ...reason]);
+      return await run({ kube: withFirstPolicyRead(policy, kube), namespace }, [...action.args, ...reason]);
     },
   };
 }
@@ -76,7 +76,7 @@ export function createActions(kube: Kube, copies: Copies): Actions {
  * The client of one command. Its first read of the policy gives the policy that was checked, so the command writes to the Reload of that rollout,
  * also if a newer rollout has just begun. Later reads go to the API server: they wait for the operator's answer.
  */
-function startingWith(policy: ReloadPolicy, kube: Kube): Kube {
+function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
   const unread = new Set([policyPath(policy.metadata.namespace, policy.metadata.name)]);
   return {
     ...kube,
@@ -89,15 +89,15 @@ function startingWith(policy: ReloadPolicy, kube: Kube): Kube {
 async function run(cluster: { readonly kube: Kube; readonly namespace: string }, args: readonly string[]): Promise<Outcome> {
   const program = new Command().exitOverride();
   let outcome = refused('The command did not end.');
-  const end = (its: Outcome) => {
-    outcome = its;
+  const end = (result: Outcome) => {
+    outcome = result;
   };
   for (const { add } of COMMANDS) add(program, { open: async () => cluster, end });
   await program.parseAsync(args, { from: 'user' });
   return outcome;
 }
 
-async function reviewed(kube: Kube, namespace: string): Promise<ReadonlySet<Right>> {
+async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<Right>> {
   const allowed = await Promise.all(
     RIGHTS.map(async ([right, asked]) => {
       // A Namespace is an object of the cluster, and its own name is the namespace that is asked about.

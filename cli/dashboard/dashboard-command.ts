@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
-import { policiesIn, reloadsIn } from '../cluster/objects.ts';
-import { targetPodsOf } from '../cluster/pods.ts';
+import { listPolicies, listReloads } from '../cluster/objects.ts';
+import { observePods } from '../cluster/pods.ts';
 import { onCluster } from '../commands/command.ts';
-import { done, sentenceOf } from '../terminal/outcome.ts';
+import { done, describeError } from '../terminal/outcome.ts';
 import { createDashboard } from './dashboard.ts';
 import { policyView } from './view.ts';
 
@@ -12,21 +12,22 @@ type Options = { readonly allNamespaces?: true; readonly port: number; readonly 
 export const dashboard = onCluster<Options>(
   {
     usage: 'dashboard',
-    says: 'serve a page for your browser: all pods as a map, the waves, gates and changed lines of a rollout, and the history. Without --actions it changes nothing. Only this machine can open it',
+    description:
+      'serve a page for your browser: all pods as a map, the waves, gates and changed lines of a rollout, and the history. Without --actions it changes nothing. Only this machine can open it',
     example: 'kubectl reload dashboard -n shop',
     options: [
       new Option('-A, --all-namespaces', 'of all namespaces'),
       new Option('--actions', 'add buttons to approve, pause, promote, abort, retry, undo and freeze, if you have the right'),
-      new Option('--port <number>', 'the port on 127.0.0.1; 0 means any free port').default(0).argParser(portIn),
+      new Option('--port <number>', 'the port on 127.0.0.1; 0 means any free port').default(0).argParser(parsePort),
       new Option('-o, --output <format>', 'print what the page would show now, and end').choices(['json']),
     ],
   },
   async ({ cluster, options: { allNamespaces: everywhere = false, port, actions: canAct = false, output }, screen }) => {
     if (output === 'json') {
-      const policies = await policiesIn(cluster, { everywhere });
+      const policies = await listPolicies(cluster, { everywhere });
       const views = policies.map(async (policy) => {
         const there = { ...cluster, namespace: policy.metadata.namespace };
-        const [reloads, pods] = await Promise.all([reloadsIn(there), targetPodsOf(there, policy).catch(sentenceOf)]);
+        const [reloads, pods] = await Promise.all([listReloads(there), observePods(there, policy).catch(describeError)]);
         return policyView({ policy, reloads, pods });
       });
       return done(JSON.stringify({ policies: await Promise.all(views) }, null, 4));
@@ -40,7 +41,7 @@ export const dashboard = onCluster<Options>(
   },
 );
 
-function portIn(text: string): number {
+function parsePort(text: string): number {
   const port = Number(text);
   if (!/^\d+$/.test(text) || port > 65_535) throw new InvalidArgumentError('A port is a number up to 65535.');
   return port;

@@ -8,7 +8,7 @@ import { until } from '../../test/support/until.ts';
 import { aPolicy, aReload, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import type { OfferedAction } from './offered-actions.ts';
-import { type Line, createDashboard } from './dashboard.ts';
+import { type PageUpdate, createDashboard } from './dashboard.ts';
 import { aLog, aPod, type Api, apiWith } from './testing/api.ts';
 
 const POLICY = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web';
@@ -46,14 +46,14 @@ const shop = () =>
   );
 
 /** What the page hears, line by line. */
-async function* linesOf({ at, authorization }: { readonly at: string; readonly authorization: string }): AsyncGenerator<Line> {
+async function* linesOf({ at, authorization }: { readonly at: string; readonly authorization: string }): AsyncGenerator<PageUpdate> {
   const { body } = await fetch(`${at}/live`, { headers: { authorization } });
   assert.ok(body);
   let rest = '';
   for await (const text of body.pipeThrough(new TextDecoderStream())) {
     const lines = (rest + text).split('\n');
     rest = lines.pop() ?? '';
-    for (const line of lines) yield JSON.parse(line) as Line;
+    for (const line of lines) yield JSON.parse(line) as PageUpdate;
   }
 }
 
@@ -95,7 +95,7 @@ async function offered({ at, authorization }: { readonly at: string; readonly au
   const headers = { authorization };
   let action: OfferedAction | undefined;
   await until(`${name} is offered`, async () => {
-    const actions = (await (await fetch(`${at}/deeds?namespace=shop&policy=web`, { headers })).json()) as readonly OfferedAction[];
+    const actions = (await (await fetch(`${at}/actions?namespace=shop&policy=web`, { headers })).json()) as readonly OfferedAction[];
     action = actions.find((it) => it.name === name && it.lacks === null);
     return action !== undefined;
   });
@@ -108,7 +108,7 @@ async function offered({ at, authorization }: { readonly at: string; readonly au
 test('what a person agreed to is done, and nothing else', async (t) => {
   const api = shop();
   const press = await offered(await open(t, api, true), 'freeze');
-  assert.match((await press({ does: 'Wave 2 opens.' })).said.join(), /Nothing was done: look again/);
+  assert.match((await press({ does: 'Wave 2 opens.' })).stderr.join(), /Nothing was done: look again/);
   assert.deepEqual(api.writes, []);
   assert.match((await press({ why: '--all of it' })).stdout, /^shop is frozen/);
   const annotations = { 'fleetreload.dev/freeze': '--all of it' };
@@ -138,9 +138,9 @@ for (const name of ['approve', 'promote', 'pause', 'abort'])
         { found: { [POLICY]: aPolicy({ ...waiting, ...next }) } },
       );
       const press = await offered(await open(t, api, true), name);
-      const { said } = await press();
+      const { stderr } = await press();
       assert.deepEqual(api.writes, []);
-      assert.match(said.join(), /Nothing was done: look again/);
+      assert.match(stderr.join(), /Nothing was done: look again/);
     });
 
 test('a rollout that begins between the check and the command is not promoted', async (t) => {

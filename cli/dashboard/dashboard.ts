@@ -2,20 +2,25 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../cluster/cluster.ts';
-import { contentsOf, revisionsOf } from '../cluster/contents.ts';
-import { changes } from '../show/changes.ts';
+import { readContents, indexRevisions } from '../cluster/contents.ts';
+import { renderChanges } from '../show/changes.ts';
 import type { Colour } from '../show/screen.ts';
 import { createActions } from './actions.ts';
-import { follow, type Live, type Seen } from './live.ts';
+import { watchCluster, type Live, type LiveView } from './live.ts';
 import { pageFiles, serve, type Server, type Write } from './server.ts';
 
 /** What the page gets as one line, again with each change. `now` is this machine's clock: that of the browser may be another one. */
-export type Line = Seen & { readonly now: number; readonly server: string; readonly namespace: string | null; readonly canAct: boolean };
+export type PageUpdate = LiveView & {
+  readonly now: number;
+  readonly server: string;
+  readonly namespace: string | null;
+  readonly canAct: boolean;
+};
 
 /** The page gets so many lines a second at most. */
-const PACE_MS = 400;
+const MIN_INTERVAL_MS = 400;
 /** Also without news: a page that hears nothing connects again. */
-const PULSE_MS = 10_000;
+const HEARTBEAT_MS = 10_000;
 
 export type Dashboard = Server & { readonly url: string };
 
@@ -26,17 +31,17 @@ export async function createDashboard(
   { port, canAct = false, signal }: { readonly port: number; readonly canAct?: boolean; readonly signal: AbortSignal },
 ): Promise<Dashboard> {
   let watching = 0;
-  const live = follow(kube, namespace, signal, () => watching > 0);
+  const live = watchCluster(kube, namespace, signal, () => watching > 0);
   const token = randomBytes(24).toString('base64url');
   const stream = async (write: Write, gone: AbortSignal) => {
     watching += 1;
     try {
       while (!gone.aborted) {
         const changed = live.changed();
-        const line: Line = { ...live.see(), now: Date.now(), server: kube.server, namespace, canAct };
+        const line: PageUpdate = { ...live.see(), now: Date.now(), server: kube.server, namespace, canAct };
         if (live.isKnown()) await write(JSON.stringify(line));
-        await sleep(PACE_MS, null, { signal: gone });
-        const pulse = AbortSignal.any([gone, AbortSignal.timeout(PULSE_MS)]);
+        await sleep(MIN_INTERVAL_MS, null, { signal: gone });
+        const pulse = AbortSignal.any([gone, AbortSignal.timeout(HEARTBEAT_MS)]);
         await Promise.race([changed, once(pulse, 'abort')]);
       }
     } catch (error) {
@@ -53,7 +58,7 @@ export async function createDashboard(
   const offers = async (query: URLSearchParams) => await actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
   const site = {
     files: pageFiles(),
-    answers: canAct ? { ...answers, '/deeds': offers } : answers,
+    answers: canAct ? { ...answers, '/actions': offers } : answers,
     offers: canAct ? { '/act': actions.act } : {},
     stream,
   };
@@ -64,25 +69,25 @@ export async function createDashboard(
 }
 
 type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
-type In = Pick<Cluster, 'kube' | 'namespace'> & { readonly live: Live };
+type DiffContext = Pick<Cluster, 'kube' | 'namespace'> & { readonly live: Live };
 
 /** Line by line, as `kubectl reload diff` has it: of Secrets only key names and sizes leave this function. */
-async function diff({ kube, namespace, live }: In, query: URLSearchParams): Promise<{ readonly lines: readonly DiffLine[] }> {
+async function diff({ kube, namespace, live }: DiffContext, query: URLSearchParams): Promise<{ readonly lines: readonly DiffLine[] }> {
   const policies = live.policies().filter(({ metadata }) => metadata.namespace === namespace);
-  const kept = revisionsOf(policies, live.reloads(namespace));
+  const kept = indexRevisions(policies, live.reloads(namespace));
   const sides = ['from', 'to'].map((side) => {
     const revision = query.get(side) ?? '';
     const sources = kept.get(revision);
     if (sources === undefined) throw new Error(`revision ${revision} is not kept any more`);
-    return contentsOf({ kube, namespace }, sources);
+    return readContents({ kube, namespace }, sources);
   });
   const [before = [], after = []] = await Promise.all(sides);
-  const lines = changes(before, after, (colour, text) => `${colour}\0${text}`).split('\n');
-  return { lines: lines.filter((line) => line !== '').map(lineOf) };
+  const lines = renderChanges(before, after, (colour, text) => `${colour}\0${text}`).split('\n');
+  return { lines: lines.filter((line) => line !== '').map(parseDiffLine) };
 }
 
 /** A painted line has its colour before a NUL, which no shown text has. */
-function lineOf(line: string): DiffLine {
+function parseDiffLine(line: string): DiffLine {
   const end = line.indexOf('\0');
   return end < 0 ? { kind: 'same', text: line } : { kind: line.slice(0, end) as Colour, text: line.slice(end + 1) };
 }

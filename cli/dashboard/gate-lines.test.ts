@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import { wordsIn } from '../cluster/sidecar-log.ts';
+import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 import { createGateLines } from './gate-lines.ts';
 import { aLog } from './testing/api.ts';
 
@@ -11,8 +11,8 @@ const NOW = Date.parse('2026-11-02T10:45:00Z');
 const errors = (prometheus: object) => ({ gates: { metrics: [{ name: 'errors', max: 0.01, prometheus }] } });
 const query = 'max(errors{pod=~"{{canary}}"}) - max(errors{pod=~"{{control}}"})';
 const pods = [
-  { name: 'web-a', ready: true, managed: true, words: wordsIn(aLog(CANDIDATE, '7.1')) },
-  { name: 'web-b', ready: true, managed: true, words: wordsIn(aLog(STABLE, '6.1')) },
+  { name: 'web-a', ready: true, managed: true, report: parseSidecarLog(aLog(CANDIDATE, '7.1')) },
+  { name: 'web-b', ready: true, managed: true, report: parseSidecarLog(aLog(STABLE, '6.1')) },
 ];
 
 function prometheus(answer: () => Readable) {

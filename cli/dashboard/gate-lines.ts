@@ -2,8 +2,8 @@ import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { filledIn } from '../../lib/gates/metrics/metrics.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import type { TargetPod } from '../cluster/pods.ts';
-import { serviceIn, throughServices } from '../cluster/proxy.ts';
+import type { ObservedPod } from '../cluster/pods.ts';
+import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';
 
 /** What the query of a metrics gate answered since shortly before the rollout: of several values the one that is nearest to a bound, or beyond it. */
 export type GateLine = {
@@ -18,7 +18,7 @@ export type GateLines = {
   readonly of: (policy: ReloadPolicy) => ReadonlyMap<string, GateLine>;
   /** Asks for what is due; true where there is something new. */
   readonly read: (
-    fleets: readonly { readonly policy: ReloadPolicy; readonly pods: readonly TargetPod[] }[],
+    targets: readonly { readonly policy: ReloadPolicy; readonly pods: readonly ObservedPod[] }[],
     now: number,
   ) => Promise<boolean>;
 };
@@ -29,43 +29,48 @@ type Read = { readonly at: number; readonly lines: ReadonlyMap<string, GateLine>
 const EVERY_MS = 5_000;
 const BEFORE_MS = 60_000;
 const POINTS = 60;
-const WITHIN_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 const NONE: ReadonlyMap<string, GateLine> = new Map();
 
 /** Asks Prometheus through the API server, with the person's own rights. The lines of the last rollout stay until the next one. */
 export function createGateLines(kube: Kube): GateLines {
   let known = new Map<string, Read>();
-  const ask = throughServices(kube);
+  const ask = createServiceProxy(kube);
 
   return {
     of: ({ metadata }) => known.get(metadata.uid)?.lines ?? NONE,
-    read: async (fleets, now) => {
-      const due = fleets.filter(({ policy: { metadata, status } }) => {
+    read: async (targets, now) => {
+      const due = targets.filter(({ policy: { metadata, status } }) => {
         return status?.candidateRevision !== undefined && now - (known.get(metadata.uid)?.at ?? 0) >= EVERY_MS;
       });
       const read = await Promise.all(
         due.map(async ({ policy, pods }) => {
           const lines = await Promise.all(
             gatesIn(policy.spec.gates, async (_, entry, kind) => {
-              const line = kind === 'metrics' ? await lineOf(entry as MetricsSpec, policy, pods, now) : null;
+              const line = kind === 'metrics' ? await queryLine(entry as MetricsSpec, policy, pods, now) : null;
               return line === null ? [] : [[(entry as MetricsSpec).name, line] as const];
             }),
           );
           return [policy.metadata.uid, { at: now, lines: new Map(lines.flat()) }] as const;
         }),
       );
-      const alive = new Set(fleets.map(({ policy }) => policy.metadata.uid));
+      const alive = new Set(targets.map(({ policy }) => policy.metadata.uid));
       known = new Map([...known, ...read].filter(([uid]) => alive.has(uid)));
       return read.some(([, { lines }]) => lines.size > 0);
     },
   };
 
-  async function lineOf(spec: MetricsSpec, { status }: ReloadPolicy, pods: readonly TargetPod[], now: number): Promise<GateLine | null> {
+  async function queryLine(
+    spec: MetricsSpec,
+    { status }: ReloadPolicy,
+    pods: readonly ObservedPod[],
+    now: number,
+  ): Promise<GateLine | null> {
     const { prometheus, min = null, max = null } = spec;
     const { origin, hostname, pathname } = new URL(prometheus.address);
-    if (prometheus.token !== undefined || serviceIn(hostname) === null) return null;
-    const isOnCandidate = ({ words }: TargetPod) =>
-      words !== null && typeof words !== 'string' && words.running?.revision === status?.candidateRevision;
+    if (prometheus.token !== undefined || parseServiceHost(hostname) === null) return null;
+    const isOnCandidate = ({ report }: ObservedPod) =>
+      report !== null && typeof report !== 'string' && report.running?.revision === status?.candidateRevision;
     const namesOf = (are: boolean) => pods.filter((pod) => isOnCandidate(pod) === are).map(({ name }) => name);
     const sides = { canary: namesOf(true), control: namesOf(false) };
     const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - BEFORE_MS;
@@ -76,27 +81,28 @@ export function createGateLines(kube: Kube): GateLines {
       step: String(Math.max(1, Math.ceil((now - start) / POINTS / 1000))),
     };
     const path = `${pathname.replace(/\/+$/, '')}/api/v1/query_range`;
-    const question = { origin, path, method: 'GET', body: new URLSearchParams(asked).toString(), tls: {}, timeoutMs: WITHIN_MS } as const;
+    const question = { origin, path, method: 'GET', body: new URLSearchParams(asked).toString(), tls: {}, timeoutMs: TIMEOUT_MS } as const;
     // Who may not ask sees the verdict alone.
     const answer = await ask({ ...question, maxBytes: 1024 * 1024 }, new AbortController().signal).catch(() => null);
-    return answer?.kind === 'answer' ? { min, max, points: pointsIn(answer.body, max !== null) } : null;
+    return answer?.kind === 'answer' ? { min, max, points: parsePoints(answer.body, max !== null) } : null;
   }
 }
 
 /** `[[time in s, "0.5"], …]` of each series. */
 type Matrix = { readonly data?: { readonly result?: readonly { readonly values?: readonly (readonly [number, string])[] }[] } };
 
-function pointsIn(body: string, isMost: boolean): GateLine['points'] {
+function parsePoints(body: string, hasUpperBound: boolean): GateLine['points'] {
   const byTime = new Map<number, number>();
-  for (const { values = [] } of matrixIn(body).data?.result ?? [])
+  for (const { values = [] } of parseMatrix(body).data?.result ?? [])
     for (const [time, text] of values) {
       const [value, other] = [Number(text), byTime.get(time)];
-      if (Number.isFinite(value)) byTime.set(time, other === undefined ? value : isMost ? Math.max(value, other) : Math.min(value, other));
+      if (Number.isFinite(value))
+        byTime.set(time, other === undefined ? value : hasUpperBound ? Math.max(value, other) : Math.min(value, other));
     }
   return [...byTime].toSorted(([a], [b]) => a - b).map(([time, value]) => [time * 1000, value]);
 }
 
-function matrixIn(body: string): Matrix {
+function parseMatrix(body: string): Matrix {
   try {
     return JSON.parse(body) as Matrix;
   } catch {

@@ -10,7 +10,7 @@ import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { byAge } from '../../lib/policy/policy-reloads.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { withDefaults } from '../cluster/objects.ts';
-import { isReady, managedBy, pinIn, selected, type TargetPod, wordsOf } from '../cluster/pods.ts';
+import { isReady, managedBy, reportFromPin, selectPods, type ObservedPod, readSidecarReport } from '../cluster/pods.ts';
 import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
 import { countedStable, type PolicyView, policyView } from './view.ts';
@@ -18,12 +18,12 @@ import { countedStable, type PolicyView, policyView } from './view.ts';
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 
 /** `failing`: why what is shown may be old; null while the watches work. */
-export type Seen = { readonly policies: readonly PolicyView[]; readonly failing: string | null };
+export type LiveView = { readonly policies: readonly PolicyView[]; readonly failing: string | null };
 
 export type Live = {
   /** The first list is there, or why there is none. */
   readonly isKnown: () => boolean;
-  readonly see: () => Seen;
+  readonly see: () => LiveView;
   readonly policies: () => readonly ReloadPolicy[];
   /** Oldest first. */
   readonly reloads: (namespace: string) => readonly Reload[];
@@ -38,7 +38,7 @@ const EVERY_MS = 1000;
 const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Follows one namespace, or all (null), by watches. `isWatched`: logs are read only while somebody looks. */
-export function follow(kube: Kube, namespace: string | null, signal: AbortSignal, isWatched: () => boolean): Live {
+export function watchCluster(kube: Kube, namespace: string | null, signal: AbortSignal, isWatched: () => boolean): Live {
   let next = Promise.withResolvers<void>();
   const onChange = () => {
     next.resolve();
@@ -53,12 +53,12 @@ export function follow(kube: Kube, namespace: string | null, signal: AbortSignal
 
   const logs = createLogs(kube);
   const lines = createGateLines(kube);
-  const fleets = () => policies.list().map((policy) => ({ policy, pods: selected(pods.list(policy.metadata.namespace), policy.spec) }));
+  const targets = () => policies.list().map((policy) => ({ policy, pods: selectPods(pods.list(policy.metadata.namespace), policy.spec) }));
   const readLogs = async () => {
     while (!signal.aborted) {
       if (isWatched() && pods.isSynced()) {
-        const isNews = await logs.read(fleets());
-        const known = fleets().map(({ policy, pods: its }) => ({ policy, pods: logs.pods(policy, its) }));
+        const isNews = await logs.read(targets());
+        const known = targets().map(({ policy, pods: selectedPods }) => ({ policy, pods: logs.pods(policy, selectedPods) }));
         if ((await lines.read(known, Date.now())) || isNews) onChange();
       }
       await sleep(EVERY_MS, null, { signal }).catch(() => {});
@@ -67,19 +67,19 @@ export function follow(kube: Kube, namespace: string | null, signal: AbortSignal
   void readLogs();
 
   return {
-    isKnown: () => policies.isSynced() || failingOf(policies) !== null,
+    isKnown: () => policies.isSynced() || watchFailure(policies) !== null,
     see: () => ({
-      policies: fleets()
-        .map(({ policy, pods: its }) =>
+      policies: targets()
+        .map(({ policy, pods: selectedPods }) =>
           policyView({
             policy,
             reloads: reloads.list(policy.metadata.namespace),
             lines: lines.of(policy),
-            pods: pods.isSynced() ? logs.pods(policy, its) : (failingOf(pods) ?? 'they are being listed'),
+            pods: pods.isSynced() ? logs.pods(policy, selectedPods) : (watchFailure(pods) ?? 'they are being listed'),
           }),
         )
         .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)),
-      failing: failingOf(policies) ?? failingOf(reloads),
+      failing: watchFailure(policies) ?? watchFailure(reloads),
     }),
     policies: () => policies.list(),
     reloads: (of) => reloads.list(of).toSorted(byAge),
@@ -87,26 +87,26 @@ export function follow(kube: Kube, namespace: string | null, signal: AbortSignal
   };
 }
 
-function failingOf(store: Pick<Store<unknown>, 'health'>): string | null {
+function watchFailure(store: Pick<Store<unknown>, 'health'>): string | null {
   const { failing } = store.health();
   return failing && withoutRequest(failing);
 }
 
 /** What pods say of themselves, as far as their logs were read. */
 export type Logs = {
-  readonly pods: (policy: ReloadPolicy, pods: readonly Pod[]) => readonly TargetPod[];
+  readonly pods: (policy: ReloadPolicy, pods: readonly Pod[]) => readonly ObservedPod[];
   /** Reads the next logs of these fleets; true where something new was said. */
-  readonly read: (fleets: readonly Fleet[]) => Promise<boolean>;
+  readonly read: (targets: readonly PolicyPods[]) => Promise<boolean>;
 };
 
-export type Fleet = { readonly policy: ReloadPolicy; readonly pods: readonly Pod[] };
+export type PolicyPods = { readonly policy: ReloadPolicy; readonly pods: readonly Pod[] };
 
 /** So many logs are read at once, a request each: a large fleet is read in turns. */
 const MAX_LOGS_AT_ONCE = 50;
 
-type Read = { readonly words: TargetPod['words']; readonly turn: number; readonly version: string };
+type Read = { readonly report: ObservedPod['report']; readonly turn: number; readonly version: string };
 
-export function createLogs(kube: Kube, read: typeof wordsOf = wordsOf): Logs {
+function createLogs(kube: Kube): Logs {
   let known = new Map<string, Read>();
   let turn = 0;
   const keyOf = (policy: ReloadPolicy, pod: Pod) => `${policy.metadata.uid} ${pod.uid}`;
@@ -118,32 +118,32 @@ export function createLogs(kube: Kube, read: typeof wordsOf = wordsOf): Logs {
         name: pod.name,
         ready: isReady(pod),
         managed: isManaged(pod),
-        words: isReplacing(policy) ? pinIn(pod, policy) : (known.get(keyOf(policy, pod))?.words ?? null),
+        report: isReplacing(policy) ? reportFromPin(pod, policy) : (known.get(keyOf(policy, pod))?.report ?? null),
       }));
     },
-    read: async (fleets) => {
+    read: async (targets) => {
       turn += 1;
-      const due = fleets.flatMap(({ policy, pods }) => {
+      const due = targets.flatMap(({ policy, pods }) => {
         if (isReplacing(policy) || countedStable(policy.status ?? {}) !== null) return [];
-        const [its, version] = [sidecarOf(policy), policy.metadata.resourceVersion];
+        const [sidecarIn, version] = [sidecarOf(policy), policy.metadata.resourceVersion];
         return pods.flatMap((pod) => {
           const key = keyOf(policy, pod);
           const last = known.get(key);
-          const isDue = its(pod) !== null && (policy.status?.candidateRevision !== undefined || last?.version !== version);
-          return isDue ? [{ key, pod, sidecar: its(pod), version, turn: last?.turn ?? 0 }] : [];
+          const isDue = sidecarIn(pod) !== null && (policy.status?.candidateRevision !== undefined || last?.version !== version);
+          return isDue ? [{ key, pod, sidecar: sidecarIn(pod), version, turn: last?.turn ?? 0 }] : [];
         });
       });
       // Those that were never read come first, then those that were read longest ago.
       const next = due.toSorted((a, b) => a.turn - b.turn).slice(0, MAX_LOGS_AT_ONCE);
-      const said = await Promise.all(
+      const results = await Promise.all(
         next.map(async ({ key, pod, sidecar, version }) => {
-          const words = await read(kube, pod.namespace, pod.name, sidecar);
-          return [key, { words, turn, version }] as const;
+          const report = await readSidecarReport(kube, pod.namespace, pod.name, sidecar);
+          return [key, { report, turn, version }] as const;
         }),
       );
-      const isNews = said.some(([key, { words }]) => JSON.stringify(known.get(key)?.words) !== JSON.stringify(words));
-      const alive = new Set(fleets.flatMap(({ policy, pods }) => pods.map((pod) => keyOf(policy, pod))));
-      known = new Map([...known, ...said].filter(([key]) => alive.has(key)));
+      const isNews = results.some(([key, { report }]) => JSON.stringify(known.get(key)?.report) !== JSON.stringify(report));
+      const alive = new Set(targets.flatMap(({ policy, pods }) => pods.map((pod) => keyOf(policy, pod))));
+      known = new Map([...known, ...results].filter(([key]) => alive.has(key)));
       return isNews;
     },
   };

@@ -2,8 +2,8 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { before, retryable } from '../actions/past-revisions.ts';
-import { nothingUnderWay, underWay } from '../actions/request.ts';
+import { previousStable, retryableRevisions } from '../actions/past-revisions.ts';
+import { describeNoRollout, openReloadName } from '../actions/request.ts';
 
 /** `lacks`: why it cannot be done now; null where it can. `does`: what comes of it, as the person agrees to it. */
 export type OfferedAction = {
@@ -11,7 +11,7 @@ export type OfferedAction = {
   readonly does: string;
   readonly args: readonly string[];
   /** Null: the action is about the namespace. */
-  readonly target: Target | null;
+  readonly target: ActionTarget | null;
   /** Whether the command takes `--reason`. */
   readonly reason: 'required' | 'optional' | 'none';
   readonly hasRight: boolean;
@@ -19,11 +19,11 @@ export type OfferedAction = {
 };
 
 /** The rollout and the revision that the person saw. A policy that is made anew counts its rollouts from 1 again, and has another `uid`. */
-export type Target = { readonly uid: string; readonly rollout: number; readonly revision: string };
+export type ActionTarget = { readonly uid: string; readonly rollout: number; readonly revision: string };
 
 export type Right = 'patch reloads' | 'create reloads' | 'patch namespaces';
 
-export type Known = {
+export type OfferInput = {
   readonly policy: ReloadPolicy;
   /** Oldest first. */
   readonly reloads: readonly Reload[];
@@ -32,19 +32,19 @@ export type Known = {
   readonly isFrozen: boolean;
 };
 
-export function offeredActions({ policy, reloads, rights, isFrozen }: Known): readonly OfferedAction[] {
+export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput): readonly OfferedAction[] {
   const { metadata, spec, status = {} } = policy;
   const { name, namespace } = metadata;
   const { candidateRevision: candidate = '', stableRevision: stable = '', rollout = 0, wave = 0, reasons = [] } = status;
-  const reload = underWay(policy);
+  const reload = openReloadName(policy);
   const goingBack = candidate === '' ? 'The pods are on their way back to stable.' : null;
-  const idle = reload === null ? nothingUnderWay(policy) : goingBack;
+  const idle = reload === null ? describeNoRollout(policy) : goingBack;
   const isPaused = reloads.find((it) => it.metadata.name === reload)?.spec.pause !== undefined;
   const awaited = reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
   const isLast = wave >= spec.waves.length;
-  const earlier = before(policy, reloads);
+  const earlier = previousStable(policy, reloads);
   const notStable = status.outcome === 'Succeeded' ? null : 'The last rollout did not succeed, so its revision never became stable.';
-  const failed = retryable(status).at(-1);
+  const failed = retryableRevisions(status).at(-1);
 
   const target = { uid: metadata.uid, rollout, revision: candidate };
 

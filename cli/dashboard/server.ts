@@ -4,11 +4,11 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { extname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { sentenceOf } from '../terminal/outcome.ts';
+import { describeError } from '../terminal/outcome.ts';
 
 export type Site = {
   /** By path, such as `/page.css`. They say nothing of the cluster. */
-  readonly files: ReadonlyMap<string, File>;
+  readonly files: ReadonlyMap<string, PageFile>;
   /** What a page asks for, by path. */
   readonly answers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
   /** What a page may do, by path, with the JSON that it sends. */
@@ -17,7 +17,7 @@ export type Site = {
   readonly stream: (write: Write, signal: AbortSignal) => Promise<void>;
 };
 
-export type File = { readonly type: string; readonly text: string };
+export type PageFile = { readonly type: string; readonly text: string };
 
 /** Resolves when the page has room for more. */
 export type Write = (line: string) => Promise<void>;
@@ -35,14 +35,14 @@ const HEADERS = {
   'cache-control': 'no-store',
 };
 
-const BODY_MAX = 10_000;
+const MAX_BODY_BYTES = 10_000;
 
 /** On the loopback alone. Another website in the same browser can reach it there: `allowed` keeps it out. */
 export async function serve(site: Site, token: string, port: number): Promise<Server> {
   const server = createServer((request, response) => {
-    answer(site, token, request, response).catch((error: unknown) => {
+    handleRequest(site, token, request, response).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
-      else say(response, 502, { message: sentenceOf(error) });
+      else sendJson(response, 502, { message: describeError(error) });
     });
   });
   await new Promise<void>((resolve, reject) => {
@@ -58,9 +58,9 @@ export async function serve(site: Site, token: string, port: number): Promise<Se
   };
 }
 
-async function answer(site: Site, token: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleRequest(site: Site, token: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const url = URL.parse(request.url ?? '/', 'http://127.0.0.1');
-  if (url === null || !isOurs(request)) return say(response, 403, { message: 'only the page itself may ask here' });
+  if (url === null || !isSameOrigin(request)) return sendJson(response, 403, { message: 'only the page itself may ask here' });
   const { pathname } = url;
   const file = site.files.get(pathname);
   if (file !== undefined && request.method === 'GET') {
@@ -68,22 +68,23 @@ async function answer(site: Site, token: string, request: IncomingMessage, respo
     return;
   }
   if (!hasToken(request, token))
-    return say(response, 401, { message: 'the address lacks its token: open the one that the terminal shows' });
+    return sendJson(response, 401, { message: 'the address lacks its token: open the one that the terminal shows' });
   const action = Object.hasOwn(site.offers, pathname) ? site.offers[pathname] : undefined;
   if (request.method === 'POST' && action !== undefined) {
-    if (Number(request.headers['content-length'] ?? BODY_MAX) >= BODY_MAX) return say(response, 413, { message: 'that is too long' });
-    return say(response, 200, await action(JSON.parse(await text(request))));
+    if (Number(request.headers['content-length'] ?? MAX_BODY_BYTES) >= MAX_BODY_BYTES)
+      return sendJson(response, 413, { message: 'that is too long' });
+    return sendJson(response, 200, await action(JSON.parse(await text(request))));
   }
   const asked = Object.hasOwn(site.answers, pathname) ? site.answers[pathname] : undefined;
-  if (request.method === 'GET' && asked !== undefined) return say(response, 200, await asked(url.searchParams));
+  if (request.method === 'GET' && asked !== undefined) return sendJson(response, 200, await asked(url.searchParams));
   if (request.method === 'GET' && pathname === '/live') return await stream(site, response);
-  say(response, 404, { message: 'there is nothing here' });
+  sendJson(response, 404, { message: 'there is nothing here' });
 }
 
 /**
  * Whether the page itself asks. `Host`: a website may let its own name point to 127.0.0.1. `Origin`: a browser names the website that sends a request.
  */
-function isOurs({ headers, socket }: IncomingMessage): boolean {
+function isSameOrigin({ headers, socket }: IncomingMessage): boolean {
   const hosts = ['127.0.0.1', 'localhost'].map((name) => `${name}:${socket.localPort}`);
   const { host = '', origin } = headers;
   return hosts.includes(host) && (origin === undefined || origin === `http://${host}`);
@@ -91,8 +92,8 @@ function isOurs({ headers, socket }: IncomingMessage): boolean {
 
 /** In a header, which no other website can send: a cookie would go to every port of this machine. */
 function hasToken({ headers }: IncomingMessage, token: string): boolean {
-  const [said, own] = [headers.authorization ?? '', `Bearer ${token}`].map((it) => createHash('sha256').update(it).digest());
-  return said !== undefined && own !== undefined && timingSafeEqual(said, own);
+  const [received, expected] = [headers.authorization ?? '', `Bearer ${token}`].map((it) => createHash('sha256').update(it).digest());
+  return received !== undefined && expected !== undefined && timingSafeEqual(received, expected);
 }
 
 async function stream(site: Site, response: ServerResponse): Promise<void> {
@@ -110,7 +111,7 @@ async function stream(site: Site, response: ServerResponse): Promise<void> {
   response.end();
 }
 
-function say(response: ServerResponse, status: number, body: object): void {
+function sendJson(response: ServerResponse, status: number, body: object): void {
   response.writeHead(status, { ...HEADERS, 'content-type': 'application/json; charset=utf-8' }).end(JSON.stringify(body));
 }
 
@@ -125,7 +126,7 @@ const TYPES: Readonly<Record<string, string>> = {
 const BUILT_IN = process.env['FLEETRELOAD_PAGE'];
 
 /** The page's files by path; the page itself is `/`. */
-export function pageFiles(): ReadonlyMap<string, File> {
+export function pageFiles(): ReadonlyMap<string, PageFile> {
   const texts = BUILT_IN === undefined ? readPage() : (JSON.parse(BUILT_IN) as Readonly<Record<string, string>>);
   return new Map(
     Object.entries(texts).map(([name, text]) => [

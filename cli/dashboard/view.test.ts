@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TargetPod } from '../cluster/pods.ts';
+import type { ObservedPod } from '../cluster/pods.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import { wordsIn } from '../cluster/sidecar-log.ts';
+import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 import { aLog } from './testing/api.ts';
 import { policyView } from './view.ts';
 
-const aTargetPod = (name: string, words: TargetPod['words']): TargetPod => ({ name, ready: true, managed: true, words });
+const aTargetPod = (name: string, report: ObservedPod['report']): ObservedPod => ({ name, ready: true, managed: true, report });
 
 test('each pod has its revision, and one that refused says why', () => {
   const targetPods = [
-    aTargetPod('web-a', wordsIn(aLog(CANDIDATE, '7.1'))),
-    aTargetPod('web-b', wordsIn(aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', 'unknown directive'))),
+    aTargetPod('web-a', parseSidecarLog(aLog(CANDIDATE, '7.1'))),
+    aTargetPod('web-b', parseSidecarLog(aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', 'unknown directive'))),
     aTargetPod('web-c', null),
   ];
   const { pods } = policyView({ policy: aPolicy({ ...rolling, offenders: [] }), reloads: [], pods: targetPods });

@@ -7,10 +7,10 @@ import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { startOf } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
-import type { TargetPod } from '../cluster/pods.ts';
-import { sayUnproved } from '../cluster/proof.ts';
-import { why } from '../show/history.ts';
-import { standingOf } from '../show/policy-tree.ts';
+import type { ObservedPod } from '../cluster/pods.ts';
+import { describeUnproved } from '../cluster/proof.ts';
+import { withEditor } from '../show/history.ts';
+import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
@@ -82,18 +82,18 @@ export type PolicyView = {
 };
 
 /** So many rollouts are shown. The operator keeps more of them. */
-const ROLLOUTS = 20;
+const MAX_ROLLOUTS = 20;
 
 /** `reloads`: those of the namespace. `pods`: a sentence where pods may not be read. */
-export type Known = {
+export type ViewInput = {
   readonly policy: ReloadPolicy;
   readonly reloads: readonly Reload[];
-  readonly pods: readonly TargetPod[] | string;
+  readonly pods: readonly ObservedPod[] | string;
   /** By the gate's name. */
   readonly lines?: ReadonlyMap<string, GateLine>;
 };
 
-export function policyView({ policy, reloads, pods, lines }: Known): PolicyView {
+export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyView {
   const { metadata, status = {} } = policy;
   const { phase = null, message = '', stableRevision = null, candidateRevision = null, rollout = 0 } = status;
   const history = reloads
@@ -108,24 +108,24 @@ export function policyView({ policy, reloads, pods, lines }: Known): PolicyView 
     stable: stableRevision,
     candidate: candidateRevision,
     failed: status.quarantined?.findLast((it) => it.rollout === rollout && it.revision === last?.spec.revision)?.revision ?? null,
-    unproved: sayUnproved(policy),
+    unproved: describeUnproved(policy),
     rollout,
-    begun: candidateRevision ? oneLine(why(sayStart(startOf(status)), last?.spec.changedBy)) : null,
+    begun: candidateRevision ? oneLine(withEditor(sayStart(startOf(status)), last?.spec.changedBy)) : null,
     awaitsApproval: status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
     pods: typeof pods === 'string' ? pods : pods.map((pod) => podView(pod, status)),
-    waves: wavesOf(policy),
-    gates: gatesOf(policy, lines),
-    history: history.slice(0, ROLLOUTS).map(rolloutView),
+    waves: waveViews(policy),
+    gates: gateViews(policy, lines),
+    history: history.slice(0, MAX_ROLLOUTS).map(rolloutView),
   };
 }
 
-function podView(pod: TargetPod, status: Status): PodView {
-  const known = pod.managed && pod.words === null ? { ...pod, words: countedOn(status) } : pod;
-  const { mark, state, message } = standingOf(known, status);
-  const { words } = known;
+function podView(pod: ObservedPod, status: Status): PodView {
+  const known = pod.managed && pod.report === null ? { ...pod, report: reportFromCounts(status) } : pod;
+  const { mark, state, message } = describePod(known, status);
+  const { report } = known;
   return {
     name: pod.name,
-    revision: words !== null && typeof words !== 'string' ? (words.running?.revision ?? '') : '',
+    revision: report !== null && typeof report !== 'string' ? (report.running?.revision ?? '') : '',
     mark: typeof mark === 'string' ? mark : mark[1],
     state,
     ...(message && { message: oneLine(message) }),
@@ -133,7 +133,7 @@ function podView(pod: TargetPod, status: Status): PodView {
 }
 
 /** Between rollouts, the operator has counted that every pod is on stable: then nobody has to read a thousand logs. */
-function countedOn(status: Status): TargetPod['words'] {
+function reportFromCounts(status: Status): ObservedPod['report'] {
   const revision = countedStable(status);
   return revision && { running: { revision, proof: 'on stable' }, asked: null, answered: true, refused: null, trouble: null };
 }
@@ -145,7 +145,7 @@ export function countedStable({ phase, candidateRevision, stableRevision, pods }
 }
 
 /** Those that the present or last rollout opened, and then those that the policy has beyond them. */
-function wavesOf({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
+function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   const { waves = [], candidateRevision, bakeStartedAt = null } = status;
   const plan = toPlannerPolicy(spec).waves;
   const opened = waves.map(({ upTo, pods, openedAt, passedAt, approvedBy }, i): WaveView => {
@@ -176,7 +176,7 @@ function wavesOf({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   return [...opened, ...next];
 }
 
-function gatesOf({ spec, status }: ReloadPolicy, lines: Known['lines']): readonly GateView[] {
+function gateViews({ spec, status }: ReloadPolicy, lines: ViewInput['lines']): readonly GateView[] {
   return mapGates(spec.gates, (kind, entry): GateView => {
     const { name } = kind.plan(entry);
     const last = status?.gates?.find((it) => it.name === name);
@@ -193,7 +193,7 @@ function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
     outcome: status.outcome ?? null,
     startedAt: status.startedAt ?? metadata.creationTimestamp ?? null,
     finishedAt: status.finishedAt ?? null,
-    why: oneLine(why(spec.because, spec.changedBy)),
+    why: oneLine(withEditor(spec.because, spec.changedBy)),
     message: oneLine(status.message ?? ''),
   };
 }

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy, NOW } from '../testing/objects.ts';
 import {
-  definitionsApart,
+  crdSkew,
   leaderMissing,
-  overlooked,
+  namespaceUnwatched,
   replicasMissing,
   secretsMissing,
-  sidecarsApart,
-  versionsApart,
+  sidecarSkew,
+  versionSkew,
   webhookMissing,
 } from './installation.ts';
 import { anOperator } from './testing/an-operator.ts';
@@ -22,9 +22,9 @@ for (const [found, says, message] of [
   [null, /^nobody holds the Lease my-fleet-reload in system: a replica/, 'there never was one'],
 ] as const)
   test(`an operator leads or not: ${message}`, () => {
-    const wrong = leaderMissing(found, anOperator(), NOW);
-    if (says === null) assert.equal(wrong, null);
-    else assert.match(wrong ?? '', says);
+    const problem = leaderMissing(found, anOperator(), NOW);
+    if (says === null) assert.equal(problem, null);
+    else assert.match(problem ?? '', says);
   });
 
 test('a webhook that is not there, or that nobody can trust, gives no pod its sidecar', () => {
@@ -50,11 +50,11 @@ test('replicas that are not Ready are counted', () => {
 test('a namespace that no operator looks at is said to be none', () => {
   const some = anOperator({ namespaces: ['blog', 'web'] });
   assert.equal(
-    overlooked('shop', [some]),
+    namespaceUnwatched('shop', [some]),
     'my-fleet-reload in system looks at blog, web only: add shop to the value namespaces of its chart',
   );
-  assert.equal(overlooked('blog', [some]), null);
-  assert.equal(overlooked('shop', [some, anOperator()]), null);
+  assert.equal(namespaceUnwatched('blog', [some]), null);
+  assert.equal(namespaceUnwatched('shop', [some, anOperator()]), null);
 });
 
 test('policies that name Secrets where the operator reads none are told what to set', () => {
@@ -70,9 +70,9 @@ test('policies that name Secrets where the operator reads none are told what to 
 const OPERATOR = anOperator({ version: '0.2.0', sidecarImage: 'sidecar:2' });
 
 test('plugin and operator are of one version, or it is said which plugin to use', () => {
-  assert.equal(versionsApart('0.2.0', OPERATOR), null);
-  assert.equal(versionsApart('0.1.0', OPERATOR), 'the plugin is 0.1.0, the operator in system 0.2.0: use the plugin of 0.2.0');
-  assert.equal(versionsApart('0.1.0', anOperator({ version: null })), null);
+  assert.equal(versionSkew('0.2.0', OPERATOR), null);
+  assert.equal(versionSkew('0.1.0', OPERATOR), 'the plugin is 0.1.0, the operator in system 0.2.0: use the plugin of 0.2.0');
+  assert.equal(versionSkew('0.1.0', anOperator({ version: null })), null);
 });
 
 const definition = (version?: string) => ({
@@ -88,9 +88,9 @@ for (const [found, says, message] of [
     'one of them was left out of an upgrade',
   ],
 ] as const)
-  test(`definitions are the operator's or not: ${message}`, () => assert.equal(definitionsApart(found, [OPERATOR]), says));
+  test(`definitions are the operator's or not: ${message}`, () => assert.equal(crdSkew(found, [OPERATOR]), says));
 
-type WithImages = Parameters<typeof sidecarsApart>[0][number];
+type WithImages = Parameters<typeof sidecarSkew>[0][number];
 
 function pod(image: string, kind: 'initContainers' | 'containers' = 'initContainers'): WithImages {
   const containers = [
@@ -109,4 +109,4 @@ for (const [pods, says, message] of [
     'some are from before the upgrade',
   ],
 ] as const)
-  test(`sidecars are what pods get now or not: ${message}`, () => assert.equal(sidecarsApart(pods, [OPERATOR]), says));
+  test(`sidecars are what pods get now or not: ${message}`, () => assert.equal(sidecarSkew(pods, [OPERATOR]), says));

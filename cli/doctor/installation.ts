@@ -6,33 +6,33 @@ import type { RawPod } from '../../lib/kube/pods.ts';
 import { CA_CONFIG_MAP } from '../../lib/pki/authority.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { policiesIn } from '../cluster/objects.ts';
-import { type Operator, operatorsIn } from '../cluster/operators.ts';
-import { type Finding, finding } from './finding.ts';
+import { listPolicies } from '../cluster/objects.ts';
+import { type Operator, findOperators } from '../cluster/operators.ts';
+import { type Finding, runCheck } from './finding.ts';
 
 /** A Lease that is not renewed for so many of its durations has no holder. */
-const DURATIONS = 3;
+const MAX_LEASE_DURATIONS = 3;
 
 const INSTALL = 'install one by the chart, helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
 
 /** What has to be there before anything can be rolled out. `system`: the operator's namespace, where it is not to be looked for. */
-export async function installation(cluster: Cluster, system?: string): Promise<readonly Finding[]> {
+export async function checkInstallation(cluster: Cluster, system?: string): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
   let operators: readonly Operator[] = [];
   return [
-    await finding('the API server knows ReloadPolicy and Reload', async () => {
-      await policiesIn(cluster);
+    await runCheck('the API server knows ReloadPolicy and Reload', async () => {
+      await listPolicies(cluster);
       return null;
     }),
-    await finding('an operator is installed', async () => {
-      operators = await operatorsIn(cluster, system);
+    await runCheck('an operator is installed', async () => {
+      operators = await findOperators(cluster, system);
       const where = system === undefined ? '' : ` in ${system}`;
       return operators.length > 0 ? null : `no Deployment${where} has the label app.kubernetes.io/name=fleet-reload: ${INSTALL}`;
     }),
-    ...(await Promise.all(operators.map((operator) => ofOperator(cluster, operator)))).flat(),
-    ...(operators.length === 0 ? [] : await ofAll(cluster, operators)),
-    await finding(`pods in ${namespace} can trust the operator`, async () => {
-      if ((await policiesIn(cluster)).length === 0) return null;
+    ...(await Promise.all(operators.map((operator) => checkOperator(cluster, operator)))).flat(),
+    ...(operators.length === 0 ? [] : await checkCoverage(cluster, operators)),
+    await runCheck(`pods in ${namespace} can trust the operator`, async () => {
+      if ((await listPolicies(cluster)).length === 0) return null;
       const ca = await kube.get(pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name: CA_CONFIG_MAP }));
       return ca === null ? `there is no ConfigMap ${CA_CONFIG_MAP}: an operator that leads makes it, so look at its log` : null;
     }),
@@ -40,38 +40,38 @@ export async function installation(cluster: Cluster, system?: string): Promise<r
 }
 
 /** What they have to be together, for this namespace. */
-async function ofAll(cluster: Cluster, operators: readonly Operator[]): Promise<readonly Finding[]> {
+async function checkCoverage(cluster: Cluster, operators: readonly Operator[]): Promise<readonly Finding[]> {
   const { namespace } = cluster;
   return [
-    { what: `an operator looks at ${namespace}`, wrong: overlooked(namespace, operators) },
-    await finding(`policies in ${namespace} may name the Secrets that they name`, async () =>
-      secretsMissing(namespace, await policiesIn(cluster), operators),
+    { title: `an operator looks at ${namespace}`, problem: namespaceUnwatched(namespace, operators) },
+    await runCheck(`policies in ${namespace} may name the Secrets that they name`, async () =>
+      secretsMissing(namespace, await listPolicies(cluster), operators),
     ),
-    await definitions(cluster, operators),
-    await sidecars(cluster, operators),
+    await checkCrds(cluster, operators),
+    await checkSidecarImages(cluster, operators),
   ];
 }
 
-async function ofOperator({ kube }: Cluster, operator: Operator): Promise<readonly Finding[]> {
+async function checkOperator({ kube }: Cluster, operator: Operator): Promise<readonly Finding[]> {
   const { namespace, name, lease, webhook } = operator;
   const leases = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
   const webhooks = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
   return [
-    { what: `the replicas of ${name} in ${namespace} are Ready`, wrong: replicasMissing(operator) },
-    await finding('an operator leads', async () =>
+    { title: `the replicas of ${name} in ${namespace} are Ready`, problem: replicasMissing(operator) },
+    await runCheck('an operator leads', async () =>
       leaderMissing(await kube.get<Lease>(pathOf(leases, { namespace, name: lease })), operator, Date.now()),
     ),
-    await finding('the webhook gives pods the sidecar', async () =>
+    await runCheck('the webhook gives pods the sidecar', async () =>
       webhookMissing(await kube.get<Webhooks>(pathOf(webhooks, { name: webhook })), operator),
     ),
-    { what: 'plugin and operator are of one version', wrong: versionsApart(VERSION, operator) },
+    { title: 'plugin and operator are of one version', problem: versionSkew(VERSION, operator) },
   ];
 }
 
-export function overlooked(namespace: string, operators: readonly Operator[]): string | null {
+export function namespaceUnwatched(namespace: string, operators: readonly Operator[]): string | null {
   if (operators.some((it) => isIn(namespace, it.namespaces))) return null;
-  const looks = operators.map((it) => `${it.name} in ${it.namespace} looks at ${it.namespaces?.join(', ')}`);
-  return `${looks.join(' and ')} only: add ${namespace} to the value namespaces of its chart`;
+  const scopes = operators.map((it) => `${it.name} in ${it.namespace} looks at ${it.namespaces?.join(', ')}`);
+  return `${scopes.join(' and ')} only: add ${namespace} to the value namespaces of its chart`;
 }
 
 export function secretsMissing(namespace: string, policies: readonly ReloadPolicy[], operators: readonly Operator[]): string | null {
@@ -99,7 +99,7 @@ export function replicasMissing({ namespace, name, ready, replicas }: Operator):
 export function leaderMissing(lease: Lease | null, { namespace, lease: name }: Operator, now: number): string | null {
   const { holderIdentity, renewTime = '', leaseDurationSeconds = 15 } = lease?.spec ?? {};
   if (!holderIdentity) return `nobody holds the Lease ${name} in ${namespace}: a replica that runs takes it, so look at their logs`;
-  if (now - Date.parse(renewTime) <= leaseDurationSeconds * 1000 * DURATIONS) return null;
+  if (now - Date.parse(renewTime) <= leaseDurationSeconds * 1000 * MAX_LEASE_DURATIONS) return null;
   return `${holderIdentity} has not renewed the Lease in ${namespace} since ${renewTime}: look at the pods there, kubectl get pods -n ${namespace}`;
 }
 
@@ -118,7 +118,7 @@ export function webhookMissing(
 }
 
 const DEFINITIONS = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
-const OURS = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
+const CRD_NAMES = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
 const VERSION_LABEL = 'app.kubernetes.io/version';
 
 type Labelled = { readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> } };
@@ -129,25 +129,25 @@ type WithImages = RawPod & {
   };
 };
 
-export function versionsApart(ours: string, { namespace, version }: Operator): string | null {
+export function versionSkew(ours: string, { namespace, version }: Operator): string | null {
   if (version === null || version === ours) return null;
   return `the plugin is ${ours}, the operator in ${namespace} ${version}: use the plugin of ${version}`;
 }
 
 /** What the API server knows of our kinds is older than who writes them, where an upgrade left it out. */
-export function definitions({ kube }: Cluster, operators: readonly Operator[]): Promise<Finding> {
-  return finding('the definitions of our kinds are those of the operator', async () => {
+function checkCrds({ kube }: Cluster, operators: readonly Operator[]): Promise<Finding> {
+  return runCheck('the definitions of our kinds are those of the operator', async () => {
     const found: Labelled[] = [];
     // One after the other: who may read none is told of the same one each time.
-    for (const name of OURS) {
+    for (const name of CRD_NAMES) {
       const definition = await kube.get<Labelled>(pathOf(DEFINITIONS, { name }), { metadataOnly: true });
       if (definition !== null) found.push(definition);
     }
-    return definitionsApart(found, operators);
+    return crdSkew(found, operators);
   });
 }
 
-export function definitionsApart(found: readonly Labelled[], operators: readonly Operator[]): string | null {
+export function crdSkew(found: readonly Labelled[], operators: readonly Operator[]): string | null {
   const versions = operators.flatMap(({ version }) => version ?? []);
   const [version] = versions;
   // Who applies them by hand labels nothing: then nobody can tell.
@@ -159,14 +159,14 @@ export function definitionsApart(found: readonly Labelled[], operators: readonly
 }
 
 /** A sidecar is of the operator that gave it, and stays as it is until its pod is made again. */
-export function sidecars({ kube, namespace }: Cluster, operators: readonly Operator[]): Promise<Finding> {
-  return finding(`pods in ${namespace} have the sidecar that pods get now`, async () => {
+function checkSidecarImages({ kube, namespace }: Cluster, operators: readonly Operator[]): Promise<Finding> {
+  return runCheck(`pods in ${namespace} have the sidecar that pods get now`, async () => {
     const { items } = await kube.list<WithImages>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }));
-    return sidecarsApart(items, operators);
+    return sidecarSkew(items, operators);
   });
 }
 
-export function sidecarsApart(pods: readonly WithImages[], operators: readonly Operator[]): string | null {
+export function sidecarSkew(pods: readonly WithImages[], operators: readonly Operator[]): string | null {
   const wanted = operators.flatMap(({ sidecarImage }) => sidecarImage ?? []);
   const images = pods.flatMap(({ spec }) =>
     [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ name, image }) => (isSidecar(name) ? (image ?? []) : [])),

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
-import type { Words } from '../cluster/sidecar-log.ts';
+import type { PodReport } from '../cluster/sidecar-log.ts';
 import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
-import { podFindings } from './pod.ts';
+import { checkPod } from './pod.ts';
 
 const POLICY = aPolicy(healthy);
-const WORDS: Words = { running: { revision: STABLE, proof: 'Confirmed' }, asked: null, answered: true, refused: null, trouble: null };
+const WORDS: PodReport = { running: { revision: STABLE, proof: 'Confirmed' }, asked: null, answered: true, refused: null, trouble: null };
 const SIDECAR = { name: 'fleet-reload', restartPolicy: 'Always' };
 const POD: PodManifest = {
   metadata: { labels: { app: 'web' } },
@@ -20,8 +20,8 @@ const POD: PodManifest = {
 };
 const REFUSED = { attempt: '7.1', revision: CANDIDATE, message: 'nginx kept its workers' };
 
-const wrongOf = (pod: PodManifest, policies = [POLICY], words: Words | string = WORDS) =>
-  podFindings(pod, policies, () => words).flatMap(({ wrong }) => wrong ?? []);
+const wrongOf = (pod: PodManifest, policies = [POLICY], report: PodReport | string = WORDS) =>
+  checkPod(pod, policies, () => report).flatMap(({ problem }) => problem ?? []);
 const withSpec = (spec: object): PodManifest => ({ ...POD, spec: { ...POD.spec, ...spec } });
 
 test('of a pod that is well nothing is wrong', () => {
@@ -40,7 +40,7 @@ const proxied = (runAsUser: number) =>
 
 test('of a pod that was asked for nothing yet is not said that it applied it', () => {
   const held = { ...WORDS, running: null, trouble: 'the pod is held: web-config has no files' };
-  const whats = podFindings(POD, [POLICY], () => held).map(({ what }) => what);
+  const whats = checkPod(POD, [POLICY], () => held).map(({ title }) => title);
   assert.ok(!whats.includes('it applied what it was asked last'));
 });
 
@@ -48,7 +48,7 @@ test('nor of one whose native sidecar is signalled, and runs as the user of ours
   assert.deepEqual(wrongOf(proxied(101), [signalsProxy]), []);
 });
 
-for (const [pod, policies, words, says, message] of [
+for (const [pod, policies, report, says, message] of [
   [{ ...POD, metadata: {} }, [POLICY], WORDS, /^none does: give it the labels/, 'no policy selects it'],
   [
     POD,
@@ -130,14 +130,14 @@ for (const [pod, policies, words, says, message] of [
   [POD, [POLICY], 'pods "web" is forbidden', /forbidden/, 'its log may not be read'],
 ] as const)
   test(`something is wrong with a pod: ${message}`, () => {
-    const [wrong = '', ...more] = wrongOf(pod, [...policies], words);
+    const [problem = '', ...more] = wrongOf(pod, [...policies], report);
     assert.deepEqual(more, []);
-    assert.match(wrong, says);
+    assert.match(problem, says);
   });
 
 test('what it refused before is told where it is well again', () => {
-  const words = { ...WORDS, asked: { attempt: '7.r1', revision: STABLE, at: 0 }, refused: REFUSED };
-  const told = podFindings(POD, [POLICY], () => words).map(({ what }) => what);
+  const report = { ...WORDS, asked: { attempt: '7.r1', revision: STABLE, at: 0 }, refused: REFUSED };
+  const told = checkPod(POD, [POLICY], () => report).map(({ title }) => title);
   assert.ok(told.includes('it applied what it was asked last; before that it refused 9c01d2e4b6a83f2a: nginx kept its workers'));
   assert.ok(told.includes(`its files are those that it should run: ${STABLE}, which is stable`));
 });
@@ -195,7 +195,7 @@ for (const [metadata, isLabelled, says, message] of [
       ...withSpec({ initContainers: [] }),
       metadata: { ...metadata, namespace: 'shop', labels: { app: 'web', ...('labels' in metadata && metadata.labels) } },
     };
-    const wrong = podFindings(pod, [restarts], () => 'no container fleet-reload', isLabelled).flatMap((it) => it.wrong ?? []);
-    assert.equal(wrong.length, says.length, wrong.join());
-    for (const [i, text] of says.entries()) assert.match(wrong[i] ?? '', text);
+    const problem = checkPod(pod, [restarts], () => 'no container fleet-reload', isLabelled).flatMap((it) => it.problem ?? []);
+    assert.equal(problem.length, says.length, problem.join());
+    for (const [i, text] of says.entries()) assert.match(problem[i] ?? '', text);
   });

@@ -8,7 +8,7 @@ import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import { INJECT_LABEL, SLOT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { Words } from '../cluster/sidecar-log.ts';
+import type { PodReport } from '../cluster/sidecar-log.ts';
 import type { Finding } from './finding.ts';
 
 const SIDECAR = 'it has the sidecar';
@@ -17,140 +17,142 @@ const SIDECAR = 'it has the sidecar';
  * What the sidecars of a pod need, and what they said last. `words`: of that container, a sentence where its log cannot be read. `isLabelled`: its Namespace has the label; null
  * where nobody may look.
  */
-export function podFindings(
+export function checkPod(
   pod: PodManifest,
   policies: readonly ReloadPolicy[],
-  words: (sidecar: string) => Words | string,
+  report: (sidecar: string) => PodReport | string,
   isLabelled: boolean | null = null,
 ): readonly Finding[] {
-  const mine = claimsOf(pod.metadata?.labels ?? {}, policies);
+  const claims = claimsOf(pod.metadata?.labels ?? {}, policies);
   const selected = 'a policy selects the pod';
-  if (mine.length === 0) return [{ what: selected, wrong: `none does: give it the labels of a policy's spec.targets.selector` }];
+  if (claims.length === 0) return [{ title: selected, problem: `none does: give it the labels of a policy's spec.targets.selector` }];
   const seen = stripPod(pod as unknown as RawPod);
-  const ofEach = mine.flatMap((policy, i) => {
+  const ofEach = claims.flatMap((policy, i) => {
     const { name } = policy.metadata;
-    const conflict = mine.slice(0, i).flatMap((older) => conflictWith(older, policy, [seen]) ?? [])[0];
-    if (conflict !== undefined) return [{ what: `policy ${name} has its own part of the pod`, wrong: conflict }];
-    const findings = findingsFor({ pod, policy, mine, sidecar: sidecarOf(policy)(seen), words, isLabelled });
-    return mine.length === 1 ? findings : findings.map((it) => ({ ...it, what: `${name}: ${it.what}` }));
+    const conflict = claims.slice(0, i).flatMap((older) => conflictWith(older, policy, [seen]) ?? [])[0];
+    if (conflict !== undefined) return [{ title: `policy ${name} has its own part of the pod`, problem: conflict }];
+    const findings = checkPodForPolicy({ pod, policy, claims, sidecar: sidecarOf(policy)(seen), report, isLabelled });
+    return claims.length === 1 ? findings : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
   });
   if (seen.isHeld) {
-    const name = provingPolicy(pod.metadata?.labels ?? {}, policies)?.metadata.name ?? mine[0]?.metadata.name;
-    const wrong = `it waits for the first pod of its release: see until when, and what to do, by get ${name}`;
+    const name = provingPolicy(pod.metadata?.labels ?? {}, policies)?.metadata.name ?? claims[0]?.metadata.name;
+    const problem = `it waits for the first pod of its release: see until when, and what to do, by get ${name}`;
     return [
-      { what: selected, wrong: null },
-      { what: 'it may start', wrong },
+      { title: selected, problem: null },
+      { title: 'it may start', problem },
     ];
   }
-  return [{ what: selected, wrong: null }, ...ofEach];
+  return [{ title: selected, problem: null }, ...ofEach];
 }
 
-type Looked = {
+type PodFacts = {
   readonly pod: PodManifest;
   readonly policy: ReloadPolicy;
   /** All that select the pod. */
-  readonly mine: readonly ReloadPolicy[];
+  readonly claims: readonly ReloadPolicy[];
   /** The policy's container there. */
   readonly sidecar: string | null;
-  readonly words: (sidecar: string) => Words | string;
+  readonly report: (sidecar: string) => PodReport | string;
   readonly isLabelled: boolean | null;
 };
 
-function findingsFor({ pod, policy, mine, sidecar, words, isLabelled }: Looked): readonly Finding[] {
-  if (policy.spec.handle.restart !== undefined) return restartFindings(pod as unknown as RawPod, isLabelled);
+function checkPodForPolicy({ pod, policy, claims, sidecar, report, isLabelled }: PodFacts): readonly Finding[] {
+  if (policy.spec.handle.restart !== undefined) return checkRestartedPod(pod as unknown as RawPod, isLabelled);
   // Without it there is nothing else to be seen: what it needs comes with it.
-  if (sidecar === null) return [withoutSidecar(pod, policy, mine)];
+  if (sidecar === null) return [explainMissingSidecar(pod, policy, claims)];
   const target = targetOf(policy.spec.handle);
   return [
-    { what: SIDECAR, wrong: null },
-    ...(target === null ? [] : [reached(pod, target), processesOf(pod), userOf(pod, sidecar, target)]),
-    ...wordsOf(words(sidecar), policy, sidecar),
+    { title: SIDECAR, problem: null },
+    ...(target === null ? [] : [checkTargetContainer(pod, target), checkProcessNamespace(pod), checkUsers(pod, sidecar, target)]),
+    ...checkReport(report(sidecar), policy, sidecar),
   ];
 }
 
-function withoutSidecar(pod: PodManifest, policy: ReloadPolicy, mine: readonly ReloadPolicy[]): Finding {
-  const each = injectEach(pod, mine, { image: 'sidecar', operator: 'fleet-reload:8443' });
+function explainMissingSidecar(pod: PodManifest, policy: ReloadPolicy, claims: readonly ReloadPolicy[]): Finding {
+  const each = injectEach(pod, claims, { image: 'sidecar', operator: 'fleet-reload:8443' });
   const injection = each.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ?? each[0];
-  if (injection.kind !== 'injected') return { what: SIDECAR, wrong: injection.message };
-  const wrong =
+  if (injection.kind !== 'injected') return { title: SIDECAR, problem: injection.message };
+  const problem =
     pod.metadata?.labels?.[INJECT_LABEL] === 'true'
       ? 'nothing hinders it any more: let its controller make the pod again, kubectl rollout restart'
       : `nothing hinders it: label the pod template ${INJECT_LABEL}: "true", unless the namespace has this label, and let its controller make the pod again`;
-  return { what: SIDECAR, wrong };
+  return { title: SIDECAR, problem };
 }
 
-function processesOf({ spec }: PodManifest): Finding {
-  const wrong = spec.shareProcessNamespace
+function checkProcessNamespace({ spec }: PodManifest): Finding {
+  const problem = spec.shareProcessNamespace
     ? null
     : 'a signal cannot reach the app: set spec.shareProcessNamespace: true in the pod template';
-  return { what: 'its containers see each other', wrong };
+  return { title: 'its containers see each other', problem };
 }
 
 type Target = NonNullable<ReturnType<typeof targetOf>>;
 
-function reached(pod: PodManifest, { handle, by, process, container }: Target): Finding {
-  const what = `it has what is told by ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
+function checkTargetContainer(pod: PodManifest, { handle, by, process, container }: Target): Finding {
+  const title = `it has what is told by ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
   const names = appsOf(pod).map(({ name }) => name);
   const isThere = container === undefined || names.includes(container);
-  return { what, wrong: isThere ? null : `it has ${names.join(', ')}: let spec.handle.${handle}.container be one of them` };
+  return { title, problem: isThere ? null : `it has ${names.join(', ')}: let spec.handle.${handle}.container be one of them` };
 }
 
 /** A signal reaches a process of the same user only, unless it comes from root, to whom injection gives the capability for it. */
-function userOf(pod: PodManifest, name: string, { container }: Target): Finding {
-  const what = 'the sidecar may signal the app';
+function checkUsers(pod: PodManifest, name: string, { container }: Target): Finding {
+  const title = 'the sidecar may signal the app';
   const ofPod = pod.spec.securityContext?.runAsUser;
   const sidecar = allContainers(pod).find((it) => it.name === name)?.securityContext?.runAsUser ?? ofPod;
-  const told = appsOf(pod).find((it) => container === undefined || it.name === container)?.securityContext?.runAsUser ?? ofPod;
-  if (sidecar === 0) return { what, wrong: null };
+  const appUser = appsOf(pod).find((it) => container === undefined || it.name === container)?.securityContext?.runAsUser ?? ofPod;
+  if (sidecar === 0) return { title, problem: null };
   // Who says it by the annotation knows the image.
-  const app = told ?? annotatedIn(pod);
+  const app = appUser ?? annotatedUser(pod);
   if (app === undefined)
-    return { what, wrong: "only the app's image says which that is: set runAsUser in the pod's securityContext", unknown: true };
-  if (sidecar === app) return { what, wrong: null };
+    return { title, problem: "only the app's image says which that is: set runAsUser in the pod's securityContext", unknown: true };
+  if (sidecar === app) return { title, problem: null };
   return {
-    what,
-    wrong: `the sidecar runs as ${sidecar ?? "its image's user"}, the app as ${app}: set one runAsUser in the pod's securityContext`,
+    title,
+    problem: `the sidecar runs as ${sidecar ?? "its image's user"}, the app as ${app}: set one runAsUser in the pod's securityContext`,
   };
 }
 
-function annotatedIn({ metadata }: PodManifest): number | undefined {
+function annotatedUser({ metadata }: PodManifest): number | undefined {
   const text = metadata?.annotations?.[RUN_AS_USER]?.split(':')[0];
   return text === undefined ? undefined : Number(text);
 }
 
-function wordsOf(words: Words | string, policy: ReloadPolicy, sidecar: string): readonly Finding[] {
+function checkReport(report: PodReport | string, policy: ReloadPolicy, sidecar: string): readonly Finding[] {
   const [connected, applied, files] = [
     'its sidecar is connected',
     'it applied what it was asked last',
     'its files are those that it should run',
   ];
-  if (typeof words === 'string') return [{ what: connected, wrong: words, unknown: true }];
-  const { running, trouble, refused, answered, asked } = words;
+  if (typeof report === 'string') return [{ title: connected, problem: report, unknown: true }];
+  const { running, trouble, refused, answered, asked } = report;
   if ([running, asked, refused, trouble].every((it) => it === null))
-    return [{ what: connected, wrong: 'its sidecar has said nothing of late: see whether it runs by kubectl describe pod', unknown: true }];
+    return [
+      { title: connected, problem: 'its sidecar has said nothing of late: see whether it runs by kubectl describe pod', unknown: true },
+    ];
   const isRefused = refused !== null && refused.attempt === asked?.attempt;
   const before = refused !== null && !isRefused ? `; before that it refused ${refused.revision}: ${oneLine(refused.message)}` : '';
   const answer: Finding = {
-    what: applied + before,
-    wrong: isRefused ? `it refused ${refused.revision}: ${refused.message}` : answered ? null : `${asked?.revision} is under way`,
+    title: applied + before,
+    problem: isRefused ? `it refused ${refused.revision}: ${refused.message}` : answered ? null : `${asked?.revision} is under way`,
   };
   const isAnswer = asked !== null || refused !== null;
-  return [{ what: connected, wrong: trouble }, ...(isAnswer ? [answer] : []), filesOf(files, words, policy, sidecar)];
+  return [{ title: connected, problem: trouble }, ...(isAnswer ? [answer] : []), checkFiles(files, report, policy, sidecar)];
 }
 
 /** By its log, and by what the operator assigns: who may look into the pod sees them in the folder itself. */
-function filesOf(what: string, { running, asked }: Words, { metadata, status = {} }: ReloadPolicy, sidecar: string): Finding {
+function checkFiles(title: string, { running, asked }: PodReport, { metadata, status = {} }: ReloadPolicy, sidecar: string): Finding {
   const { stableRevision, candidateRevision } = status;
   if (running === null)
-    return { what, wrong: `the end of its log does not say which they are: see all of it by kubectl logs -c ${sidecar}`, unknown: true };
+    return { title, problem: `the end of its log does not say which they are: see all of it by kubectl logs -c ${sidecar}`, unknown: true };
   const { revision } = running;
-  if (revision === stableRevision) return { what: `${what}: ${revision}, which is stable`, wrong: null };
-  if (revision === candidateRevision) return { what: `${what}: ${revision}, the candidate`, wrong: null };
+  if (revision === stableRevision) return { title: `${title}: ${revision}, which is stable`, problem: null };
+  if (revision === candidateRevision) return { title: `${title}: ${revision}, the candidate`, problem: null };
   if (stableRevision === undefined)
-    return { what: `${what}: ${revision}`, wrong: `${metadata.name} has no stable yet: see why by get ${metadata.name}` };
+    return { title: `${title}: ${revision}`, problem: `${metadata.name} has no stable yet: see why by get ${metadata.name}` };
   const isOnItsWay = asked !== null && [stableRevision, candidateRevision].includes(asked.revision);
   const next = isOnItsWay ? `it is asked for ${asked.revision}` : `it is not asked yet: see what holds it by get ${metadata.name}`;
-  return { what, wrong: `they are ${revision}, and stable is ${stableRevision}; ${next}` };
+  return { title, problem: `they are ${revision}, and stable is ${stableRevision}; ${next}` };
 }
 
 const PINNED = 'its config is pinned';
@@ -159,40 +161,40 @@ const LABELLED = `it takes part by the label ${INJECT_LABEL}`;
 const ROLLOUT = 'rollouts-pod-template-hash';
 
 /** Of a pod whose policy gives it another revision by replacing it. `isLabelled`: its Namespace has the label; null where nobody may look. */
-export function restartFindings(pod: RawPod, isLabelled: boolean | null): readonly Finding[] {
+function checkRestartedPod(pod: RawPod, isLabelled: boolean | null): readonly Finding[] {
   const { annotations = {} } = pod.metadata;
   if (annotations[SLOT_ANNOTATION] !== undefined)
-    return [replacedBy(pod), { what: `${PINNED} to revision ${annotations[REVISION_ANNOTATION]}`, wrong: null }];
+    return [checkOwner(pod), { title: `${PINNED} to revision ${annotations[REVISION_ANNOTATION]}`, problem: null }];
   const unpinnable = annotations[UNPINNABLE_ANNOTATION];
-  if (unpinnable !== undefined) return [replacedBy(pod), { what: PINNED, wrong: unpinnable }];
-  const label = labelOf(pod, isLabelled);
+  if (unpinnable !== undefined) return [checkOwner(pod), { title: PINNED, problem: unpinnable }];
+  const label = checkLabel(pod, isLabelled);
   // The next rollout replaces it, and its successor is pinned.
   const live = 'it reads the live objects until the next rollout: it was made before its policy, or the webhook did not answer';
-  return [replacedBy(pod), label, ...(label.wrong === null ? [{ what: live, wrong: null }] : [])];
+  return [checkOwner(pod), label, ...(label.problem === null ? [{ title: live, problem: null }] : [])];
 }
 
-function replacedBy(pod: RawPod): Finding {
-  const what = 'its owner makes a successor';
+function checkOwner(pod: RawPod): Finding {
+  const title = 'its owner makes a successor';
   const { owner, isDetached } = stripPod(pod);
-  if (isDetached) return { what: `${what}: this pod leaves when that is Ready`, wrong: null };
-  if (owner !== null) return { what: `${what}: ${owner}`, wrong: null };
+  if (isDetached) return { title: `${title}: this pod leaves when that is Ready`, problem: null };
+  if (owner !== null) return { title: `${title}: ${owner}`, problem: null };
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
-  if (controller === undefined) return { what, wrong: 'no controller makes it again: let a Deployment make it' };
+  if (controller === undefined) return { title, problem: 'no controller makes it again: let a Deployment make it' };
   const name = pod.metadata.labels?.[ROLLOUT] === undefined ? `${controller.kind} ${controller.name}` : 'an Argo Rollout';
   return {
-    what,
-    wrong: `it is of ${name}, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends`,
+    title,
+    problem: `it is of ${name}, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends`,
   };
 }
 
-function labelOf({ metadata }: RawPod, isLabelled: boolean | null): Finding {
+function checkLabel({ metadata }: RawPod, isLabelled: boolean | null): Finding {
   const own = metadata.labels?.[INJECT_LABEL];
-  if (own === 'false') return { what: LABELLED, wrong: 'its own is "false": remove it from the pod template' };
-  if (own === 'true' || isLabelled === true) return { what: LABELLED, wrong: null };
+  if (own === 'false') return { title: LABELLED, problem: 'its own is "false": remove it from the pod template' };
+  if (own === 'true' || isLabelled === true) return { title: LABELLED, problem: null };
   if (isLabelled === null)
-    return { what: LABELLED, wrong: 'you may not read the labels of its namespace, and the pod has none', unknown: true };
+    return { title: LABELLED, problem: 'you may not read the labels of its namespace, and the pod has none', unknown: true };
   return {
-    what: LABELLED,
-    wrong: `neither the pod nor its namespace has it: kubectl label namespace ${metadata.namespace} ${INJECT_LABEL}=true`,
+    title: LABELLED,
+    problem: `neither the pod nor its namespace has it: kubectl label namespace ${metadata.namespace} ${INJECT_LABEL}=true`,
   };
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { Seen } from '../migrate/objects.ts';
+import type { AnnotatedObject } from '../migrate/objects.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
-import { policyFinding, restartedToo } from './policy.ts';
+import { checkPolicy, findOtherRestarts } from './policy.ts';
 
 const all = { ...counts, total: 4 };
 const conditions = (message: string) => [
@@ -52,14 +52,14 @@ for (const [status, says, unknown, title] of [
   ],
 ] as const satisfies readonly (readonly [ReloadPolicyStatus, RegExp | null, true | undefined, string])[])
   test(`of a policy is said whether it is well: ${title}`, () => {
-    const { what, wrong, unknown: isUnknown } = policyFinding(aPolicy(status));
-    assert.equal(what, 'policy web is well');
-    if (says === null) assert.equal(wrong, null);
-    else assert.match(wrong ?? '', says);
+    const { title, problem, unknown: isUnknown } = checkPolicy(aPolicy(status));
+    assert.equal(title, 'policy web is well');
+    if (says === null) assert.equal(problem, null);
+    else assert.match(problem ?? '', says);
     assert.equal(isUnknown, unknown);
   });
 
-const workload = (labels: Readonly<Record<string, string>>, annotations: Readonly<Record<string, string>>): Seen => ({
+const workload = (labels: Readonly<Record<string, string>>, annotations: Readonly<Record<string, string>>): AnnotatedObject => ({
   kind: 'Deployment',
   metadata: { name: 'web', annotations },
   spec: { template: { metadata: { labels } } },
@@ -69,9 +69,9 @@ const WAVE = { 'wave.pusher.com/update-on-config-change': 'true' };
 test('a workload that another tool restarts, too, is named with what to do', () => {
   const { matchLabels = {} } = aPolicy({}).spec.targets.selector;
   assert.match(
-    restartedToo([aPolicy({})], [workload(matchLabels, WAVE)]) ?? '',
+    findOtherRestarts([aPolicy({})], [workload(matchLabels, WAVE)]) ?? '',
     /^wave restarts those of Deployment web: remove its annotations/,
   );
-  assert.equal(restartedToo([aPolicy({})], [workload(matchLabels, {})]), null);
-  assert.equal(restartedToo([aPolicy({})], [workload({ app: 'other' }, WAVE)]), null);
+  assert.equal(findOtherRestarts([aPolicy({})], [workload(matchLabels, {})]), null);
+  assert.equal(findOtherRestarts([aPolicy({})], [workload({ app: 'other' }, WAVE)]), null);
 });

@@ -19,17 +19,19 @@ const NEEDED = [
 type Review = { readonly status?: { readonly allowed?: boolean } };
 
 /** Who may not do everything is not unhealthy: they are told what they cannot do. */
-export async function rights({ kube, namespace }: Cluster): Promise<readonly Finding[]> {
+export async function checkRights({ kube, namespace }: Cluster): Promise<readonly Finding[]> {
   const lacking = await Promise.all(
     NEEDED.map(async ({ for: commands, ...attributes }) => {
       const spec = { resourceAttributes: { namespace, ...attributes } };
       const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec };
       const { status } = await kube.create<Review>(REVIEWS, body, { query: MANAGER });
-      const what = `${attributes.resource}${'subresource' in attributes ? `/${attributes.subresource}` : ''}`;
-      return status?.allowed ? [] : [`you may not ${attributes.verb} ${what}, for ${commands}`];
+      const title = `${attributes.resource}${'subresource' in attributes ? `/${attributes.subresource}` : ''}`;
+      return status?.allowed ? [] : [`you may not ${attributes.verb} ${title}, for ${commands}`];
     }),
   );
   const all = lacking.flat();
-  const what = `you may do in ${namespace} what the commands do`;
-  return [all.length === 0 ? { what, wrong: null } : { what, wrong: `${all.join('; ')}: ask whoever grants Roles there`, unknown: true }];
+  const title = `you may do in ${namespace} what the commands do`;
+  return [
+    all.length === 0 ? { title, problem: null } : { title, problem: `${all.join('; ')}: ask whoever grants Roles there`, unknown: true },
+  ];
 }

@@ -1,25 +1,25 @@
 import { readFileSync } from 'node:fs';
 import { Option } from 'commander';
-import { Misuse, sentenceOf } from '../terminal/outcome.ts';
-import { read } from './yaml-documents.ts';
+import { Misuse, describeError } from '../terminal/outcome.ts';
+import { parseManifests } from './yaml-documents.ts';
 
-export type File = { readonly name: string; readonly text: string };
+export type ManifestFile = { readonly name: string; readonly text: string };
 
 /** `-` is stdin. Throws in words where one cannot be read. */
-export function readFiles(names: readonly string[]): readonly File[] {
-  return names.map((name) => ({ name, text: textOf(name) }));
+export function readFiles(names: readonly string[]): readonly ManifestFile[] {
+  return names.map((name) => ({ name, text: readText(name) }));
 }
 
-function textOf(name: string): string {
+function readText(name: string): string {
   try {
     return readFileSync(name === '-' ? 0 : name, 'utf8');
   } catch (error) {
-    throw new Misuse(`${name}: ${sentenceOf(error)}`, { cause: error });
+    throw new Misuse(`${name}: ${describeError(error)}`, { cause: error });
   }
 }
 
-export function fileOption(says = 'a file of manifests, or - for stdin; repeatable'): Option {
-  return new Option('-f, --filename <file>', says).argParser(appended);
+export function fileOption(description = 'a file of manifests, or - for stdin; repeatable'): Option {
+  return new Option('-f, --filename <file>', description).argParser(appended);
 }
 
 export function appended(value: string, before: readonly string[] | undefined): readonly string[] {
@@ -27,23 +27,23 @@ export function appended(value: string, before: readonly string[] | undefined): 
 }
 
 /** An object of a file, and where it stands: `web.yaml, document 2`. */
-export type Placed = { readonly place: string; readonly value: unknown };
+export type LocatedObject = { readonly location: string; readonly value: unknown };
 
 /** What is in files, those of a List each for itself. Throws in words where one is no YAML. */
-export function objectsIn(files: readonly File[]): readonly Placed[] {
+export function parseObjects(files: readonly ManifestFile[]): readonly LocatedObject[] {
   return files.flatMap(({ name, text }) =>
-    valuesIn(name, text).flatMap((value, i): readonly Placed[] => {
-      const place = `${name}, document ${i + 1}`;
+    parseValues(name, text).flatMap((value, i): readonly LocatedObject[] => {
+      const location = `${name}, document ${i + 1}`;
       const { kind, items } = (value ?? {}) as { kind?: unknown; items?: unknown };
-      return kind === 'List' && Array.isArray(items) ? items.map((it: unknown) => ({ place, value: it })) : [{ place, value }];
+      return kind === 'List' && Array.isArray(items) ? items.map((it: unknown) => ({ location, value: it })) : [{ location, value }];
     }),
   );
 }
 
-function valuesIn(name: string, text: string): readonly unknown[] {
+function parseValues(name: string, text: string): readonly unknown[] {
   try {
-    return read(text).map(({ value }) => value);
+    return parseManifests(text).map(({ value }) => value);
   } catch (error) {
-    throw new Misuse(`${name}: ${sentenceOf(error)}`, { cause: error });
+    throw new Misuse(`${name}: ${describeError(error)}`, { cause: error });
   }
 }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
 import { OPTIONS, shapes } from '../../lib/inject/testing/shapes.ts';
-import type { File } from './files.ts';
+import type { ManifestFile } from './files.ts';
 import { injectInto } from './inject.ts';
 
 const GOLDEN = new URL('golden/', import.meta.url);
@@ -12,8 +12,8 @@ const GOLDEN = new URL('golden/', import.meta.url);
 for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.in.yaml'))) {
   test(`${file} comes out as its golden file, and that one as it is`, () => {
     const given = { name: file, text: readFileSync(new URL(file, GOLDEN), 'utf8') };
-    const { exitCode, stdout, said } = injectInto([given], [], OPTIONS);
-    assert.deepEqual({ exitCode, said }, { exitCode: 0, said: [] });
+    const { exitCode, stdout, stderr } = injectInto([given], [], OPTIONS);
+    assert.deepEqual({ exitCode, stderr }, { exitCode: 0, stderr: [] });
     const out = new URL(file.replace('.in.', '.out.'), GOLDEN);
     if (process.env.UPDATE) writeFileSync(out, stdout);
     assert.equal(stdout, readFileSync(out, 'utf8'));
@@ -34,7 +34,7 @@ for (const [style, write] of Object.entries({
 })) {
   for (const { name, policy, pod, answer } of shapes()) {
     test(`${name} ${style}`, () => {
-      const files: readonly File[] = [{ name: 'pod.yaml', text: write({ apiVersion: 'v1', kind: 'Pod', ...pod }) }];
+      const files: readonly ManifestFile[] = [{ name: 'pod.yaml', text: write({ apiVersion: 'v1', kind: 'Pod', ...pod }) }];
       const { exitCode, stdout } = injectInto(files, [{ name: 'policy.yaml', text: write(policy) }], OPTIONS);
       assert.equal(exitCode, 0);
       const wanted = answer.kind === 'injected' ? answer.pod : pod;
@@ -65,7 +65,7 @@ spec:
 `;
 const GOOD = '[{ name: conf, configMap: { name: web-config } }]';
 
-for (const [title, files, exitCode, said] of [
+for (const [title, files, exitCode, stderr] of [
   [
     'a refusal says file, document and object, and nothing is written',
     [POLICY, `${deployment(GOOD)}---${deployment('[]')}---${deployment(GOOD, 'other')}`],
@@ -112,7 +112,7 @@ for (const [title, files, exitCode, said] of [
       [],
       OPTIONS,
     );
-    assert.deepEqual({ exitCode: outcome.exitCode, said: outcome.said }, { exitCode, said });
+    assert.deepEqual({ exitCode: outcome.exitCode, stderr: outcome.stderr }, { exitCode, stderr });
     assert.equal(outcome.stdout !== '', exitCode === 0);
   });
 }
@@ -126,7 +126,7 @@ items:
 
 test('a policy without a namespace is for pods of any', () => {
   const files = [POLICY.replace(', namespace: shop', ''), deployment(GOOD, 'other')].map((text) => ({ name: 'f', text }));
-  assert.deepEqual(injectInto(files, [], OPTIONS).said, []);
+  assert.deepEqual(injectInto(files, [], OPTIONS).stderr, []);
 });
 
 test('documents without a pod to change stay byte for byte, between others that change', () => {

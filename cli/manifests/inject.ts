@@ -1,73 +1,78 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { injectEach, type InjectOptions } from '../../lib/inject/inject.ts';
-import { type Outcome, sentenceOf } from '../terminal/outcome.ts';
-import type { File } from './files.ts';
-import { policyIn } from './policies.ts';
-import { templateOf } from './templates.ts';
-import { editDocument, type Manifest, read } from './yaml-documents.ts';
+import { type Outcome, describeError } from '../terminal/outcome.ts';
+import type { ManifestFile } from './files.ts';
+import { parsePolicy } from './policies.ts';
+import { findPodTemplate } from './templates.ts';
+import { editDocument, type Manifest, parseManifests } from './yaml-documents.ts';
 
-type Opened = File & { readonly manifests: readonly Manifest[] };
+type ParsedFile = ManifestFile & { readonly manifests: readonly Manifest[] };
 
 /** What became of one object, besides its value; null for one that makes no pods. */
-type Word = { readonly exitCode: Outcome['exitCode']; readonly says: string } | null;
-type Changed = { readonly value: unknown; readonly words: readonly Word[] };
+type Note = { readonly exitCode: Outcome['exitCode']; readonly message: string } | null;
+type InjectedObject = { readonly value: unknown; readonly notes: readonly Note[] };
 
 /** Makes the webhook's change to files, for those who want it in Git. Where a pod is refused, or a file is wrong, nothing is written. The policies are those in the files, and those in `policyFiles`. */
-export function injectInto(files: readonly File[], policyFiles: readonly File[], options: InjectOptions): Outcome {
-  const wrong: string[] = [];
-  const opened = files.map((file) => open(file, wrong));
-  const all = policiesIn([...opened, ...policyFiles.map((file) => open(file, wrong))], wrong);
+export function injectInto(files: readonly ManifestFile[], policyFiles: readonly ManifestFile[], options: InjectOptions): Outcome {
+  const problems: string[] = [];
+  const parsedFiles = files.map((file) => parseFile(file, problems));
+  const all = policiesIn([...parsedFiles, ...policyFiles.map((file) => parseFile(file, problems))], problems);
   // One may be in several files.
   const policies = all.filter((policy, i) => i === all.findIndex((it) => isSame(it, policy)));
-  if (wrong.length === 0 && policies.length === 0)
-    wrong.push('there is no ReloadPolicy in the files: name a file that has it with --policy');
-  if (wrong.length > 0) return { exitCode: 2, stdout: '', said: wrong };
+  if (problems.length === 0 && policies.length === 0)
+    problems.push('there is no ReloadPolicy in the files: name a file that has it with --policy');
+  if (problems.length > 0) return { exitCode: 2, stdout: '', stderr: problems };
 
-  const changes = opened.map((file) => ({ ...file, changes: file.manifests.map(({ value }) => changed(value, policies, options)) }));
-  const words = changes.flatMap(({ name, changes }) =>
-    changes.flatMap((change, i) => change.words.flatMap((word) => (word ? { ...word, says: `${placeOf(name, i)}: ${word.says}` } : []))),
+  const changes = parsedFiles.map((file) => ({
+    ...file,
+    changes: file.manifests.map(({ value }) => injectObject(value, policies, options)),
+  }));
+  const notes = changes.flatMap(({ name, changes }) =>
+    changes.flatMap((change, i) =>
+      change.notes.flatMap((note) => (note ? { ...note, message: `${formatLocation(name, i)}: ${note.message}` } : [])),
+    ),
   );
-  const exitCode = Math.max(0, ...words.map((word) => word.exitCode)) as Outcome['exitCode'];
-  const said = words.filter((word) => word.exitCode === exitCode).map(({ says }) => says);
-  if (exitCode > 0) return { exitCode, stdout: '', said };
+  const exitCode = Math.max(0, ...notes.map((note) => note.exitCode)) as Outcome['exitCode'];
+  const stderr = notes.filter((note) => note.exitCode === exitCode).map(({ message }) => message);
+  if (exitCode > 0) return { exitCode, stdout: '', stderr };
   const texts = changes.map(({ manifests, changes }) => manifests.map((manifest, i) => editDocument(manifest, changes[i]?.value)).join(''));
-  return { exitCode, stdout: joined(texts), said };
+  return { exitCode, stdout: joinDocuments(texts), stderr };
 }
 
 function isSame({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPolicy): boolean {
   return a.name === b.name && a.namespace === b.namespace;
 }
 
-function open(file: File, wrong: string[]): Opened {
+function parseFile(file: ManifestFile, problems: string[]): ParsedFile {
   try {
-    return { ...file, manifests: read(file.text) };
+    return { ...file, manifests: parseManifests(file.text) };
   } catch (error) {
-    wrong.push(`${file.name}: ${sentenceOf(error)}`);
+    problems.push(`${file.name}: ${describeError(error)}`);
     return { ...file, manifests: [] };
   }
 }
 
-function policiesIn(files: readonly Opened[], wrong: string[]): readonly ReloadPolicy[] {
+function policiesIn(files: readonly ParsedFile[], problems: string[]): readonly ReloadPolicy[] {
   return files.flatMap(({ name, manifests }) =>
     manifests.flatMap(({ value }, i) =>
       objectsIn(value).flatMap((object) => {
-        const written = policyIn(object);
-        wrong.push(...(written?.wrong ?? []).map((it) => `${placeOf(name, i)}: ${it}`));
+        const written = parsePolicy(object);
+        problems.push(...(written?.problems ?? []).map((it) => `${formatLocation(name, i)}: ${it}`));
         return written?.policy ?? [];
       }),
     ),
   );
 }
 
-function changed(object: unknown, policies: readonly ReloadPolicy[], options: InjectOptions): Changed {
+function injectObject(object: unknown, policies: readonly ReloadPolicy[], options: InjectOptions): InjectedObject {
   if (isList(object)) {
-    const items = object.items.map((item) => changed(item, policies, options));
-    return { value: { ...object, items: items.map(({ value }) => value) }, words: items.flatMap(({ words }) => words) };
+    const items = object.items.map((item) => injectObject(item, policies, options));
+    return { value: { ...object, items: items.map(({ value }) => value) }, notes: items.flatMap(({ notes }) => notes) };
   }
-  const template = templateOf(object);
-  if (template === null) return { value: object, words: [] };
-  if (typeof template === 'string') return { value: object, words: [{ exitCode: 2, says: template }] };
-  const { what, namespace } = template;
+  const template = findPodTemplate(object);
+  if (template === null) return { value: object, notes: [] };
+  if (typeof template === 'string') return { value: object, notes: [{ exitCode: 2, message: template }] };
+  const { label, namespace } = template;
   const injections = injectEach(
     template.pod,
     policies.filter(({ metadata }) => metadata.namespace === '' || namespace === undefined || metadata.namespace === namespace),
@@ -76,14 +81,14 @@ function changed(object: unknown, policies: readonly ReloadPolicy[], options: In
   const injected = injections.findLast(({ kind }) => kind === 'injected');
   return {
     value: injected?.kind === 'injected' ? template.with(injected.pod) : object,
-    words: injections.flatMap((it) => {
+    notes: injections.flatMap((it) => {
       switch (it.kind) {
         case 'injected':
           return [];
         case 'refused':
-          return { exitCode: 1, says: `${what} is refused by policy ${it.policy}: ${it.message}` };
+          return { exitCode: 1, message: `${label} is refused by policy ${it.policy}: ${it.message}` };
         case 'none':
-          return { exitCode: 0, says: `${what} stays as it is: ${it.message}` };
+          return { exitCode: 0, message: `${label} stays as it is: ${it.message}` };
       }
     }),
   };
@@ -99,12 +104,12 @@ function objectsIn(object: unknown): readonly unknown[] {
   return isList(object) ? object.items : [object];
 }
 
-function placeOf(name: string, index: number): string {
+function formatLocation(name: string, index: number): string {
   return `${name}, document ${index + 1}`;
 }
 
 /** One stream of documents, as kubectl reads it. */
-function joined(texts: readonly string[]): string {
+function joinDocuments(texts: readonly string[]): string {
   return texts.reduce((all, text) => {
     if (all === '') return text;
     const ended = all.endsWith('\n') ? all : `${all}\n`;

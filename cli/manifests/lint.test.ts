@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lint } from './lint.ts';
+import { lintFiles } from './lint.ts';
 
 const POLICY = `
 apiVersion: fleetreload.dev/v1alpha1
@@ -25,21 +25,21 @@ spec:
   volumes: [{ name: config, configMap: { name: web-config, items: [{ key: app.conf, path: app.conf }] } }]
 `;
 
-const linted = (...texts: readonly string[]) => lint([{ name: 'all.yaml', text: texts.join('---') }]);
+const linted = (...texts: readonly string[]) => lintFiles([{ name: 'all.yaml', text: texts.join('---') }]);
 
 test('what is right is said to be so', () => {
-  assert.deepEqual(linted(POLICY, CONFIG, POD), { exitCode: 0, stdout: '1 policy: nothing to mend\n', said: [] });
+  assert.deepEqual(linted(POLICY, CONFIG, POD), { exitCode: 0, stdout: '1 policy: nothing to mend\n', stderr: [] });
 });
 
 test('a policy that the API server lets in, and the operator finds too large, is named', () => {
-  const { exitCode, said } = linted(POLICY.replace('path: /-/reload', `path: /-/reload, host: ${'x'.repeat(70_000)}`));
+  const { exitCode, stderr } = linted(POLICY.replace('path: /-/reload', `path: /-/reload, host: ${'x'.repeat(70_000)}`));
   assert.equal(exitCode, 1);
-  assert.match(said.join('\n'), /ReloadPolicy web: spec has 7\d{4} characters, and at most 65536 are served/);
+  assert.match(stderr.join('\n'), /ReloadPolicy web: spec has 7\d{4} characters, and at most 65536 are served/);
 });
 
 test('an expression that the API server would refuse is named', () => {
-  const { said } = linted(POLICY.replace('path: /-/reload', 'path: /-/reload, expect: { matches: "(ok" }'));
-  assert.match(said.join('\n'), /spec.handle.http.expect.matches: matches must be a regular expression/);
+  const { stderr } = linted(POLICY.replace('path: /-/reload', 'path: /-/reload, expect: { matches: "(ok" }'));
+  assert.match(stderr.join('\n'), /spec.handle.http.expect.matches: matches must be a regular expression/);
 });
 
 test('where nothing proves that an app took its edit, that is said, and has an exit code of its own', () => {
@@ -57,7 +57,7 @@ test('where pods are replaced and no gate asks the app, lint shows the gate to a
   assert.equal(exitCode, 3);
   assert.match(stdout, /ReloadPolicy web: without a gate, an edit that leaves the probes green reaches all pods\./);
   const shown = stdout.slice(stdout.indexOf('  gates:'));
-  assert.deepEqual(linted(restarting + shown), { exitCode: 0, stdout: '1 policy: nothing to mend\n', said: [] });
+  assert.deepEqual(linted(restarting + shown), { exitCode: 0, stdout: '1 policy: nothing to mend\n', stderr: [] });
 });
 
 test('what is in none of the files may be elsewhere', () => {
@@ -107,14 +107,14 @@ for (const [texts, says, message] of [
   ],
 ] as const)
   test(`there is something to mend: ${message}`, () => {
-    const { exitCode, stdout, said } = linted(...texts);
-    assert.deepEqual([exitCode, stdout, said.length], [1, '', 1]);
-    assert.match(said[0] ?? '', says);
+    const { exitCode, stdout, stderr } = linted(...texts);
+    assert.deepEqual([exitCode, stdout, stderr.length], [1, '', 1]);
+    assert.match(stderr[0] ?? '', says);
   });
 
 test('files without a policy, and what is no YAML, are no files to lint', () => {
-  assert.deepEqual(linted(CONFIG), { exitCode: 2, stdout: '', said: ['there is no ReloadPolicy in the files'] });
-  const { exitCode, said } = linted('a: [');
+  assert.deepEqual(linted(CONFIG), { exitCode: 2, stdout: '', stderr: ['there is no ReloadPolicy in the files'] });
+  const { exitCode, stderr } = linted('a: [');
   assert.equal(exitCode, 2);
-  assert.match(said.join(), /^all\.yaml: .* at line 1, column \d+$/);
+  assert.match(stderr.join(), /^all\.yaml: .* at line 1, column \d+$/);
 });

@@ -5,39 +5,39 @@ import { injectEach } from '../../lib/inject/inject.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/windows.ts';
 import { provesEdits } from '../cluster/proof.ts';
-import { type Outcome, sentenceOf } from '../terminal/outcome.ts';
-import { type File, objectsIn, type Placed } from './files.ts';
-import { policyIn } from './policies.ts';
-import { type Template, templateOf } from './templates.ts';
+import { type Outcome, describeError } from '../terminal/outcome.ts';
+import { type ManifestFile, parseObjects, type LocatedObject } from './files.ts';
+import { parsePolicy } from './policies.ts';
+import { type PodTemplateRef, findPodTemplate } from './templates.ts';
 
 /** What the API server would refuse, and what it would take and nobody wants. Exit code 1: there is something to mend. 3: an app could ignore its reload, and nobody would know. */
-export function lint(files: readonly File[]): Outcome {
-  const wrong: string[] = [];
-  const objects = files.flatMap((file) => opened(file, wrong));
-  const policies = objects.flatMap(({ place, value }) => {
-    const written = policyIn(value);
-    return written === null ? [] : [{ place, ...written }];
+export function lintFiles(files: readonly ManifestFile[]): Outcome {
+  const problems: string[] = [];
+  const objects = files.flatMap((file) => parseFile(file, problems));
+  const policies = objects.flatMap(({ location, value }) => {
+    const written = parsePolicy(value);
+    return written === null ? [] : [{ location, ...written }];
   });
   const found = [
-    ...wrong,
-    ...policies.flatMap((it) => it.wrong.map((says) => `${it.place}: ${says}`)),
-    ...mistakesIn({
-      policies: policies.flatMap(({ place, policy }) => (policy ? [{ place, policy }] : [])),
-      templates: objects.flatMap(({ place, value }) => {
-        const template = templateOf(value);
-        return template === null || typeof template === 'string' ? [] : [{ place, template }];
+    ...problems,
+    ...policies.flatMap((it) => it.problems.map((message) => `${it.location}: ${message}`)),
+    ...findMistakes({
+      policies: policies.flatMap(({ location, policy }) => (policy ? [{ location, policy }] : [])),
+      templates: objects.flatMap(({ location, value }) => {
+        const template = findPodTemplate(value);
+        return template === null || typeof template === 'string' ? [] : [{ location, template }];
       }),
       sources: objects.filter(({ value }) => ['ConfigMap', 'Secret'].includes(kindOf(value))),
     }),
   ];
-  if (wrong.length > 0) return { exitCode: 2, stdout: '', said: wrong };
-  if (policies.length === 0) return { exitCode: 2, stdout: '', said: ['there is no ReloadPolicy in the files'] };
-  if (found.length > 0) return { exitCode: 1, stdout: '', said: found };
-  const unproved = policies.flatMap(({ place, policy }) =>
-    policy !== null && !provesEdits(policy.spec) ? [`${place}: ReloadPolicy ${policy.metadata.name}: ${adviceFor(policy)}\n`] : [],
+  if (problems.length > 0) return { exitCode: 2, stdout: '', stderr: problems };
+  if (policies.length === 0) return { exitCode: 2, stdout: '', stderr: ['there is no ReloadPolicy in the files'] };
+  if (found.length > 0) return { exitCode: 1, stdout: '', stderr: found };
+  const unproved = policies.flatMap(({ location, policy }) =>
+    policy !== null && !provesEdits(policy.spec) ? [`${location}: ReloadPolicy ${policy.metadata.name}: ${adviceFor(policy)}\n`] : [],
   );
   const checked = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: nothing to mend\n`;
-  return { exitCode: unproved.length > 0 ? 3 : 0, stdout: checked + unproved.join(''), said: [] };
+  return { exitCode: unproved.length > 0 ? 3 : 0, stdout: checked + unproved.join(''), stderr: [] };
 }
 
 /** How an edit can be proved. A pod that is replaced needs no proof that it took the edit, but one that its app does well with it. */
@@ -48,11 +48,11 @@ function adviceFor(policy: ReloadPolicy): string {
     http: [{ name: health, port: 8080, path: /healthz }]`;
 }
 
-function opened(file: File, wrong: string[]): readonly Placed[] {
+function parseFile(file: ManifestFile, problems: string[]): readonly LocatedObject[] {
   try {
-    return objectsIn([file]);
+    return parseObjects([file]);
   } catch (error) {
-    wrong.push(sentenceOf(error));
+    problems.push(describeError(error));
     return [];
   }
 }
@@ -62,19 +62,19 @@ function kindOf(value: unknown): string {
   return typeof kind === 'string' ? kind : '';
 }
 
-type PlacedPolicy = { readonly place: string; readonly policy: ReloadPolicy };
-type PlacedTemplate = { readonly place: string; readonly template: Template };
+type LocatedPolicy = { readonly location: string; readonly policy: ReloadPolicy };
+type LocatedTemplate = { readonly location: string; readonly template: PodTemplateRef };
 type Files = {
-  readonly policies: readonly PlacedPolicy[];
-  readonly templates: readonly PlacedTemplate[];
-  readonly sources: readonly Placed[];
+  readonly policies: readonly LocatedPolicy[];
+  readonly templates: readonly LocatedTemplate[];
+  readonly sources: readonly LocatedObject[];
 };
 
 /** What the webhook would put in is not looked at. */
 const OPTIONS = { image: 'sidecar', operator: 'fleet-reload:8443' };
 
 /** What the API server takes, and nobody wants. What is in none of the files may be elsewhere, and is no mistake. */
-export function mistakesIn(files: Files): readonly string[] {
+function findMistakes(files: Files): readonly string[] {
   return [
     ...files.policies.flatMap((it) => [...windowMistakes(it), ...selectorMistakes(it, files), ...sourceMistakes(it, files)]),
     ...files.templates.flatMap((it) => templateMistakes(it, files)),
@@ -82,20 +82,20 @@ export function mistakesIn(files: Files): readonly string[] {
 }
 
 /** What the API server cannot tell: whether a cron or a zone means anything. */
-function windowMistakes({ place, policy }: PlacedPolicy): readonly string[] {
+function windowMistakes({ location, policy }: LocatedPolicy): readonly string[] {
   const windows = windowOf(policy.spec.windows, 0);
-  return windows.kind === 'mistake' ? [`${place}: ReloadPolicy ${policy.metadata.name}: ${windows.message}`] : [];
+  return windows.kind === 'mistake' ? [`${location}: ReloadPolicy ${policy.metadata.name}: ${windows.message}`] : [];
 }
 
-function selectorMistakes({ place, policy }: PlacedPolicy, { templates }: Files): readonly string[] {
+function selectorMistakes({ location, policy }: LocatedPolicy, { templates }: Files): readonly string[] {
   const near = templates.filter(({ template }) => sameNamespace(policy, template.namespace));
   if (near.length === 0 || near.some(({ template }) => selects(policy, template))) return [];
   return [
-    `${place}: ReloadPolicy ${policy.metadata.name}: spec.targets.selector selects none of the pods in the files: give it labels of a pod template`,
+    `${location}: ReloadPolicy ${policy.metadata.name}: spec.targets.selector selects none of the pods in the files: give it labels of a pod template`,
   ];
 }
 
-function sourceMistakes({ place, policy }: PlacedPolicy, { sources }: Files): readonly string[] {
+function sourceMistakes({ location, policy }: LocatedPolicy, { sources }: Files): readonly string[] {
   return sourcesOf(policy.spec.sources).flatMap(({ kind, name, keys }) => {
     const found = sources
       .map(({ value }) => value as Source)
@@ -103,10 +103,10 @@ function sourceMistakes({ place, policy }: PlacedPolicy, { sources }: Files): re
     if (found === undefined) return [];
     const has = new Set([found.data, found.stringData, found.binaryData].flatMap((data) => Object.keys(data ?? {})));
     const missing = (keys ?? []).filter((key) => !has.has(key));
-    const what = `${place}: ReloadPolicy ${policy.metadata.name}: ${kind} ${name}`;
+    const label = `${location}: ReloadPolicy ${policy.metadata.name}: ${kind} ${name}`;
     return [
-      ...missing.map((key) => `${what} has no key ${key}: it has ${[...has].join(', ') || 'none'}`),
-      ...(found.immutable === true ? [`${what} is immutable: no edit of it can ever be rolled out`] : []),
+      ...missing.map((key) => `${label} has no key ${key}: it has ${[...has].join(', ') || 'none'}`),
+      ...(found.immutable === true ? [`${label} is immutable: no edit of it can ever be rolled out`] : []),
     ];
   });
 }
@@ -120,21 +120,21 @@ type Source = {
   readonly immutable?: boolean;
 };
 
-function templateMistakes({ place, template }: PlacedTemplate, { policies }: Files): readonly string[] {
+function templateMistakes({ location, template }: LocatedTemplate, { policies }: Files): readonly string[] {
   const claims = policies
     .map(({ policy }) => policy)
     .filter((policy) => sameNamespace(policy, template.namespace) && selects(policy, template));
   if (claims.length === 0) return [];
   const replacing = claims.filter(replacesPods).map(({ metadata }) => metadata.name);
   const refused = injectEach(template.pod, claims, OPTIONS).flatMap((it) =>
-    it.kind === 'refused' ? [`${place}: ${template.what} is refused by policy ${it.policy}: ${it.message}`] : [],
+    it.kind === 'refused' ? [`${location}: ${template.label} is refused by policy ${it.policy}: ${it.message}`] : [],
   );
   return replacing.length > 1
-    ? [`${place}: ${template.what} is restarted by ${replacing.join(' and ')}: only the oldest of them does it`, ...refused]
+    ? [`${location}: ${template.label} is restarted by ${replacing.join(' and ')}: only the oldest of them does it`, ...refused]
     : refused;
 }
 
-function selects({ spec }: ReloadPolicy, { pod }: Template): boolean {
+function selects({ spec }: ReloadPolicy, { pod }: PodTemplateRef): boolean {
   return matches(spec.targets.selector, pod.metadata?.labels ?? {});
 }
 

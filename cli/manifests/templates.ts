@@ -2,9 +2,9 @@ import { z } from 'zod';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 
 /** A pod, or what pods are made from, in an object of a file. */
-export type Template = {
+export type PodTemplateRef = {
   /** `Deployment web` */
-  readonly what: string;
+  readonly label: string;
   readonly namespace: string | undefined;
   readonly pod: PodManifest;
   /** The object with this pod in place of its own. */
@@ -45,19 +45,19 @@ const PodShape = z.looseObject({
 });
 
 /** Null where the object makes no pods; a sentence where it should, and is not what Kubernetes has under that name. */
-export function templateOf(object: unknown): Template | string | null {
+export function findPodTemplate(object: unknown): PodTemplateRef | string | null {
   const { kind = '', metadata = {} } = Head.safeParse(object).data ?? {};
   const path = PATHS[kind];
   if (!path) return null;
-  const what = `${kind} ${metadata.name ?? metadata.generateName ?? 'without a name'}`;
+  const label = `${kind} ${metadata.name ?? metadata.generateName ?? 'without a name'}`;
   const pod = path.reduce<unknown>((at, key) => (at as Record<string, unknown> | undefined)?.[key], object);
-  const wrong = PodShape.safeParse(pod).error?.issues[0];
-  if (wrong) return `${what}: ${[...path, ...wrong.path].join('.')}: ${wrong.message}`;
-  return { what, namespace: metadata.namespace, pod: pod as PodManifest, with: (other) => replaced(object, path, other) };
+  const problems = PodShape.safeParse(pod).error?.issues[0];
+  if (problems) return `${label}: ${[...path, ...problems.path].join('.')}: ${problems.message}`;
+  return { label, namespace: metadata.namespace, pod: pod as PodManifest, with: (other) => replaceAt(object, path, other) };
 }
 
-function replaced(object: unknown, [key, ...path]: readonly string[], value: unknown): unknown {
+function replaceAt(object: unknown, [key, ...path]: readonly string[], value: unknown): unknown {
   if (key === undefined) return value;
   const values = object as Readonly<Record<string, unknown>>;
-  return { ...values, [key]: replaced(values[key], path, value) };
+  return { ...values, [key]: replaceAt(values[key], path, value) };
 }

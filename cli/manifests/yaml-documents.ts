@@ -29,7 +29,7 @@ const ALIASES = { maxAliasCount: 1000 };
 const NEW = { aliasDuplicateObjects: false };
 
 /** Throws with the line where it is no YAML. */
-export function read(text: string): readonly Manifest[] {
+export function parseManifests(text: string): readonly Manifest[] {
   const documents = parseAllDocuments(text, READING);
   if (!Array.isArray(documents)) return [];
   return (documents as Document.Parsed[]).map((document, i, { length }) => {

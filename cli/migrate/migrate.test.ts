@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { objectsIn } from '../manifests/files.ts';
-import { lint } from '../manifests/lint.ts';
-import { migrate } from './migrate.ts';
-import type { Seen } from './objects.ts';
+import { parseObjects } from '../manifests/files.ts';
+import { lintFiles } from '../manifests/lint.ts';
+import { migrateObjects } from './migrate.ts';
+import type { AnnotatedObject } from './objects.ts';
 
-const migrated = (text: string) => migrate(objectsIn([{ name: 'all.yaml', text }]).map(({ value }) => value as Seen));
+const migrated = (text: string) => migrateObjects(parseObjects([{ name: 'all.yaml', text }]).map(({ value }) => value as AnnotatedObject));
 
 type Written = {
   readonly metadata: { readonly name: string };
@@ -51,7 +51,7 @@ for (const [annotations, sources, message] of [
       ...(sources === null ? {} : { sources, handle: { restart: {} } }),
       targets: { selector: { matchLabels: { app: 'web' } } },
     });
-    assert.deepEqual(lint([{ name: 'policies.yaml', text: stdout }]).said, []);
+    assert.deepEqual(lintFiles([{ name: 'policies.yaml', text: stdout }]).stderr, []);
   });
 
 test('a pause after each reload is the least time between two rollouts', () => {
@@ -62,12 +62,12 @@ test('a pause after each reload is the least time between two rollouts', () => {
 test('what the pods do not refer to is said, and so is a workload that has no equivalent', () => {
   const other = migrated(web('wave.pusher.com/update-on-config-change: "true", wave.pusher.com/extra-secrets: "ops/key"'));
   assert.match(
-    other.said[0] ?? '',
+    other.stderr[0] ?? '',
     /^Deployment web \(wave\): it restarts for Secret ops\/key, which its pods neither mount nor take variables from/,
   );
   const cron = migrated(web('reloader.stakater.com/auto: "true"', 'Job'));
   assert.equal(cron.stdout, '');
-  assert.deepEqual(cron.said, ['Job web (Stakater Reloader): no policy: each pod of a Job reads its config as it starts']);
+  assert.deepEqual(cron.stderr, ['Job web (Stakater Reloader): no policy: each pod of a Job reads its config as it starts']);
 });
 
 const SERVICE = `
@@ -78,9 +78,9 @@ spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
 const TOLD = 'kind: ConfigMap\nmetadata: { name: web-config, annotations: { spring.cloud.kubernetes.configmap.apps: "web, other" } }\n';
 
 test('the Spring watcher asks the apps of a Service to refresh: so does an HTTP handle, at the port that the Service leads to', () => {
-  const { stdout, said } = migrated([web(''), SERVICE, TOLD].join('---\n'));
+  const { stdout, stderr } = migrated([web(''), SERVICE, TOLD].join('---\n'));
   const [policy] = policiesIn(stdout);
-  assert.deepEqual(said, []);
+  assert.deepEqual(stderr, []);
   assert.deepEqual(policy?.spec.sources, [CONFIG]);
   assert.deepEqual(policy?.spec['handle'], { http: { port: 8081, path: '/actuator/refresh' } });
 });
@@ -92,9 +92,9 @@ test('its actuator may be elsewhere', () => {
 });
 
 test('an app that reads its config through the API is told to mount it', () => {
-  const { stdout, said } = migrated([web(''), SERVICE, TOLD.replace('web-config', 'web-remote')].join('---\n'));
+  const { stdout, stderr } = migrated([web(''), SERVICE, TOLD.replace('web-config', 'web-remote')].join('---\n'));
   assert.equal(stdout, '');
-  assert.match(said[0] ?? '', /its app reads ConfigMap web-remote through the API: mount it/);
+  assert.match(stderr[0] ?? '', /its app reads ConfigMap web-remote through the API: mount it/);
 });
 
 test('two workloads of one name get policies of two names', () => {

@@ -1,6 +1,6 @@
 import { DURATION } from '../../crds/duration.ts';
 import { referencesIn } from '../../lib/kube/references.ts';
-import { type Duty, isTrue, listIn, type Seen } from './objects.ts';
+import { type ToolSetup, isTrue, splitList, type AnnotatedObject } from './objects.ts';
 
 const DOMAIN = 'reloader.stakater.com';
 
@@ -11,25 +11,25 @@ const KINDS = [
 ] as const;
 
 /** What Stakater Reloader does for a workload, by the annotations of its version 1.4; null where it does nothing. */
-export function readReloader(workload: Seen, objects: readonly Seen[]): Duty | null {
+export function readReloader(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): ToolSetup | null {
   const template = workload.spec?.template;
   // Those of the workload win over those of its pods.
-  const says = { ...template?.metadata?.annotations, ...workload.metadata.annotations };
-  const ours = Object.keys(says).filter((key) => key.includes(DOMAIN));
-  if (ours.length === 0 || says[`${DOMAIN}/auto`]?.toLowerCase() === 'false') return null;
+  const annotations = { ...template?.metadata?.annotations, ...workload.metadata.annotations };
+  const ours = Object.keys(annotations).filter((key) => key.includes(DOMAIN));
+  if (ours.length === 0 || annotations[`${DOMAIN}/auto`]?.toLowerCase() === 'false') return null;
 
   const references = referencesIn(template?.spec ?? {});
   const annotationsOf = (source: string) => objects.find((it) => `${it.kind}/${it.metadata.name}` === source)?.metadata.annotations ?? {};
-  const lacks: string[] = [];
+  const gaps: string[] = [];
   const sources = KINDS.flatMap(({ kind, word }) => {
-    const excluded = listIn(says[`${word}s.exclude.${DOMAIN}/reload`]);
-    const all = isTrue(says[`${DOMAIN}/auto`]) || isTrue(says[`${word}.${DOMAIN}/auto`]);
-    const marked = isTrue(says[`${DOMAIN}/search`]);
-    const patterns = listIn(says[`${word}.${DOMAIN}/reload`]);
+    const excluded = splitList(annotations[`${word}s.exclude.${DOMAIN}/reload`]);
+    const all = isTrue(annotations[`${DOMAIN}/auto`]) || isTrue(annotations[`${word}.${DOMAIN}/auto`]);
+    const marked = isTrue(annotations[`${DOMAIN}/search`]);
+    const patterns = splitList(annotations[`${word}.${DOMAIN}/reload`]);
     const ofKind = references.filter((source) => source.startsWith(`${kind}/`));
     for (const pattern of patterns)
       if (!ofKind.some((source) => isNamed(source, pattern)))
-        lacks.push(
+        gaps.push(
           `it restarts for ${kind} ${pattern}, which its pods neither mount nor take variables from: a policy restarts pods for what they refer to`,
         );
     return ofKind.filter((source) => {
@@ -41,11 +41,11 @@ export function readReloader(workload: Seen, objects: readonly Seen[]): Duty | n
   });
 
   if (ours.some((key) => key.startsWith('secretproviderclass')))
-    lacks.push('it restarts for a SecretProviderClass: what a CSI driver mounts is no source of a policy');
-  const pause = says[`deployment.${DOMAIN}/pause-period`];
+    gaps.push('it restarts for a SecretProviderClass: what a CSI driver mounts is no source of a policy');
+  const pause = annotations[`deployment.${DOMAIN}/pause-period`];
   const isPause = pause !== undefined && DURATION.test(pause);
-  if (pause !== undefined && !isPause) lacks.push(`its pause-period "${pause}" is no duration such as 5m: set spec.trigger.minInterval`);
-  return { tool: 'Stakater Reloader', workload, sources, handle: { restart: {} }, ...(isPause && { minInterval: pause }), lacks };
+  if (pause !== undefined && !isPause) gaps.push(`its pause-period "${pause}" is no duration such as 5m: set spec.trigger.minInterval`);
+  return { tool: 'Stakater Reloader', workload, sources, handle: { restart: {} }, ...(isPause && { minInterval: pause }), gaps };
 }
 
 /** A name there is a regular expression for the whole of it; one that is none is a plain name. */

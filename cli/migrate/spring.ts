@@ -1,5 +1,5 @@
 import { referencesIn } from '../../lib/kube/references.ts';
-import { type Duty, isTrue, listIn, type Seen, type Template } from './objects.ts';
+import { type ToolSetup, isTrue, splitList, type AnnotatedObject, type WorkloadTemplate } from './objects.ts';
 
 /** Its word for each kind of source in annotations, and the label that marks one whose name is the app's. */
 const KINDS = [
@@ -9,19 +9,19 @@ const KINDS = [
 const ACTUATOR = 'boot.spring.io/actuator';
 
 /** What Spring Cloud Kubernetes Configuration Watcher does for a workload: it asks the apps of a Service to refresh. Null where it does nothing. */
-export function readSpring(workload: Seen, objects: readonly Seen[]): Duty | null {
+export function readSpring(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): ToolSetup | null {
   const template = workload.spec?.template;
-  const services = objects.filter((it) => it.kind === 'Service' && isBehind(it, template));
-  const told = objects.flatMap((source) => {
-    const service = services.find((it) => isTold(source, it));
+  const services = objects.filter((it) => it.kind === 'Service' && selectsTemplate(it, template));
+  const watched = objects.flatMap((source) => {
+    const service = services.find((it) => isRefreshedBy(source, it));
     return service ? [{ source: `${source.kind}/${source.metadata.name}`, service }] : [];
   });
-  const [first] = told;
+  const [first] = watched;
   if (first === undefined) return null;
 
   const references = referencesIn(template?.spec ?? {});
-  const sources = told.map(({ source }) => source);
-  const lacks = sources
+  const sources = watched.map(({ source }) => source);
+  const gaps = sources
     .filter((source) => !references.includes(source))
     .map(
       (source) =>
@@ -31,38 +31,41 @@ export function readSpring(workload: Seen, objects: readonly Seen[]): Duty | nul
     tool: 'Spring Cloud Kubernetes Configuration Watcher',
     workload,
     sources: sources.filter((source) => references.includes(source)),
-    handle: { http: refreshOf(first.service, template) },
-    lacks,
+    handle: { http: refreshEndpoint(first.service, template) },
+    gaps,
   };
 }
 
 /** Is that Service's app told of an edit of the source? Labels win over names, and without both an app is told of the source that has its name. */
-function isTold({ kind, metadata }: Seen, service: Seen): boolean {
+function isRefreshedBy({ kind, metadata }: AnnotatedObject, service: AnnotatedObject): boolean {
   const ofKind = KINDS.find((it) => it.kind === kind);
   if (ofKind === undefined) return false;
   const labels = metadata.annotations?.[`spring.cloud.kubernetes.${ofKind.word}.labels`];
   if (labels !== undefined) return hasLabels(service, labels);
   const apps = metadata.annotations?.[`spring.cloud.kubernetes.${ofKind.word}.apps`];
-  if (apps !== undefined) return listIn(apps).includes(service.metadata.name);
+  if (apps !== undefined) return splitList(apps).includes(service.metadata.name);
   const isSpring = isTrue(metadata.labels?.[ofKind.mark]) || service.metadata.annotations?.[ACTUATOR] !== undefined;
   return isSpring && metadata.name === service.metadata.name;
 }
 
-function isBehind({ spec }: Seen, template: Template | undefined): boolean {
+function selectsTemplate({ spec }: AnnotatedObject, template: WorkloadTemplate | undefined): boolean {
   const wanted = Object.entries(spec?.selector ?? {});
   return wanted.length > 0 && wanted.every(([key, value]) => template?.metadata?.labels?.[key] === value);
 }
 
 /** `app=demo,tier=backend`. */
-function hasLabels({ metadata }: Seen, labels: string): boolean {
-  return listIn(labels).every((pair) => {
+function hasLabels({ metadata }: AnnotatedObject, labels: string): boolean {
+  return splitList(labels).every((pair) => {
     const at = pair.indexOf('=');
     return metadata.labels?.[pair.slice(0, at).trim()] === pair.slice(at + 1).trim();
   });
 }
 
 /** Where the app is asked: `http://:9090/myactuator` in the Service's annotation, or else the Service's first port. */
-function refreshOf({ metadata, spec }: Seen, template: Template | undefined): { readonly port: number; readonly path: string } {
+function refreshEndpoint(
+  { metadata, spec }: AnnotatedObject,
+  template: WorkloadTemplate | undefined,
+): { readonly port: number; readonly path: string } {
   const [, port, path] = /^\w+:\/\/[^:/]*(?::(\d+))?(\/.*)?$/.exec(metadata.annotations?.[ACTUATOR] ?? '') ?? [];
   const [first] = spec?.ports ?? [];
   const target = first?.targetPort ?? first?.port ?? 8080;

@@ -1,20 +1,20 @@
 import { referencesIn } from '../../lib/kube/references.ts';
-import { type Duty, isTrue, listIn, type Seen } from './objects.ts';
+import { type ToolSetup, isTrue, splitList, type AnnotatedObject } from './objects.ts';
 
 const DOMAIN = 'wave.pusher.com';
 
 /** What wave does for a workload, by its annotations; null where it does nothing. */
-export function readWave(workload: Seen): Duty | null {
-  const says = workload.metadata.annotations ?? {};
-  if (!isTrue(says[`${DOMAIN}/update-on-config-change`])) return null;
+export function readWave(workload: AnnotatedObject): ToolSetup | null {
+  const annotations = workload.metadata.annotations ?? {};
+  if (!isTrue(annotations[`${DOMAIN}/update-on-config-change`])) return null;
   const sources = referencesIn(workload.spec?.template?.spec ?? {});
   const extra = [
-    ...listIn(says[`${DOMAIN}/extra-configmaps`]).map((name) => `ConfigMap ${name}`),
-    ...listIn(says[`${DOMAIN}/extra-secrets`]).map((name) => `Secret ${name}`),
+    ...splitList(annotations[`${DOMAIN}/extra-configmaps`]).map((name) => `ConfigMap ${name}`),
+    ...splitList(annotations[`${DOMAIN}/extra-secrets`]).map((name) => `Secret ${name}`),
   ].filter((name) => !sources.includes(name.replace(' ', '/')));
-  const lacks = extra.map(
+  const gaps = extra.map(
     (name) =>
       `it restarts for ${name}, which its pods neither mount nor take variables from: a policy restarts pods for what they refer to`,
   );
-  return { tool: 'wave', workload, sources, handle: { restart: {} }, lacks };
+  return { tool: 'wave', workload, sources, handle: { restart: {} }, gaps };
 }

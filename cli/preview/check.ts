@@ -10,10 +10,10 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { poll } from '../terminal/poll.ts';
 
 /** The check ends by itself at its own timeout. */
-const LONGEST_MS = 2 * 60 * 60_000;
+const MAX_WAIT_MS = 2 * 60 * 60_000;
 
 /** Runs the policy's own checker on these sources as the operator would, with the rights of whoever asks. Null where it passes, else why not. */
-export async function checkHere(
+export async function runChecker(
   { kube }: Cluster,
   policy: ReloadPolicy,
   pods: readonly Pod[],
@@ -28,7 +28,7 @@ export async function checkHere(
     const verdict = await poll(async () => {
       const now = await check.poll();
       return now.kind === 'running' ? null : now;
-    }, LONGEST_MS);
+    }, MAX_WAIT_MS);
     return verdict?.kind === 'failed' ? verdict.message : null;
   } catch (error) {
     const refusal = error instanceof KubeError && !isJobForbidden(error) ? refusalIn(error) : null;

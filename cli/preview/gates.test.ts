@@ -5,7 +5,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { refusalOf } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { aPolicy, healthy } from '../testing/objects.ts';
-import { gatesNow } from './gates.ts';
+import { previewGates } from './gates.ts';
 
 const PODS = `/api/v1/namespaces/shop/pods`;
 const pod = (name: string, managed = true) => ({ uid: `uid-${name}`, name, managed, ip: '10.0.0.1' }) as Pod;
@@ -76,11 +76,13 @@ for (const [gates, answers, says, message] of [
 ] as const)
   test(`a gate ${says}: ${message}`, async () => {
     const policy = aPolicy({ ...healthy, gates: [{ name: 'errors', verdict: 'Pass', message: 'holds' }] }, 'web', { gates });
-    const [gate, ...more] = await gatesNow(api(answers), policy, [pod('a'), pod('b'), pod('no-sidecar', false)]);
+    const [gate, ...more] = await previewGates(api(answers), policy, [pod('a'), pod('b'), pod('no-sidecar', false)]);
     assert.deepEqual([gate?.now, more], [says, []]);
   });
 
 test('where no pod has an address yet, nobody is asked', async () => {
   const policy = aPolicy(healthy, 'web', { gates: { http: [health] } });
-  assert.deepEqual(await gatesNow(api({}), policy, [{ ...pod('a'), ip: null }]), [{ name: 'health', now: 'there is no pod to ask now' }]);
+  assert.deepEqual(await previewGates(api({}), policy, [{ ...pod('a'), ip: null }]), [
+    { name: 'health', now: 'there is no pod to ask now' },
+  ]);
 });

@@ -10,88 +10,90 @@ import { slots } from '../../lib/limits/limiters.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { Measurement } from '../../operator/plan/situation.ts';
 import { faultIn } from '../../operator/plan/steps/measured-gates.ts';
-import { serviceIn, throughPods, throughServices } from '../cluster/proxy.ts';
-import { sentenceOf } from '../terminal/outcome.ts';
+import { parseServiceHost, createPodProxy, createServiceProxy } from '../cluster/proxy.ts';
+import { describeError } from '../terminal/outcome.ts';
 
 /** A gate that is measured in bakes: what holds of it now, as far as it can be measured from here. */
-export type GateNow = { readonly name: string; readonly now: string };
+export type GatePreview = { readonly name: string; readonly now: string };
 
 type HttpSpec = NonNullable<GatesSpec['http']>[number];
 type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
 
 /** So many pods are asked: enough to see what they answer. */
-const PODS = 10;
-const WITHIN_MS = 10_000;
+const MAX_PODS = 10;
+const TIMEOUT_MS = 10_000;
 
 /** Measured and judged by the operator's own code; pods that run stable stand for the canary and for whom it is compared with. */
-export async function gatesNow(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GateNow[]> {
-  const asked = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, PODS);
+export async function previewGates(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GatePreview[]> {
+  const asked = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, MAX_PODS);
   return await Promise.all(
     mapGates(policy.spec.gates, async (gate, entry, kind) => {
       const { name } = gate.plan(entry);
-      const look = FROM_HERE[kind];
+      const measureHere = MEASURE_BY_KIND[kind];
       const now =
-        look === undefined ? `it is measured in each bake and no sooner${lastSaid(policy, name)}` : look(kube, policy, entry, asked);
+        measureHere === undefined
+          ? `it is measured in each bake and no sooner${describeLastBake(policy, name)}`
+          : measureHere(kube, policy, entry, asked);
       return { name, now: await now };
     }),
   );
 }
 
-type Look = (kube: Kube, policy: ReloadPolicy, entry: unknown, pods: readonly Pod[]) => Promise<string>;
+type Measure = (kube: Kube, policy: ReloadPolicy, entry: unknown, pods: readonly Pod[]) => Promise<string>;
 
 /** Kinds that can be measured from here: through the API server, without the operator's place in the cluster. */
-const FROM_HERE: Readonly<Partial<Record<GateName, Look>>> = {
-  http: (kube, policy, entry, pods) => httpNow(kube, policy, entry as HttpSpec, pods),
-  metrics: (kube, policy, entry, pods) => metricsNow(kube, policy, entry as MetricsSpec, pods),
+const MEASURE_BY_KIND: Readonly<Partial<Record<GateName, Measure>>> = {
+  http: (kube, policy, entry, pods) => measureHttp(kube, policy, entry as HttpSpec, pods),
+  metrics: (kube, policy, entry, pods) => measureMetrics(kube, policy, entry as MetricsSpec, pods),
 };
 
-async function httpNow(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pods: readonly Pod[]): Promise<string> {
+async function measureHttp(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pods: readonly Pod[]): Promise<string> {
   if (pods.length === 0) return 'there is no pod to ask now';
-  if (spec.auth !== undefined || spec.ca !== undefined) return byOperator(policy, spec.name, 'the pods have its login or its CA');
-  const ask = throughPods(kube, policy.metadata.namespace);
+  if (spec.auth !== undefined || spec.ca !== undefined) return describeOperatorOnly(policy, spec.name, 'the pods have its login or its CA');
+  const ask = createPodProxy(kube, policy.metadata.namespace);
   const gate = httpGate(spec, { kube, ask, podOf: podOf(pods), inTurn: slots(1), askPod: () => Promise.resolve(null) });
-  return await measured(gate, policy, pods, `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
+  return await measureAndJudge(gate, policy, pods, `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
 }
 
-async function metricsNow(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, pods: readonly Pod[]): Promise<string> {
+async function measureMetrics(kube: Kube, policy: ReloadPolicy, spec: MetricsSpec, pods: readonly Pod[]): Promise<string> {
   const { address, query, token } = spec.prometheus;
-  if (token !== undefined) return byOperator(policy, spec.name, `it has the token in Secret ${token.secret.name}`);
-  if (serviceIn(new URL(address).hostname) === null)
-    return byOperator(policy, spec.name, `${new URL(address).host} is outside of the cluster`);
+  if (token !== undefined) return describeOperatorOnly(policy, spec.name, `it has the token in Secret ${token.secret.name}`);
+  if (parseServiceHost(new URL(address).hostname) === null)
+    return describeOperatorOnly(policy, spec.name, `${new URL(address).host} is outside of the cluster`);
   // The API server, which asks it for us, trusts whatever certificate a Service has.
   const gate = metricsGate(
     { ...spec, prometheus: { address, query } },
-    { kube, ask: throughServices(kube), inTurn: (work) => work(), fewAtOnce: (work) => work(), podOf: podOf(pods) },
+    { kube, ask: createServiceProxy(kube), inTurn: (work) => work(), fewAtOnce: (work) => work(), podOf: podOf(pods) },
   );
   const bounds = [spec.min === undefined ? [] : `at least ${spec.min}`, spec.max === undefined ? [] : `at most ${spec.max}`].flat();
-  return await measured(gate, policy, pods, (values) => `${values} now, where ${bounds.join(' and ')} is asked`);
+  return await measureAndJudge(gate, policy, pods, (values) => `${values} now, where ${bounds.join(' and ')} is asked`);
 }
 
-function byOperator(policy: ReloadPolicy, name: string, message: string): string {
-  return `the operator alone measures it: ${message}${lastSaid(policy, name)}`;
+function describeOperatorOnly(policy: ReloadPolicy, name: string, message: string): string {
+  return `the operator alone measures it: ${message}${describeLastBake(policy, name)}`;
 }
 
-type Words = string | ((values: string) => string);
+type PassMessage = string | ((values: string) => string);
 
-async function measured(gate: Measurable, policy: ReloadPolicy, pods: readonly Pod[], holds: Words): Promise<string> {
+async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: readonly Pod[], holds: PassMessage): Promise<string> {
   const uids = pods.map(({ uid }) => uid);
   const measure = { rollout: 0, wave: 0, since: 0, candidate: '', canary: uids, control: uids };
   try {
-    const outcome = await gate.measure({ policy, measure }, AbortSignal.timeout(WITHIN_MS));
+    const outcome = await gate.measure({ policy, measure }, AbortSignal.timeout(TIMEOUT_MS));
     const measurement = { ...outcome, at: 0 } as Measurement;
-    if (measurement.kind === 'unknown') return `not known now: ${measurement.message}${lastSaid(policy, gate.name)}`;
+    if (measurement.kind === 'unknown') return `not known now: ${measurement.message}${describeLastBake(policy, gate.name)}`;
     const plan = toPlannerPolicy(policy.spec);
     const judged = plan.gates.find(({ name }) => name === gate.name);
     const wrong = judged ? faultIn(judged, measurement, { policy: plan }) : null;
     if (wrong !== null) return `does not hold now: ${wrong}`;
     return typeof holds === 'string' ? holds : holds(measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '');
   } catch (error) {
-    return `cannot be measured from here: ${sentenceOf(error)}${lastSaid(policy, gate.name)}`;
+    return `cannot be measured from here: ${describeError(error)}${describeLastBake(policy, gate.name)}`;
   }
 }
 
 /** By the last bake in which it was measured. */
-function lastSaid({ status }: ReloadPolicy, name: string): string {
+function describeLastBake({ status }: ReloadPolicy, name: string): string {
   const last = status?.gates?.find((it) => it.name === name);
   return last ? `; in its last bake: ${last.verdict}, ${last.message}` : '';
 }

@@ -7,7 +7,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Misuse } from '../terminal/outcome.ts';
 import { aPolicy, healthy, STABLE } from '../testing/objects.ts';
-import { proposed } from './proposal.ts';
+import { readProposal } from './proposal.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'proposed-'));
 after(() => rmSync(FOLDER, { recursive: true }));
@@ -41,7 +41,7 @@ spec:
 const config = (name: string, data = '{ a: b }') => `kind: ConfigMap\nmetadata: { name: ${name} }\ndata: ${data}\n`;
 
 test('a name means the policy that the cluster has', async () => {
-  const { policy: it, present, edits } = await proposed(cluster, { name: 'web' });
+  const { policy: it, present, edits } = await readProposal(cluster, { name: 'web' });
   assert.deepEqual([it.spec.paused, present === it, edits], [false, true, []]);
 });
 
@@ -50,7 +50,7 @@ test('a file may have another source of a policy that names none: one that its p
   const named = aPolicy(healthy);
   const policy = { ...named, spec: { ...named.spec, sources: [] }, status: { ...named.status, ...found } };
   const kube = { get: async () => policy } as unknown as Kube;
-  const { edits } = await proposed({ ...cluster, kube }, { name: 'web', with: [file('edit.yaml', config('web-config'))] });
+  const { edits } = await readProposal({ ...cluster, kube }, { name: 'web', with: [file('edit.yaml', config('web-config'))] });
   assert.deepEqual(
     edits.map(({ metadata }) => metadata.name),
     ['web-config'],
@@ -59,7 +59,7 @@ test('a file may have another source of a policy that names none: one that its p
 
 test('a file means the policy in it, with the status that the cluster has of it, and the sources beside it', async () => {
   const both = file('both.yaml', policy('web'), config('web-config'), config('another'), 'kind: Deployment\n');
-  const { policy: it, present, edits } = await proposed(cluster, { name: undefined, filename: [both] });
+  const { policy: it, present, edits } = await readProposal(cluster, { name: undefined, filename: [both] });
   assert.deepEqual([it.spec.paused, it.status?.stableRevision, present?.spec.paused], [true, STABLE, false]);
   assert.deepEqual(
     edits.map(({ metadata, data }) => [metadata.name, data]),
@@ -68,7 +68,7 @@ test('a file means the policy in it, with the status that the cluster has of it,
 });
 
 test('a policy that is not in the cluster yet has no status, whatever its file says', async () => {
-  const { policy: it, present } = await proposed(cluster, {
+  const { policy: it, present } = await readProposal(cluster, {
     name: undefined,
     filename: [file('new.yaml', `${policy('new')}status: { phase: Healthy }\n`)],
   });
@@ -77,7 +77,7 @@ test('a policy that is not in the cluster yet has no status, whatever its file s
 
 test('of several policies in a file one is named, and a file names its namespace itself', async () => {
   const two = file('two.yaml', policy('a'), policy('b', 'elsewhere'));
-  const { policy: it } = await proposed(cluster, { name: 'b', filename: [two] });
+  const { policy: it } = await readProposal(cluster, { name: 'b', filename: [two] });
   assert.equal(it.metadata.namespace, 'elsewhere');
 });
 
@@ -120,7 +120,9 @@ for (const [asked, says, message] of [
   ],
 ] as const)
   test(`it is a mistake, and said to be one: ${message}`, () =>
-    assert.rejects(proposed(cluster, asked), (error: Error) => error instanceof Misuse && says.test(error.message)));
+    assert.rejects(readProposal(cluster, asked), (error: Error) => error instanceof Misuse && says.test(error.message)));
 
 test('a name that is nearly right is told the right one', () =>
-  assert.rejects(proposed(cluster, { name: 'wbe' }), { message: 'there is no ReloadPolicy wbe in the namespace shop: did you mean web?' }));
+  assert.rejects(readProposal(cluster, { name: 'wbe' }), {
+    message: 'there is no ReloadPolicy wbe in the namespace shop: did you mean web?',
+  }));

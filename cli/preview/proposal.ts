@@ -2,15 +2,15 @@ import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { findPolicy, policyOf } from '../cluster/objects.ts';
-import { objectsIn, type Placed, readFiles } from '../manifests/files.ts';
-import { policyIn } from '../manifests/policies.ts';
+import { findPolicy, getPolicy } from '../cluster/objects.ts';
+import { parseObjects, type LocatedObject, readFiles } from '../manifests/files.ts';
+import { parsePolicy } from '../manifests/policies.ts';
 import { Misuse } from '../terminal/outcome.ts';
 
 /** What is to be planned. `present`: the policy as the cluster has it; null where it is not there yet. */
-export type Proposed = { readonly policy: ReloadPolicy; readonly present: ReloadPolicy | null; readonly edits: readonly Edited[] };
+export type Proposal = { readonly policy: ReloadPolicy; readonly present: ReloadPolicy | null; readonly edits: readonly EditedSource[] };
 
-type Asked = {
+type ProposalArguments = {
   readonly name: string | undefined;
   readonly filename?: readonly string[];
   readonly with?: readonly string[];
@@ -18,31 +18,34 @@ type Asked = {
 };
 
 /** A policy of the cluster, or of a file with the status that the cluster has of it; and sources that files say otherwise. */
-export async function proposed(cluster: Cluster, { name, filename = [], with: edited = [], namespace }: Asked): Promise<Proposed> {
+export async function readProposal(
+  cluster: Cluster,
+  { name, filename = [], with: edited = [], namespace }: ProposalArguments,
+): Promise<Proposal> {
   if (filename.length === 0) {
     if (name === undefined) throw new Misuse('say which policy: its name, or -f and a file that has it');
-    const policy = await policyOf(cluster, name);
-    return { policy, present: policy, edits: editsOnly(objectsIn(readFiles(edited)), policy) };
+    const policy = await getPolicy(cluster, name);
+    return { policy, present: policy, edits: editsOnly(parseObjects(readFiles(edited)), policy) };
   }
-  const objects = objectsIn(readFiles(filename));
-  const file = onlyOne(policiesAmong(objects), name);
+  const objects = parseObjects(readFiles(filename));
+  const file = choosePolicy(policiesAmong(objects), name);
   const at = file.metadata.namespace || cluster.namespace;
   if (namespace !== undefined && at !== namespace)
     throw new Misuse(`${file.metadata.name} is of the namespace ${at}, and --namespace says ${namespace}`);
   const present = await findPolicy({ ...cluster, namespace: at }, file.metadata.name);
   const policy = asAdmitted(file, at, present);
-  return { policy, present, edits: [...editsAmong(objects, policy), ...editsOnly(objectsIn(readFiles(edited)), policy)] };
+  return { policy, present, edits: [...editsAmong(objects, policy), ...editsOnly(parseObjects(readFiles(edited)), policy)] };
 }
 
-function policiesAmong(objects: readonly Placed[]): readonly ReloadPolicy[] {
-  return objects.flatMap(({ place, value }) => {
-    const { policy = null, wrong = [] } = policyIn(value) ?? {};
-    if (wrong.length > 0) throw new Misuse(wrong.map((it) => `${place}: ${it}`).join('\n'));
+function policiesAmong(objects: readonly LocatedObject[]): readonly ReloadPolicy[] {
+  return objects.flatMap(({ location, value }) => {
+    const { policy = null, problems = [] } = parsePolicy(value) ?? {};
+    if (problems.length > 0) throw new Misuse(problems.map((it) => `${location}: ${it}`).join('\n'));
     return policy ?? [];
   });
 }
 
-function onlyOne(policies: readonly ReloadPolicy[], name: string | undefined): ReloadPolicy {
+function choosePolicy(policies: readonly ReloadPolicy[], name: string | undefined): ReloadPolicy {
   const [first, another] = policies.filter(({ metadata }) => (name ?? metadata.name) === metadata.name);
   const names = policies.map(({ metadata }) => metadata.name).join(', ');
   if (!first) throw new Misuse(names === '' ? 'there is no ReloadPolicy in the files' : `the files have ${names}, and no ${name}`);
@@ -61,8 +64,8 @@ function asAdmitted({ apiVersion, kind, metadata, spec }: ReloadPolicy, namespac
 const texts = () => z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
 
 /** A ConfigMap or Secret as a file has it. */
-export type Edited = z.output<typeof Edited>;
-const Edited = z.object({
+export type EditedSource = z.output<typeof EditedSource>;
+const EditedSource = z.object({
   kind: z.enum(['ConfigMap', 'Secret']),
   metadata: z.object({ name: z.string(), namespace: z.string().optional() }),
   data: texts(),
@@ -71,32 +74,32 @@ const Edited = z.object({
 });
 
 /** Those of the policy's sources that are among the objects, which may be of several namespaces. */
-export function editsAmong(objects: readonly Placed[], policy: ReloadPolicy): readonly Edited[] {
-  const isHere = ({ metadata }: Edited) => (metadata.namespace ?? policy.metadata.namespace) === policy.metadata.namespace;
-  return objects.flatMap((placed) => editOf(placed, policy) ?? []).filter(isHere);
+function editsAmong(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
+  const isHere = ({ metadata }: EditedSource) => (metadata.namespace ?? policy.metadata.namespace) === policy.metadata.namespace;
+  return objects.flatMap((located) => parseEdit(located, policy) ?? []).filter(isHere);
 }
 
 /** The same, where an object that is no source of the policy is a mistake. What it is called counts, and not for which namespace it was written. */
-export function editsOnly(objects: readonly Placed[], policy: ReloadPolicy): readonly Edited[] {
-  return objects.flatMap((placed) => {
-    if (placed.value === null || placed.value === undefined) return [];
-    const edit = editOf(placed, policy);
+function editsOnly(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
+  return objects.flatMap((located) => {
+    if (located.value === null || located.value === undefined) return [];
+    const edit = parseEdit(located, policy);
     if (edit) return edit;
-    const { kind, metadata } = placed.value as { kind?: string; metadata?: { name?: string } };
+    const { kind, metadata } = located.value as { kind?: string; metadata?: { name?: string } };
     const sources = sourcesOfPolicy(policy).map((source) => `${source.kind} ${source.name}`);
     throw new Misuse(
-      `${placed.place}: ${kind ?? 'an object'} ${metadata?.name ?? 'without a name'} is no source of ${policy.metadata.name}: that has ${sources.join(', ')}`,
+      `${located.location}: ${kind ?? 'an object'} ${metadata?.name ?? 'without a name'} is no source of ${policy.metadata.name}: that has ${sources.join(', ')}`,
     );
   });
 }
 
 /** Null where it is something else. Throws in words where it is a source, and not as Kubernetes has them. */
-function editOf({ place, value }: Placed, policy: ReloadPolicy): Edited | null {
-  const { kind, metadata: its } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
-  const isSource = sourcesOfPolicy(policy).some((source) => source.kind === kind && source.name === its?.name);
+function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
+  const { kind, metadata: objectMetadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
+  const isSource = sourcesOfPolicy(policy).some((source) => source.kind === kind && source.name === objectMetadata?.name);
   if (!isSource) return null;
-  const { data, error } = Edited.safeParse(value);
+  const { data, error } = EditedSource.safeParse(value);
   if (data) return data;
   const [issue] = error.issues;
-  throw new Misuse(`${place}: ${String(kind)} ${String(its?.name)}: ${issue?.path.join('.')}: ${issue?.message}`);
+  throw new Misuse(`${location}: ${String(kind)} ${String(objectMetadata?.name)}: ${issue?.path.join('.')}: ${issue?.message}`);
 }

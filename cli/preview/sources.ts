@@ -6,45 +6,45 @@ import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { contentsOf } from '../cluster/contents.ts';
-import { sentenceOf } from '../terminal/outcome.ts';
-import type { Edited } from './proposal.ts';
+import { readContents } from '../cluster/contents.ts';
+import { describeError } from '../terminal/outcome.ts';
+import type { EditedSource } from './proposal.ts';
 
 /** `from` stable `to` what the sources say. What we may not read is in neither of them: `unread` has it by name, and why. */
-export type Compared = {
+export type Comparison = {
   readonly from: readonly SourceContent[];
   readonly to: readonly SourceContent[];
   readonly unread: ReadonlyMap<string, string>;
 };
 
 /** What the sources say, with those that are edited in place of the cluster's own. Throws in words where a required one is missing. */
-export async function compared(
+export async function readComparison(
   cluster: Cluster,
   policy: ReloadPolicy,
   stable: readonly SourceRef[],
-  edits: readonly Edited[],
-): Promise<Compared> {
+  edits: readonly EditedSource[],
+): Promise<Comparison> {
   const unread = new Map<string, string>();
   const orUnread = async <T>({ kind, name }: SourceRef | Source, read: () => Promise<T>): Promise<readonly T[]> => {
     try {
       return [await read()];
     } catch (error) {
       if (!isKube(error, 'Forbidden')) throw error;
-      unread.set(`${kind} ${name}`, sentenceOf(error));
+      unread.set(`${kind} ${name}`, describeError(error));
       return [];
     }
   };
   const [from, to] = await Promise.all([
-    Promise.all(stable.map((ref) => orUnread(ref, () => contentsOf(cluster, [ref])))),
+    Promise.all(stable.map((ref) => orUnread(ref, () => readContents(cluster, [ref])))),
     Promise.all(
-      sourcesOfPolicy(policy).map((source) => orUnread(source, () => sourceNow(cluster, policy.metadata.namespace, source, edits))),
+      sourcesOfPolicy(policy).map((source) => orUnread(source, () => readSource(cluster, policy.metadata.namespace, source, edits))),
     ),
   ]);
   const isRead = ({ kind, name }: SourceContent) => !unread.has(`${kind} ${name}`);
   return { from: from.flat(2).filter(isRead), to: to.flat().filter(isRead), unread };
 }
 
-async function sourceNow({ kube }: Cluster, namespace: string, source: Source, edits: readonly Edited[]): Promise<SourceContent> {
+async function readSource({ kube }: Cluster, namespace: string, source: Source, edits: readonly EditedSource[]): Promise<SourceContent> {
   const { kind, name, optional, keys } = source;
   const edited = edits.findLast((it) => it.kind === kind && it.metadata.name === name);
   const object = edited
@@ -57,7 +57,7 @@ async function sourceNow({ kube }: Cluster, namespace: string, source: Source, e
 }
 
 /** As the API server stores it: stringData of a Secret goes into data. */
-function asStored({ data, stringData, binaryData }: Edited): Pick<SourceData, 'data' | 'binaryData'> {
+function asStored({ data, stringData, binaryData }: EditedSource): Pick<SourceData, 'data' | 'binaryData'> {
   const encoded = Object.entries(stringData).map(([key, text]) => [key, Buffer.from(text, 'utf8').toString('base64')] as const);
   return { data: { ...data, ...Object.fromEntries(encoded) }, binaryData };
 }

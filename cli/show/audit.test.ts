@@ -4,7 +4,7 @@ import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { editorOf } from '../../lib/sources/source-kinds.ts';
 import { aReload } from '../testing/objects.ts';
-import { auditOf, auditTable } from './audit.ts';
+import { auditReloads, auditTable } from './audit.ts';
 
 /** Records of rollouts 1 to `last`, each with the digest of the one before. */
 function chain(last: number, historyLimit = 10): readonly Reload[] {
@@ -83,28 +83,28 @@ const cases: readonly [string, readonly Reload[], number, readonly RegExp[]][] =
 ];
 for (const [title, reloads, limit, expected] of cases)
   test(title, () => {
-    const { problems } = auditOf(reloads, limit, 4);
+    const { problems } = auditReloads(reloads, limit, 4);
     assert.equal(problems.length, expected.length, problems.join('\n'));
     for (const [index, pattern] of expected.entries()) assert.match(problems[index] ?? '', pattern);
   });
 
 test('messages that are still sent, and a retry, change no record', () => {
   const later = { ...second, spec: { ...second.spec, retry: { reason: 'the database is back' } } };
-  assert.deepEqual(auditOf([first, changed(later, { messages: { team: 'Ended' } }), third], 10, 3).problems, []);
+  assert.deepEqual(auditReloads([first, changed(later, { messages: { team: 'Ended' } }), third], 10, 3).problems, []);
 });
 
 test('the version that an ExternalConfig copied is in the record, and is sealed', () => {
   const annotations = { 'fleetreload.dev/changed-by': 'alice', 'fleetreload.dev/version': '4f1c' };
   const by = (changedBy: string): Reload => ({ ...first, spec: { ...first.spec, changedBy } });
   const copied = resealed(by(editorOf('fleet-reload-external', { annotations })));
-  const [record] = auditOf([copied], 10, 1).records;
+  const [record] = auditReloads([copied], 10, 1).records;
   assert.deepEqual([record?.changedBy, record?.seal], ['alice (4f1c)', 'Sealed']);
-  assert.equal(auditOf([changed(by('alice (0000)'), copied.status ?? {})], 10, 1).records[0]?.seal, 'Changed');
+  assert.equal(auditReloads([changed(by('alice (0000)'), copied.status ?? {})], 10, 1).records[0]?.seal, 'Changed');
 });
 
 test('the table says who changed the source, who approved, how many pods had it, and what the record is worth', () => {
   assert.equal(
-    auditTable(auditOf([second], 10, 2).records),
+    auditTable(auditReloads([second], 10, 2).records),
     `
 ROLLOUT   REVISION           CHANGED BY                  APPROVED BY   PODS   ENDED                  OUTCOME     RECORD
 2         9c01d2e4b6a83f2a   kubectl-client-side-apply   alice         2      2026-11-02T10:43:00Z   Succeeded   Sealed

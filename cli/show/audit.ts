@@ -1,6 +1,6 @@
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
-import { table } from './format.ts';
+import { renderTable } from './format.ts';
 
 /** What the digest of a record proves. Sealed: it is as the operator wrote it. Changed: it is not, or its digest was removed. Open: the rollout has not ended. */
 type Seal = 'Sealed' | 'Changed' | 'Open';
@@ -17,8 +17,8 @@ export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy'
 export type Audit = { readonly records: readonly AuditRecord[]; readonly problems: readonly string[] };
 
 /** `reloads`: the records of one policy, the oldest first. `limit`: its revisionHistoryLimit. `ended`: the number of its last rollout that has ended. */
-export function auditOf(reloads: readonly Reload[], limit: number, ended: number): Audit {
-  const records = reloads.map(recordOf);
+export function auditReloads(reloads: readonly Reload[], limit: number, ended: number): Audit {
+  const records = reloads.map(toAuditRecord);
   const missingIn = (numbers: readonly number[]) =>
     numbers
       .filter((number) => !isCollected(number, records, limit))
@@ -42,7 +42,7 @@ export function auditOf(reloads: readonly Reload[], limit: number, ended: number
   return { records, problems: [...problems, ...missingIn(numbersBetween(newest, ended + 1))] };
 }
 
-function recordOf(reload: Reload): AuditRecord {
+function toAuditRecord(reload: Reload): AuditRecord {
   const { spec, status = {} } = reload;
   const { revision, from, changedBy, because, rollout = 0 } = spec;
   const { startedAt, finishedAt, outcome, podCounts, pods, heard, historyLimit, digest, previous, waves = [] } = status;
@@ -66,11 +66,11 @@ function recordOf(reload: Reload): AuditRecord {
     historyLimit,
     digest,
     previous,
-    seal: sealIn(reload, status),
+    seal: checkSeal(reload, status),
   };
 }
 
-function sealIn(reload: Reload, status: ReloadStatus): Seal {
+function checkSeal(reload: Reload, status: ReloadStatus): Seal {
   if (status.outcome === undefined && status.digest === undefined) return 'Open';
   return sealOf(reload, status) === status.digest ? 'Sealed' : 'Changed';
 }
@@ -105,5 +105,5 @@ export function auditTable(records: readonly AuditRecord[]): string {
       outcome,
       seal,
     ]);
-  return table(heads, rows);
+  return renderTable(heads, rows);
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Reload } from '../../crds/reload.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { aPolicy, aReload, healthy, NOW } from '../testing/objects.ts';
-import { estimate } from './estimate.ts';
+import { estimateRollout } from './estimate.ts';
 
 /** 1 for 2s, 50% for 30s after an approval, 100% for 30s. */
 const { waves } = toPlannerPolicy(aPolicy(healthy).spec);
@@ -51,8 +51,9 @@ for (const [reloads, seconds, says, message] of [
     'the first wave waited for a person, and is taken to be as the others',
   ],
 ] as const)
-  test(`a rollout takes ${seconds}s: ${message}`, () => assert.deepEqual(estimate(unapproved, reloads), { ms: seconds * 1000, says }));
+  test(`a rollout takes ${seconds}s: ${message}`, () =>
+    assert.deepEqual(estimateRollout(unapproved, reloads), { ms: seconds * 1000, message: says }));
 
 test('who approves is not counted, and it is said', () => {
-  assert.match(estimate(waves, [quick]).says, /^It takes about 2m, without what approvals take: /);
+  assert.match(estimateRollout(waves, [quick]).message, /^It takes about 2m, without what approvals take: /);
 });

@@ -1,25 +1,28 @@
 import type { Reload } from '../../crds/reload.ts';
 import { countReached } from '../../operator/plan/pods/limits.ts';
 import type { Wave } from '../../operator/plan/policy.ts';
-import { span } from './format.ts';
+import { formatDuration } from './format.ts';
 
 /** So many of the last rollouts tell how long pods take. */
-const ROLLOUTS = 5;
+const RECENT_ROLLOUTS = 5;
 
 /** `ms`: at least so long, where no rollout tells of more than the bakes. */
-export type Estimate = { readonly ms: number; readonly says: string };
+export type Estimate = { readonly ms: number; readonly message: string };
 
 /**
  * How long a rollout takes: its bakes, and beside them what waves took of the last rollouts that succeeded. A wave that ended with somebody's
  * approval tells nothing: how long people take, nobody knows. `reloads`: those of the policy, oldest first. `pods`: how many there are, where that is known.
  */
-export function estimate(waves: readonly Wave[], reloads: readonly Reload[], pods?: number): Estimate {
-  const bakes = bakesOf(waves, pods);
-  const last = reloads.filter(({ status }) => status?.outcome === 'Succeeded').slice(-ROLLOUTS);
-  const taken = last.flatMap((reload) => takenBeside(waves, reload));
+export function estimateRollout(waves: readonly Wave[], reloads: readonly Reload[], pods?: number): Estimate {
+  const bakes = totalBakeMs(waves, pods);
+  const last = reloads.filter(({ status }) => status?.outcome === 'Succeeded').slice(-RECENT_ROLLOUTS);
+  const taken = last.flatMap((reload) => waveOverheads(waves, reload));
   const people = waves.some(({ approval }) => approval) ? ', without what approvals take' : '';
   if (taken.length === 0)
-    return { ms: bakes, says: `It takes ${span(bakes)} of bakes at least${people}: no rollout has succeeded yet that tells the rest.` };
+    return {
+      ms: bakes,
+      message: `It takes ${formatDuration(bakes)} of bakes at least${people}: no rollout has succeeded yet that tells the rest.`,
+    };
   const usual = median(taken.map(({ ms }) => ms));
   const rest = waves.map(({ upTo }) => {
     const same = taken.filter((it) => it.upTo === String(upTo));
@@ -27,17 +30,17 @@ export function estimate(waves: readonly Wave[], reloads: readonly Reload[], pod
   });
   const ms = bakes + rest.reduce((sum, it) => sum + it, 0);
   const from = last.length === 1 ? 'the last rollout that succeeded' : `the last ${last.length} rollouts that succeeded`;
-  return { ms, says: `It takes about ${span(ms)}${people}: ${span(bakes)} of bakes, and the rest as in ${from}.` };
+  return { ms, message: `It takes about ${formatDuration(ms)}${people}: ${formatDuration(bakes)} of bakes, and the rest as in ${from}.` };
 }
 
 /** Waves that reach the same pods bake together: as long as the longest of them. */
-function bakesOf(waves: readonly Wave[], pods: number | undefined): number {
+function totalBakeMs(waves: readonly Wave[], pods: number | undefined): number {
   const groups = Map.groupBy(waves, ({ upTo }) => (pods === undefined ? upTo : countReached(upTo, pods)));
   return [...groups.values()].reduce((sum, together) => sum + Math.max(...together.map(({ bakeMs }) => bakeMs)), 0);
 }
 
 /** What each wave took beside its bake. The record does not say how long that was: it is as the policy has it now. */
-function takenBeside(waves: readonly Wave[], { status }: Reload): readonly { readonly upTo: string; readonly ms: number }[] {
+function waveOverheads(waves: readonly Wave[], { status }: Reload): readonly { readonly upTo: string; readonly ms: number }[] {
   const records = status?.waves ?? [];
   return records.flatMap(({ upTo, openedAt, passedAt }, i) => {
     const bakeMs = waves.find((wave) => String(wave.upTo) === upTo)?.bakeMs;

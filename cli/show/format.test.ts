@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { span } from './format.ts';
+import { formatDuration } from './format.ts';
 
 for (const [ms, says, message] of [
   [0, '0s', 'nothing has passed'],
@@ -12,4 +12,4 @@ for (const [ms, says, message] of [
   [3 * 3_600_000, '3h', 'hours below two days'],
   [50 * 3_600_000, '2d', 'days from then on'],
 ] as const)
-  test(`${ms} ms are ${says}: ${message}`, () => assert.equal(span(ms), says));
+  test(`${ms} ms are ${says}: ${message}`, () => assert.equal(formatDuration(ms), says));

@@ -9,7 +9,7 @@ export function outputOption(): Option {
 }
 
 /** The object for programs; null where a person reads. */
-export function structured(object: unknown, format: Format | undefined): string | null {
+export function renderStructured(object: unknown, format: Format | undefined): string | null {
   switch (format) {
     case 'json':
       return `${JSON.stringify(object, null, 4)}\n`;
@@ -22,12 +22,12 @@ export function structured(object: unknown, format: Format | undefined): string 
 }
 
 /** Several, as kubectl writes them. */
-export function listed(items: readonly object[]): object {
+export function asList(items: readonly object[]): object {
   return { apiVersion: 'v1', kind: 'List', items };
 }
 
 /** Columns as kubectl has them: three spaces between, none at the end. A cell that is empty is a -. */
-export function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
+export function renderTable(heads: readonly string[], rows: readonly (readonly string[])[]): string {
   const cells = [heads, ...rows.map((row) => row.map((cell) => oneLine(cell) || '-'))];
   const widths = heads.map((_, i) => Math.max(...cells.map((row) => row[i]?.length ?? 0)));
   return cells
@@ -49,7 +49,7 @@ const UNITS = [
 ] as const;
 
 /** How long, as kubectl says it: `42s`, `10m`, `3h`, `12d`. Clocks that do not agree make it no shorter than 0s. */
-export function span(ms: number): string {
+export function formatDuration(ms: number): string {
   const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? ['s', 1000];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
 }

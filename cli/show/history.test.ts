@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aReload, NOW, STABLE } from '../testing/objects.ts';
-import { observedEdits, rollouts } from './history.ts';
+import { renderObservedEdits, renderRollouts } from './history.ts';
 
 const RELOADS = [
   aReload(
@@ -20,7 +20,7 @@ const RELOADS = [
 
 test('the history has the newest rollout first, with what it took so far', () => {
   assert.equal(
-    rollouts(RELOADS, { wide: false, now: NOW }),
+    renderRollouts(RELOADS, { wide: false, now: NOW }),
     `
 ROLLOUT   REVISION           OUTCOME     TOOK   APPLIED   AGE   WHY
 7         9c01d2e4b6a83f2a   under way   60s    -         3m    the sources changed (edited by kubectl-client-side-apply)
@@ -30,7 +30,10 @@ ROLLOUT   REVISION           OUTCOME     TOOK   APPLIED   AGE   WHY
 });
 
 test('wide, it says from where each came, and why it ended so', () => {
-  assert.match(rollouts(RELOADS, { wide: true, now: NOW }), /by kubectl-client-side-apply\) {3}3f2a9c01d2e4b6a8 {3}wave 1 of 3 bakes\n/);
+  assert.match(
+    renderRollouts(RELOADS, { wide: true, now: NOW }),
+    /by kubectl-client-side-apply\) {3}3f2a9c01d2e4b6a8 {3}wave 1 of 3 bakes\n/,
+  );
 });
 
 const at = '2026-11-02T10:44:00Z';
@@ -43,7 +46,7 @@ test('of an observed edit is said what it did, as far as that is known', () => {
     { revision: 'r4', at, pods: 1, ready: 0, wave: 1, message: 'web-1 failed on r4' },
     { revision: 'r5', at, pods: 1, ready: 0 },
   ];
-  const lines = observedEdits(edits, Date.parse(at) + 60_000)
+  const lines = renderObservedEdits(edits, Date.parse(at) + 60_000)
     .trim()
     .split('\n');
   assert.deepEqual(

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
-import { plan, type Planned } from './plan.ts';
+import { renderPlan, type PlanFacts } from './plan.ts';
 
-const ASKED: Planned = {
+const ASKED: PlanFacts = {
   policy: aPolicy(healthy),
   edited: '',
   pods: { total: 10, managed: 10, unready: [] },
@@ -32,28 +32,28 @@ Gates, in each bake:
 `;
 
 test('a plan has what changes, whom each wave reaches, how long it takes, and its gates', () => {
-  assert.equal(plan(ASKED), `${ASKED.changes}${WAVES}`);
+  assert.equal(renderPlan(ASKED), `${ASKED.changes}${WAVES}`);
 });
 
 test('where nothing changes there is no plan', () => {
-  assert.match(plan({ ...ASKED, changes: '' }), /^web: nothing would be rolled out/);
+  assert.match(renderPlan({ ...ASKED, changes: '' }), /^web: nothing would be rolled out/);
 });
 
 test('of a policy that is not there yet everything is shown but what changes', () => {
   const text = 'web is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n';
-  assert.equal(plan({ ...ASKED, edited: null }), `${text}${WAVES}`);
+  assert.equal(renderPlan({ ...ASKED, edited: null }), `${text}${WAVES}`);
 });
 
 test('of a policy that is edited it is shown how the next edit of its sources would go', () => {
   const edited = 'ReloadPolicy web, spec: changed, 5 bytes\n';
   const nothing = 'web: nothing would be rolled out: the sources say what stable is\nThe next edit of them would go so:\n';
-  assert.equal(plan({ ...ASKED, edited, changes: '' }), `${edited}\n${nothing}${WAVES}`);
+  assert.equal(renderPlan({ ...ASKED, edited, changes: '' }), `${edited}\n${nothing}${WAVES}`);
 });
 
 test('what may not be read is no change, and no sameness', () => {
   const unread = new Map([['Secret web-tls', 'secrets "web-tls" is forbidden']]);
   assert.equal(
-    plan({ ...ASKED, changes: '', unread }),
+    renderPlan({ ...ASKED, changes: '', unread }),
     `Whether Secret web-tls changed is not known: secrets "web-tls" is forbidden\n${WAVES}`,
   );
 });
@@ -103,6 +103,6 @@ for (const [asked, says, message] of [
   [{ gates: [{ name: 'errors', now: '0.5 is\nabove 0.01' }] }, '  errors: 0.5 is above 0.01', 'a gate that is measured now, in a line'],
 ] as const)
   test(`what stands in the way, or will be asked, is said: ${message}`, () => {
-    const lines = plan({ ...ASKED, ...asked }).split('\n');
+    const lines = renderPlan({ ...ASKED, ...asked }).split('\n');
     assert.ok(lines.includes(says), lines.join('\n'));
   });

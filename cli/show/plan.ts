@@ -7,11 +7,11 @@ import { windowOf } from '../../lib/policy/windows.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
 import type { Millis } from '../../operator/plan/situation.ts';
-import type { GateNow } from '../preview/gates.ts';
-import { estimate } from './estimate.ts';
-import { span, table } from './format.ts';
+import type { GatePreview } from '../preview/gates.ts';
+import { estimateRollout } from './estimate.ts';
+import { formatDuration, renderTable } from './format.ts';
 
-export type Planned = HoldFacts & {
+export type PlanFacts = HoldFacts & {
   /** What a file changes of the policy, as text; null where the cluster has none of that name. */
   readonly edited: string | null;
   /** Pods: all, those with our sidecar, and of them those that are not Ready. */
@@ -22,12 +22,12 @@ export type Planned = HoldFacts & {
   readonly unread: ReadonlyMap<string, string>;
   /** The policy's rollouts, oldest first. */
   readonly reloads: readonly Reload[];
-  readonly gates: readonly GateNow[];
+  readonly gates: readonly GatePreview[];
 };
 
 /** What a rollout of these changes would do: by the planner's own shares, and by what holds it now. */
-export function plan(asked: Planned): string {
-  const { policy, edited, pods, changes, unread, reloads } = asked;
+export function renderPlan(facts: PlanFacts): string {
+  const { policy, edited, pods, changes, unread, reloads } = facts;
   const { name } = policy.metadata;
   const isNothing = changes === '' && unread.size === 0 && edited !== null;
   const nothing =
@@ -40,36 +40,36 @@ export function plan(asked: Planned): string {
     String(i + 1),
     String(upTo),
     String(countReached(upTo, pods.managed)),
-    span(bakeMs),
+    formatDuration(bakeMs),
     approval ? 'Required' : '',
   ]);
-  const { ms, says } = estimate(waves, reloads, pods.managed || undefined);
+  const { ms, message: duration } = estimateRollout(waves, reloads, pods.managed || undefined);
   const paragraphs = [
     edited ?? `${name} is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n`,
     edited === null ? '' : changes,
     isNothing ? `${nothing}The next edit of them would go so:\n` : '',
     [...unread].map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`).join(''),
-    table(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
+    renderTable(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
     lines([
-      ...unmanaged(pods),
+      ...describeUnmanaged(pods),
       ...(pods.managed === 0
         ? []
         : [`At most ${allowedUnavailable(maxUnavailable, pods.managed)} of ${pods.managed} pods are unavailable at once.`]),
-      says,
-      ...holds(asked, ms),
+      duration,
+      ...describeHolds(facts, ms),
     ]),
-    lines(['Gates, in each bake:', `  ${readiness(asked)}`, ...asked.gates.map((gate) => `  ${gate.name}: ${oneLine(gate.now)}`)]),
+    lines(['Gates, in each bake:', `  ${readiness(facts)}`, ...facts.gates.map((gate) => `  ${gate.name}: ${oneLine(gate.now)}`)]),
   ];
   return paragraphs.filter((it) => it !== '').join('\n');
 }
 
-function unmanaged({ total, managed }: Planned['pods']): readonly string[] {
+function describeUnmanaged({ total, managed }: PlanFacts['pods']): readonly string[] {
   if (total === 0) return ['No pod is selected now.'];
   const outside = total - managed;
   return outside === 0 ? [] : [`${outside} of ${total} pods ${outside === 1 ? 'takes' : 'take'} no part: edits reach them without waves.`];
 }
 
-function readiness({ policy, pods: { managed, unready } }: Planned): string {
+function readiness({ policy, pods: { managed, unready } }: PlanFacts): string {
   const { restarts } = policy.spec.gates.readiness;
   const again = restarts === 0 ? 'none of its containers starts again' : `its containers start again ${restarts} times at most`;
   const asks = `readiness: every pod asked is Ready, and ${again}`;
@@ -96,7 +96,7 @@ export type HoldFacts = {
 };
 
 /** What a rollout would wait for, a sentence each. `takesMs`: how long it goes on. */
-export function holds({ policy, freeze, quarantined, isCandidate, older, now }: HoldFacts, takesMs: Millis): readonly string[] {
+function describeHolds({ policy, freeze, quarantined, isCandidate, older, now }: HoldFacts, takesMs: Millis): readonly string[] {
   const { metadata, spec, status } = policy;
   return [
     ...(older === null
@@ -105,32 +105,32 @@ export function holds({ policy, freeze, quarantined, isCandidate, older, now }: 
     ...(quarantined === null ? [] : [`It would be passed over: it is in quarantine, ${quarantined}.`]),
     ...(spec.paused ? ['It would wait: the policy is paused.'] : []),
     ...(freeze === null ? [] : [`It would wait: ${freeze}.`]),
-    ...(status?.candidateRevision ? [underWay(`${metadata.name}-${status.rollout}`, isCandidate, spec.onNewRevision)] : []),
-    ...windowsNow(spec.windows, now, takesMs),
+    ...(status?.candidateRevision ? [describeOpenRollout(`${metadata.name}-${status.rollout}`, isCandidate, spec.onNewRevision)] : []),
+    ...describeWindows(spec.windows, now, takesMs),
   ];
 }
 
-function underWay(rollout: string, isCandidate: boolean, onNewRevision: ReloadPolicy['spec']['onNewRevision']): string {
+function describeOpenRollout(rollout: string, isCandidate: boolean, onNewRevision: ReloadPolicy['spec']['onNewRevision']): string {
   if (isCandidate) return `${rollout} rolls it out already.`;
   return `${rollout} is under way: ${onNewRevision === 'Finish' ? 'it would end first' : 'it would be superseded'}.`;
 }
 
-function windowsNow(specs: ReloadPolicy['spec']['windows'], now: Millis, takesMs: Millis): readonly string[] {
+function describeWindows(specs: ReloadPolicy['spec']['windows'], now: Millis, takesMs: Millis): readonly string[] {
   if (!specs) return [];
   const windows = windowOf(specs, now);
   if (windows.kind === 'mistake') return [`It would wait: ${windows.message}.`];
   const { open, changesAt } = windows.window;
   if (changesAt === null) return [];
-  if (!open) return [`It would wait for the next window at ${toTheSecond(changesAt)}.`];
+  if (!open) return [`It would wait for the next window at ${formatTime(changesAt)}.`];
   const after = windowOf(specs, changesAt);
   const next =
     after.kind === 'window' && !after.window.open && after.window.changesAt !== null
-      ? `; the next one opens at ${toTheSecond(after.window.changesAt)}`
+      ? `; the next one opens at ${formatTime(after.window.changesAt)}`
       : '';
   const late = now + takesMs > changesAt ? ' It would not end by then, and go on in the next one.' : '';
-  return [`Its window is open until ${toTheSecond(changesAt)}${next}.${late}`];
+  return [`Its window is open until ${formatTime(changesAt)}${next}.${late}`];
 }
 
-function toTheSecond(at: Millis): string {
+function formatTime(at: Millis): string {
   return timeOf(at).replace('.000Z', 'Z');
 }

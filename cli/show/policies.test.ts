@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
-import { policies, summary } from './policies.ts';
+import { renderPolicies, renderSummary } from './policies.ts';
 
 const baking = { type: 'Ready', status: 'False', reason: 'Baking', message: '', lastTransitionTime: '2026-11-02T10:43:00Z' } as const;
 const found = [aPolicy(healthy, 'checkout'), aPolicy({ ...rolling, conditions: [baking] }), { ...aPolicy({}, 'new'), status: undefined }];
 
 test('policies stand in a line each: a wave only while one rolls, and a - for what is not known yet', () => {
   assert.equal(
-    policies(found, { everywhere: false, wide: false, now: NOW }),
+    renderPolicies(found, { everywhere: false, wide: false, now: NOW }),
     `
 NAME       PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   AGE
 checkout   Healthy       -        3f2a9c01d2e4b6a8   -                  -      4/4          3h
@@ -20,7 +20,7 @@ new        -             -        -                  -                  -      -
 
 test('of all namespaces, and wide, they say where they are and why', () => {
   assert.equal(
-    policies(found.slice(1, 2), { everywhere: true, wide: true, now: NOW }),
+    renderPolicies(found.slice(1, 2), { everywhere: true, wide: true, now: NOW }),
     `
 NAMESPACE   NAME   PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   AGE   MESSAGE
 shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/4          3h    wave 2 of 3 bakes
@@ -30,7 +30,7 @@ shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   
 
 test('what somebody wrote into a reason stays in its line, and steers no terminal', () => {
   const mean = aPolicy({ ...healthy, message: 'all\n\u001b[2Jgone\u202e' });
-  assert.match(policies([mean], { everywhere: false, wide: true, now: NOW }), /all \[2Jgone\n$/);
+  assert.match(renderPolicies([mean], { everywhere: false, wide: true, now: NOW }), /all \[2Jgone\n$/);
 });
 
 for (const [status, says, message] of [
@@ -38,4 +38,4 @@ for (const [status, says, message] of [
   [rolling, 'web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes\n', 'a rollout is somewhere'],
   [{}, 'web was looked at by no operator yet\n', 'a new policy knows nothing'],
 ] as const)
-  test(`a policy in a line: ${message}`, () => assert.equal(summary(aPolicy(status)), says));
+  test(`a policy in a line: ${message}`, () => assert.equal(renderSummary(aPolicy(status)), says));

@@ -1,11 +1,11 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { span, table } from './format.ts';
+import { formatDuration, renderTable } from './format.ts';
 
 type Shown = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 
 /** A line a policy. `UP-TO-DATE` counts those on the candidate, or on stable between rollouts, of the pods that have our sidecar. */
-export function policies(found: readonly ReloadPolicy[], { everywhere, wide, now }: Shown): string {
+export function renderPolicies(found: readonly ReloadPolicy[], { everywhere, wide, now }: Shown): string {
   const heads = [...(everywhere ? ['NAMESPACE'] : []), 'NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'AGE'];
   const rows = found.map(({ metadata, spec, status = {} }) => {
     const { phase = '', stableRevision = '', candidateRevision = '', wave, pods, message = '', conditions = [] } = status;
@@ -18,15 +18,15 @@ export function policies(found: readonly ReloadPolicy[], { everywhere, wide, now
       candidateRevision,
       candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
       pods ? `${pods.applied}/${pods.managed}` : '',
-      metadata.creationTimestamp ? span(now - Date.parse(metadata.creationTimestamp)) : '',
+      metadata.creationTimestamp ? formatDuration(now - Date.parse(metadata.creationTimestamp)) : '',
       ...(wide ? [message] : []),
     ];
   });
-  return table(wide ? [...heads, 'MESSAGE'] : heads, rows);
+  return renderTable(wide ? [...heads, 'MESSAGE'] : heads, rows);
 }
 
 /** How a policy stands, in a line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */
-export function summary({ metadata, spec, status = {} }: ReloadPolicy): string {
+export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): string {
   const { phase, message, wave, candidateRevision, pods } = status;
   if (!phase) return `${metadata.name} was looked at by no operator yet\n`;
   const at = candidateRevision && wave ? `, wave ${wave} of ${spec.waves.length}` : '';

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TargetPod } from '../cluster/pods.ts';
-import type { Words } from '../cluster/sidecar-log.ts';
+import type { ObservedPod } from '../cluster/pods.ts';
+import type { PodReport } from '../cluster/sidecar-log.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import { standing } from './policy-tree.ts';
+import { buildPolicyTree } from './policy-tree.ts';
 import { plain } from './screen.ts';
-import { tree } from './tree.ts';
+import { renderTree } from './tree.ts';
 
-const WORDS: Words = { running: { revision: STABLE, proof: 'Confirmed' }, asked: null, answered: true, refused: null, trouble: null };
+const WORDS: PodReport = { running: { revision: STABLE, proof: 'Confirmed' }, asked: null, answered: true, refused: null, trouble: null };
 
-function pod(name: string, words: Partial<Words>, more: Partial<TargetPod> = {}): TargetPod {
-  return { name, ready: true, managed: true, words: { ...WORDS, ...words }, ...more };
+function pod(name: string, report: Partial<PodReport>, more: Partial<ObservedPod> = {}): ObservedPod {
+  return { name, ready: true, managed: true, report: { ...WORDS, ...report }, ...more };
 }
 
 const asked = (at: string) => ({ attempt: '7.1', revision: CANDIDATE, at: Date.parse(at) });
@@ -23,11 +23,11 @@ const PODS = [
   }),
   pod('web-c', {}),
   pod('web-d', { trouble: 'not connected to the operator: ECONNREFUSED' }, { ready: false }),
-  { name: 'web-old', ready: true, managed: false, words: null },
+  { name: 'web-old', ready: true, managed: false, report: null },
 ];
 
 test('a rollout is a tree of waves, with the pods that were asked in each, and fits into 60 columns', () => {
-  const shown = tree(standing({ policy: aPolicy(rolling), reload: aReload(7), pods: PODS }), { columns: 60, paint: plain });
+  const shown = renderTree(buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: PODS }), { columns: 60, paint: plain });
   assert.equal(
     shown,
     `
@@ -57,7 +57,10 @@ web  Progressing
 
 test('who was born in a rollout and told to run stable was not asked in it', () => {
   const born = pod('web-e', { asked: { attempt: '7.1', revision: STABLE, at: Date.parse('2026-11-02T10:43:01Z') } });
-  const shown = tree(standing({ policy: aPolicy(rolling), reload: aReload(7), pods: [born] }), { columns: null, paint: plain });
+  const shown = renderTree(buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: [born] }), {
+    columns: null,
+    paint: plain,
+  });
   assert.match(shown, /└─ not asked\n.* web-e /);
 });
 
@@ -65,7 +68,7 @@ test('between rollouts a policy has its pods, and how the last rollout ended', (
   const policy = aPolicy({ ...healthy, rollout: 6, outcome: 'RolledBack', phase: 'Degraded', message: 'quarantined' });
   const reload = aReload(6, {}, { message: 'web-a refused it' });
   assert.equal(
-    tree(standing({ policy, reload, pods: PODS.slice(2, 3) }), { columns: null, paint: plain }),
+    renderTree(buildPolicyTree({ policy, reload, pods: PODS.slice(2, 3) }), { columns: null, paint: plain }),
     `
 web  Degraded
 │  quarantined
@@ -80,7 +83,7 @@ web  Degraded
 
 test('of a fleet without pods, and of a policy that nobody looked at, it says so', () => {
   assert.equal(
-    tree(standing({ policy: aPolicy(healthy), reload: null, pods: [] }), { columns: null, paint: plain }),
+    renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods: [] }), { columns: null, paint: plain }),
     `
 web  Healthy
 │  every pod is on stable
@@ -90,14 +93,14 @@ web  Healthy
   );
   const unseen = { ...aPolicy({}), status: undefined };
   assert.match(
-    tree(standing({ policy: unseen, reload: null, pods: [] }), { columns: null, paint: plain }),
+    renderTree(buildPolicyTree({ policy: unseen, reload: null, pods: [] }), { columns: null, paint: plain }),
     /^web  no operator has looked yet\n/,
   );
 });
 
 test('of a large fleet those in trouble come first, and the others are counted', () => {
   const pods = [...Array.from({ length: 30 }, (_, i) => pod(`web-${i + 10}`, {})), ...PODS.slice(3, 4)];
-  const lines = tree(standing({ policy: aPolicy(healthy), reload: null, pods }), { columns: null, paint: plain })
+  const lines = renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods }), { columns: null, paint: plain })
     .trimEnd()
     .split('\n');
   assert.match(lines.find((line) => line.includes('web-')) ?? '', /web-d/);
@@ -105,14 +108,17 @@ test('of a large fleet those in trouble come first, and the others are counted',
 });
 
 test('a log that may not be read is said to be so, and nothing is claimed of its pod', () => {
-  const pods = [{ name: 'web-a', ready: true, managed: true, words: 'pods "web-a" is forbidden' }];
-  const shown = tree(standing({ policy: aPolicy(healthy), reload: null, pods }), { columns: null, paint: plain });
+  const pods = [{ name: 'web-a', ready: true, managed: true, report: 'pods "web-a" is forbidden' }];
+  const shown = renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods }), { columns: null, paint: plain });
   assert.match(shown, /\? web-a {2}not known\n.*pods "web-a" is forbidden/);
 });
 
 test('where pods may not be read, the rollout is shown by what the policy counts', () => {
   const message = 'pods is forbidden: User "carol" cannot list it';
-  const text = tree(standing({ policy: aPolicy(rolling), reload: aReload(7), pods: message }), { columns: null, paint: plain });
+  const text = renderTree(buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: message }), {
+    columns: null,
+    paint: plain,
+  });
   assert.match(text, /web-7 {2}\[█+░+\] 1 of 4 on the candidate\n/);
   assert.match(text, /└─ pods are not known\n {6}pods is forbidden: User "carol" cannot list it\n$/);
 });

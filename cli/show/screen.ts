@@ -14,7 +14,7 @@ export type Screen = {
   readonly write: (text: string) => void;
 };
 
-export function screenOf(out: NodeJS.WriteStream, { NO_COLOR, TERM }: NodeJS.ProcessEnv): Screen {
+export function createScreen(out: NodeJS.WriteStream, { NO_COLOR, TERM }: NodeJS.ProcessEnv): Screen {
   return {
     columns: out.isTTY ? out.columns : null,
     rows: out.isTTY ? out.rows : null,
@@ -26,7 +26,7 @@ export function screenOf(out: NodeJS.WriteStream, { NO_COLOR, TERM }: NodeJS.Pro
 type Draw = (text: string) => void;
 
 /** A line for each change, below what was. */
-export function lines(write: Draw): Draw {
+export function createLineWriter(write: Draw): Draw {
   let last = '';
   return (text) => {
     if (text !== last) write(text);
@@ -38,7 +38,7 @@ export function lines(write: Draw): Draw {
  * Over what was there before. No line may be longer than the terminal, so that they are as many on it as in the text; and what has scrolled away
  * cannot be drawn over, so that there are no more of them than `rows` less the one where the cursor is.
  */
-export function drawing(write: Draw, rows: number): Draw {
+export function createRedrawer(write: Draw, rows: number): Draw {
   let drawn = 0;
   return (text) => {
     const all = text.trimEnd().split('\n');

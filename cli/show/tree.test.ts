@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { coloured, plain } from './screen.ts';
-import { bar, type Branch, tree } from './tree.ts';
+import { progressBar, type Branch, renderTree } from './tree.ts';
 
 const ROOT: Branch = {
   line: [['bold', 'web'], '  Progressing'],
@@ -14,7 +14,7 @@ const ROOT: Branch = {
 
 test('on a terminal a line ends at its edge, and a reason goes on below, between words', () => {
   assert.equal(
-    tree(ROOT, { columns: 30, paint: plain }),
+    renderTree(ROOT, { columns: 30, paint: plain }),
     `
 web  Progressing
 │  web-b refused it: nginx
@@ -30,22 +30,22 @@ web  Progressing
 });
 
 test('elsewhere a line has no end', () => {
-  const lines = tree(ROOT, { columns: null, paint: plain }).split('\n');
+  const lines = renderTree(ROOT, { columns: null, paint: plain }).split('\n');
   assert.equal(lines[1], '│  web-b refused it: nginx kept its workers');
   assert.equal(lines.at(-2), '└─ wave 2 of a name that is longer than any line');
 });
 
 test('a colour takes no room', () => {
-  const shown = tree({ line: [['green', 'ok'], ' ', ['red', 'bad']] }, { columns: 6, paint: coloured });
+  const shown = renderTree({ line: [['green', 'ok'], ' ', ['red', 'bad']] }, { columns: 6, paint: coloured });
   assert.equal(shown, '\u001b[32mok\u001b[39m \u001b[31mbad\u001b[39m\n');
 });
 
 test('a word that is longer than a line is broken where the line ends', () => {
-  assert.match(tree({ line: [''], message: 'x'.repeat(50) }, { columns: 30, paint: plain }), /^\n {3}x{27}\n {3}x{23}\n$/);
+  assert.match(renderTree({ line: [''], message: 'x'.repeat(50) }, { columns: 30, paint: plain }), /^\n {3}x{27}\n {3}x{23}\n$/);
 });
 
 const shown = (count: number, of: number) =>
-  bar(count, of)
+  progressBar(count, of)
     .map((piece) => (typeof piece === 'string' ? piece : piece[1]))
     .join('');
 

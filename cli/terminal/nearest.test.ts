@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { meant } from './nearest.ts';
+import { suggestName } from './nearest.ts';
 
 for (const [typed, names, says, message] of [
   ['wbe', ['api', 'web'], ': did you mean web?', 'two letters are swapped'],
@@ -10,4 +10,4 @@ for (const [typed, names, says, message] of [
   ['a', ['xyz'], '', 'a name of one letter is near to nothing longer'],
   ['web', [], '', 'there is none'],
 ] as const)
-  test(`${typed}${says || ' is near to none'}: ${message}`, () => assert.equal(meant(typed, names), says));
+  test(`${typed}${says || ' is near to none'}: ${message}`, () => assert.equal(suggestName(typed, names), says));

@@ -1,9 +1,9 @@
 /** So many letters may be wrong: of a short name fewer. */
-const WRONG_MAX = 3;
+const MAX_DISTANCE = 3;
 
 /** `: did you mean web?` where one of the names is near to what was typed; else nothing. */
-export function meant(typed: string, names: readonly string[]): string {
-  const max = Math.min(WRONG_MAX, Math.ceil(typed.length / 3));
+export function suggestName(typed: string, names: readonly string[]): string {
+  const max = Math.min(MAX_DISTANCE, Math.ceil(typed.length / 3));
   const [nearest] = names
     .map((name) => ({ name, away: distance(typed, name) }))
     .filter(({ away }) => away <= max)

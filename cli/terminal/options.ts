@@ -11,12 +11,12 @@ export function reasonOption(): Option {
 export type WithReason = { readonly reason?: string };
 
 /** As it is heard, in one line; nothing where none was given. */
-export function reasonIn({ reason }: WithReason): { readonly reason?: string } {
+export function reasonField({ reason }: WithReason): { readonly reason?: string } {
   return reason ? { reason: oneLine(reason) } : {};
 }
 
-export function waveOption(says: string): Option {
-  return new Option('--wave <number>', says).argParser((text: string) => {
+export function waveOption(description: string): Option {
+  return new Option('--wave <number>', description).argParser((text: string) => {
     const wave = /^[0-9]{1,2}$/.test(text) ? Number(text) : 0;
     if (wave < 1 || wave > WAVES_MAX) throw new InvalidArgumentError(`Waves are 1 to ${WAVES_MAX}.`);
     return wave;
@@ -24,7 +24,7 @@ export function waveOption(says: string): Option {
 }
 
 /** Of an option. */
-export function durationIn(text: string): string {
+export function parseDuration(text: string): string {
   if (!DURATION.test(text)) throw new InvalidArgumentError('A duration is such as 30s or 1h30m.');
   return text;
 }

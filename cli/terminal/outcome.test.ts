@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { outageOf, refusalOf } from '../../lib/kube/errors.ts';
-import { sentenceOf } from './outcome.ts';
+import { describeError } from './outcome.ts';
 
 const PATCH = 'PATCH /apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-7?fieldManager=kubectl-reload';
 const status = (code: number, reason: string, message: string) => ({
@@ -30,4 +30,4 @@ for (const [error, says, message] of [
   ],
   [new Error('there is no namespace shop'), 'there is no namespace shop', 'it is a sentence already'],
 ] as const)
-  test(`${says}: ${message}`, () => assert.equal(sentenceOf(error), says));
+  test(`${says}: ${message}`, () => assert.equal(describeError(error), says));

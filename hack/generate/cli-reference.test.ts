@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { commands, program } from '../../cli/program.ts';
+import { commands, createProgram } from '../../cli/program.ts';
 import { reference } from './cli-reference.ts';
 
 const FILE = 'docs/kubectl-reload.md';
@@ -19,7 +19,7 @@ test('each command has an example that it takes', () => {
     assert.ok(help.example.includes(`kubectl reload ${name}`), help.example);
     const typed = help.example.slice(help.example.indexOf(`reload ${name}`) + 'reload '.length).replace(/ > .*$/, '');
     const args = [...typed.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, word = '']) => quoted ?? word);
-    const whole = program();
+    const whole = createProgram();
     // Parsed as it is typed, and not done.
     const command = whole.commands.find((it) => it.name() === name)?.exitOverride();
     let heard: readonly string[] | null = null;

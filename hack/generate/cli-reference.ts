@@ -6,14 +6,14 @@ export function reference(): string {
   return commands.map(({ help }) => section(help)).join('\n');
 }
 
-function section({ usage, says, example, options = [], exitCodes }: Help): string {
+function section({ usage, description, example, options = [], exitCodes }: Help): string {
   const rows = options.map(({ flags, description, argChoices, defaultValue }) => {
     const choices = argChoices ? `: ${argChoices.join(', ')}` : '';
     const preset = defaultValue === undefined ? '' : `; default ${String(defaultValue)}`;
     return `| \`${flags}\` | ${description}${choices}${preset} |\n`;
   });
   return [
-    `### \`${usage}\`\n\n${says[0]?.toUpperCase()}${says.slice(1)}.\n`,
+    `### \`${usage}\`\n\n${description[0]?.toUpperCase()}${description.slice(1)}.\n`,
     `\n\`\`\`sh\n${example}\n\`\`\`\n`,
     ...(rows.length > 0 ? [`\n| option | what it does |\n|---|---|\n${rows.join('')}`] : []),
     ...(exitCodes ? [`\nExit codes: ${exitCodes}\n`] : []),

@@ -25,7 +25,7 @@ export async function learnOfferedActions({ namespace, name }, onNews) {
   const key = `${namespace}/${name}`;
   const number = ++questions.asked;
   try {
-    const response = await ask(`/deeds?${new URLSearchParams({ namespace, policy: name })}`);
+    const response = await ask(`/actions?${new URLSearchParams({ namespace, policy: name })}`);
     const actions = response.ok ? await response.json() : [];
     if (number < questions.answered) return;
     questions.answered = number;
@@ -73,7 +73,7 @@ export function offer({ namespace, name }, actionName) {
   const close = h('button', { type: 'button', 'data-close': true }, action.lacks === null ? 'Cancel' : 'Close');
   const act = h(`button.act${['abort', 'undo', 'freeze'].includes(action.name) ? '.grave' : ''}`, { type: 'submit' }, LABELS[action.name]);
   const reason = h('input', { id: 'reason', maxlength: '180', autocomplete: 'off', required: action.reason === 'required' });
-  const said = h('p.said', { role: 'status' });
+  const statusLine = h('p.said', { role: 'status' });
   const form = h(
     'form',
     {},
@@ -84,16 +84,16 @@ export function offer({ namespace, name }, actionName) {
       h('p.muted', {}, 'The same in a terminal:'),
       h('code.command', {}, command),
     ],
-    said,
+    statusLine,
     h('div.answer', {}, close, action.lacks === null && act),
   );
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     act.disabled = true;
-    show(said, 'The operator is told…');
+    show(statusLine, 'The operator is told…');
     void done({ namespace, policy: name, name: action.name, does: action.does, target: action.target, why: reason.value }).then(
       (outcome) => {
-        show(said, outcome);
+        show(statusLine, outcome);
         act.remove();
         close.textContent = 'Close';
         close.focus();
@@ -107,8 +107,8 @@ export function offer({ namespace, name }, actionName) {
 async function done(agreed) {
   try {
     const response = await ask('/act', { method: 'POST', body: JSON.stringify(agreed) });
-    const { stdout = '', said = [], message = '' } = await response.json();
-    return [stdout, ...said, message].filter((it) => it !== '').join(' ');
+    const { stdout = '', stderr = [], message = '' } = await response.json();
+    return [stdout, ...stderr, message].filter((it) => it !== '').join(' ');
   } catch {
     return 'The program does not answer. Whether it was done is not known: look at the rollout.';
   }

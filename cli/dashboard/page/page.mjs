@@ -1,6 +1,6 @@
 import { buttons, learnOfferedActions, offer } from './actions.mjs';
 import { h, show } from './dom.mjs';
-import { cellAfter, fleet } from './fleet.mjs';
+import { cellAfter, podMap } from './pod-map.mjs';
 import { address, ask, listen } from './live.mjs';
 import { diff, gates, history, waves } from './rollout.mjs';
 import { clock, count } from './words.mjs';
@@ -9,8 +9,8 @@ const at = (id) => document.getElementById(id);
 
 /** What was heard last, and what the person chose. `compared`: the rollout whose changes are shown; null is the newest. */
 const state = {
-  seen: /** @type {import('../dashboard.ts').Line | null} */ (null),
-  heardAt: 0,
+  seen: /** @type {import('../dashboard.ts').PageUpdate | null} */ (null),
+  receivedAt: 0,
   away: null,
   policy: address.get('policy'),
   pod: null,
@@ -22,7 +22,7 @@ const diffs = new Map();
 const DIFF_AGAIN_MS = 5000;
 
 const keyOf = ({ namespace, name }) => `${namespace}/${name}`;
-const now = () => state.seen.now + (performance.now() - state.heardAt);
+const now = () => state.seen.now + (performance.now() - state.receivedAt);
 
 /** Those that a person should look at first. */
 const URGENCY = ['Degraded', 'Paused', 'Progressing', null, 'Healthy'];
@@ -74,7 +74,7 @@ function draw() {
       h(
         'div.column',
         { 'data-key': 'left' },
-        h('section.card.fleet', { 'data-key': 'fleet' }, fleet(policy, state.pod)),
+        h('section.card.fleet', { 'data-key': 'fleet' }, podMap(policy, state.pod)),
         rollout && h('section.card.changes', { 'data-key': 'diff' }, diff(rollout, changesOf(policy, rollout))),
         !isRightShorter && past,
       ),
@@ -216,7 +216,7 @@ setInterval(() => {
 
 void listen(
   (seen) => {
-    Object.assign(state, { seen, heardAt: performance.now(), away: null });
+    Object.assign(state, { seen, receivedAt: performance.now(), away: null });
     draw();
     learn();
   },

@@ -2,15 +2,15 @@ import { h } from './dom.mjs';
 import { count, short } from './words.mjs';
 
 /** So many troubles are listed, each with the names of so many pods. */
-const LISTED = 12;
-const NAMED = 5;
+const MAX_TROUBLES = 12;
+const MAX_NAMES = 5;
 
 /** A map with a cell for each pod. `chosen`: the name of the pod that is told of below it. */
-export function fleet(policy, chosen) {
+export function podMap(policy, chosen) {
   const { pods } = policy;
   if (typeof pods === 'string') return [h('h2', {}, 'Fleet'), h('p.muted', {}, `Its pods are not known: ${pods}`)];
   if (pods.length === 0) return [h('h2', {}, 'Fleet'), h('p.muted', {}, 'The policy selects no pod.')];
-  const groups = groupsOf(policy);
+  const groups = groupByRole(policy);
   const selected = pods.find(({ name }) => name === chosen);
   const size = pods.length <= 48 ? 'large' : pods.length <= 400 ? 'medium' : pods.length <= 1200 ? 'small' : 'small.tiny';
   return [
@@ -18,7 +18,7 @@ export function fleet(policy, chosen) {
     h(
       'div.shares',
       { 'aria-hidden': 'true' },
-      groups.map(({ role, pods: its }) => h(`i.${role}`, { 'data-share': its / pods.length })),
+      groups.map(({ role, pods: podCount }) => h(`i.${role}`, { 'data-share': podCount / pods.length })),
     ),
     h('ul.legend', {}, groups.map(legend)),
     h(
@@ -26,7 +26,11 @@ export function fleet(policy, chosen) {
       { role: 'listbox', 'aria-label': `${count(pods.length, 'pod')}. Use the arrow keys.`, 'data-map': true },
       pods.map((pod, i) => cell(pod, policy, { isChosen: pod === selected, isFirst: selected === undefined && i === 0 })),
     ),
-    h('p.pod', { 'aria-live': 'polite' }, selected ? told(selected, policy) : h('span.muted', {}, 'Choose a pod to see what it runs.')),
+    h(
+      'p.pod',
+      { 'aria-live': 'polite' },
+      selected ? podDetails(selected, policy) : h('span.muted', {}, 'Choose a pod to see what it runs.'),
+    ),
     troubled(pods),
   ];
 }
@@ -48,7 +52,7 @@ function roleOf({ revision, state }, { candidate, failed, stable }) {
   return revision === failed ? 'failed' : 'other';
 }
 
-function groupsOf(policy) {
+function groupByRole(policy) {
   const counts = new Map(Object.keys(ROLES).map((role) => [role, 0]));
   for (const pod of policy.pods) counts.set(roleOf(pod, policy), counts.get(roleOf(pod, policy)) + 1);
   return [...counts].flatMap(([role, pods]) => (pods > 0 ? [{ role, pods, revision: policy[role] ?? null }] : []));
@@ -82,7 +86,7 @@ function cell(pod, policy, { isChosen, isFirst }) {
   );
 }
 
-function told(pod, policy) {
+function podDetails(pod, policy) {
   const role = roleOf(pod, policy);
   return [
     h('b', {}, pod.name),
@@ -102,20 +106,21 @@ function troubled(pods) {
     'section.troubled',
     {},
     h('h3', {}, unhealthy.length === 1 ? '1 pod needs a look' : `${unhealthy.length.toLocaleString('en')} pods need a look`),
-    h('ul', {}, troubles.slice(0, LISTED).map(trouble)),
-    troubles.length > LISTED && h('p.muted', {}, `and ${count(troubles.slice(LISTED).flatMap(([, alike]) => alike).length, 'more pod')}`),
+    h('ul', {}, troubles.slice(0, MAX_TROUBLES).map(trouble)),
+    troubles.length > MAX_TROUBLES &&
+      h('p.muted', {}, `and ${count(troubles.slice(MAX_TROUBLES).flatMap(([, alike]) => alike).length, 'more pod')}`),
   );
 }
 
 function trouble([message, pods]) {
   const [{ mark }] = pods;
-  const names = pods.slice(0, NAMED).map(({ name }) => name);
+  const names = pods.slice(0, MAX_NAMES).map(({ name }) => name);
   return h(
     'li',
     {},
     h(`span.mark.${mark === '✗' ? 'bad' : 'warn'}`, { 'aria-hidden': 'true' }, mark),
     h('div', {}, message),
-    h('div.state', {}, names.join(', '), pods.length > NAMED && ` and ${(pods.length - NAMED).toLocaleString('en')} more`),
+    h('div.state', {}, names.join(', '), pods.length > MAX_NAMES && ` and ${(pods.length - MAX_NAMES).toLocaleString('en')} more`),
   );
 }
 
