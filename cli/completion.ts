@@ -4,10 +4,10 @@ import { readRevisions } from './cluster/contents.ts';
 import { listPolicies } from './cluster/objects.ts';
 import { createProgram } from './program.ts';
 
-/** kubectl's own: do not offer files where there is nothing to offer. */
+/** This directive of kubectl turns off the completion of file names. */
 const NO_FILES = ':4\n';
 
-/** As kubectl asks `kubectl_complete-reload`: a candidate a line, then what the shell is to do with them. Whoever types is not told of errors. */
+/** The output of `kubectl_complete-reload`: one candidate a line, then a directive for the shell. Errors of the cluster give no candidates. */
 export async function completeForKubectl(words: readonly string[]): Promise<string> {
   const found = await completions(createProgram(), {
     words,
@@ -33,10 +33,10 @@ function parseFlags(words: readonly string[]): ClusterFlags {
   return { ...(namespace && { namespace }), ...(context && { context }), ...(kubeconfig && { kubeconfig }) };
 }
 
-/** `names` are those of the objects that a command's first argument names; null where it names none. */
+/** `names` lists the values for a command's first argument, or returns null if that argument names no object. */
 export type Completing = { readonly words: readonly string[]; readonly names: (argument: string) => Promise<readonly string[] | null> };
 
-/** What may stand in place of the last word, which is begun or empty. */
+/** The candidates for the last word, which may be empty. */
 export async function completions(program: Command, { words, names }: Completing): Promise<readonly string[]> {
   const begun = words.at(-1) ?? '';
   const before = words.slice(0, -1);

@@ -1,7 +1,5 @@
 #!/usr/bin/env node
-/**
- * kubectl reload: what people do with policies and Reloads from a terminal. As a file `kubectl-reload` on the PATH it is a plugin of kubectl.
- */
+/** The entry point of `kubectl reload`. kubectl finds the plugin as a file `kubectl-reload` on the PATH. */
 
 import { CommanderError } from 'commander';
 import { nodeTooOld } from './node-version.ts';
@@ -9,7 +7,7 @@ import { nodeTooOld } from './node-version.ts';
 const USAGE = 2;
 
 process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-  // Who reads no further, as `| head` does, has what they wanted.
+  // A reader that closes the pipe early, such as `head`, is no error.
   if (code === 'EPIPE') process.exit(0);
   console.error(`could not write the output: ${message}`);
   process.exit(1);
@@ -23,12 +21,12 @@ if (tooOld !== null) {
   process.exit(USAGE);
 }
 
-// Loaded only now: on an older Node what they import ends in a stack.
+// These modules are loaded after the version check. On an older Node, their imports fail with a stack trace.
 try {
   if (word === '__complete') process.stdout.write(await (await import('./completion.ts')).completeForKubectl(words));
   else await (await import('./program.ts')).createProgram().parseAsync();
 } catch (error) {
   if (!(error instanceof CommanderError)) console.error(error instanceof Error ? error.message : error);
-  // Help was asked for, and is no mistake.
+  // Commander also throws for --help, with exit code 0.
   process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? 0 : USAGE;
 }

@@ -1,7 +1,7 @@
-/** As package.json has it. */
+/** This version must equal `engines` in package.json. */
 const OLDEST = { major: 22, minor: 19 };
 
-/** Why this Node will not do; null where it does. */
+/** An error message if this Node version is too old, else null. */
 export function nodeTooOld(version: string): string | null {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   if (major > OLDEST.major || (major === OLDEST.major && minor >= OLDEST.minor)) return null;

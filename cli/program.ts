@@ -15,7 +15,7 @@ import { wait } from './commands/wait.ts';
 import { dashboard } from './dashboard/dashboard-command.ts';
 import type { Outcome } from './terminal/outcome.ts';
 
-/** In the order of the help. */
+/** All commands, in the order of --help. */
 export const commands: readonly CommandEntry[] = [
   list,
   get,

@@ -2,7 +2,7 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 
-/** What the fleet ran before the present stable, by the record of the last rollout that brought it; null where there is none. Oldest Reload first. */
+/** The revision that the pods ran before the current stable one. Null if no Reload records it. `reloads` is oldest first. */
 export function previousStable({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): string | null {
   const brought = reloads.findLast(
     ({ spec, status: of }) =>
@@ -14,10 +14,13 @@ export function previousStable({ metadata, status }: ReloadPolicy, reloads: read
   return brought?.spec.from ?? null;
 }
 
-/** A revision that failed, and the rollout whose Reload takes its retry. */
+/** A failed revision. A retry is written into the Reload of `rollout`. */
 export type Retryable = { readonly revision: string; readonly rollout?: number | undefined; readonly message: string };
 
-/** What can be retried, oldest first. Under `onFailure: Pause`, the failed revision is still the candidate, and is not in quarantine. */
+/**
+ * The revisions that can be retried, oldest first. Under `onFailure: Pause`, the failed revision is still the candidate, and is not in
+ * quarantine.
+ */
 export function retryableRevisions(status: ReloadPolicyStatus = {}): readonly Retryable[] {
   const { quarantined = [], failed: message, candidateRevision: revision, rollout } = status;
   return message === undefined || revision === undefined ? quarantined : [...quarantined, { revision, rollout, message }];

@@ -5,19 +5,19 @@ import { pathOf } from '../../lib/kube/paths.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { describeUnproved } from '../cluster/proof.ts';
 
-/** By `kind/name`: the resourceVersion of each source as it is now. One that may not be read is left out. */
+/** The current resourceVersion of each source, by `kind/name`. */
 export type SourceVersions = ReadonlyMap<string, string>;
 
 type ObservedSource = NonNullable<NonNullable<ReloadPolicy['status']>['observedSources']>[number];
 
 export type Progress =
-  /** `unproved`: that apps were told, and proved nothing. */
+  /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
   | { readonly kind: 'succeeded'; readonly message: string; readonly unproved: string | null }
   | { readonly kind: 'failed' | 'waits'; readonly message: string };
 
 /**
- * Whether the fleet runs what the sources say now. What was said of older sources, or of an older spec, is not believed: a pipeline asks right
- * after its edit, when the operator may not have seen it.
+ * Decides whether the pods run the current content of the sources. A status about older sources or an older spec does not count: a pipeline
+ * asks right after its edit, maybe before the operator has seen the edit.
  */
 export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): Progress {
   const { metadata, status = {} } = policy;
@@ -34,20 +34,20 @@ export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): P
   if (unseen.length > 0)
     return { kind: 'waits', message: `the operator has not seen the last edit of ${unseen.join(', ').replaceAll('/', ' ')} yet` };
   const isTrue = (type: string) => conditions.some((it) => it.type === type && it.status === 'True');
-  // The fleet is well, and does not run what the sources say.
+  // After an undo the pods are healthy, but they do not run the content of the sources.
   if (status.reasons?.some(({ reason }) => reason === 'HeldByUndo')) return { kind: 'failed', message };
   if (isTrue('Ready')) return { kind: 'succeeded', message, unproved: describeUnproved(policy) };
   return { kind: isTrue('Stalled') ? 'failed' : 'waits', message };
 }
 
-/** By kind and resourceVersion, which no two objects of a kind share: names may be cut, to the same beginning even, and what is absent has no place. */
+/** Compares kind and resourceVersion, which is unique within a kind. Names are not compared, because the status may shorten them. */
 function matchesSource(source: string, version: string) {
   return ({ kind, resourceVersion }: ObservedSource) => source.startsWith(`${kind}/`) && resourceVersion === version;
 }
 
-/** Metadata alone. Who may not read a source, or finds none, leaves it to the operator to say. */
+/** Reads only the metadata of the sources. Missing and forbidden sources are left out. */
 export async function readSourceVersions({ kube, namespace }: Cluster, { spec, status }: ReloadPolicy): Promise<SourceVersions> {
-  // Of a policy that names none, the operator has found them in its pods.
+  // If the policy names no sources, the operator has found them in the pods.
   const sources = spec.sources.length > 0 ? sourcesOf(spec.sources) : (status?.observedSources ?? []);
   const found = await Promise.all(
     sources.map(async ({ kind, name }) => {

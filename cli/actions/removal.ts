@@ -1,4 +1,4 @@
-/** Everything of Fleet Reload that is in a cluster, in the order in which it goes. Nothing here needs the operator. */
+/** The steps of `kubectl reload uninstall`. No step needs the operator. */
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -11,7 +11,7 @@ import { KEPT_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER } from '../cluster/cluster.ts';
 import { poll } from '../terminal/poll.ts';
 
-/** Steps that say the same are counted together. Without `run`: a person has to do it. */
+/** Steps with the same description are counted together. A step without `run` is a task for the user. */
 export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };
 
 type Metadata = {
@@ -38,7 +38,7 @@ const PODS = { apiVersion: 'v1', plural: 'pods' };
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
 const WEBHOOKS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
 const RULES = resource('admissionregistration.k8s.io/v1', 'validatingadmissionpolicybindings', 'validatingadmissionpolicies');
-/** What the chart installs beside. */
+/** The other kinds that the chart installs. */
 const INSTALLED = [
   ...resource('v1', 'services', 'serviceaccounts', 'configmaps', 'secrets'),
   ...resource('policy/v1', 'poddisruptionbudgets'),
@@ -51,10 +51,10 @@ const BY_OUR_LABEL = { labelSelector: 'app.kubernetes.io/name=fleet-reload' };
 const KEY_PREFIX = 'fleetreload.dev/';
 const DELETION_TIMEOUT_MS = 60_000;
 
-/** Each answers its steps when those before it are done. */
+/** The phases, in order. Call a phase only after the steps of the previous phase have run. */
 export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[] = [
   warnOfFailedEdits,
-  // New pods start without us from here on.
+  // From here on, new pods start without our webhook.
   deleteWebhooks,
   deleteOperators,
   async (kube) => (await Promise.all(RULES.map((rule) => deleteSteps(kube, rule, 'admission rules', { query: BY_OUR_LABEL })))).flat(),
@@ -67,7 +67,7 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
   deleteCrds,
 ];
 
-/** New pods read the live objects. */
+/** After the uninstall, new pods read the live sources, even if their content failed. */
 async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
   const policies = await listObjects<ReloadPolicy>(kube, POLICIES);
   const releases = policies.flatMap(({ metadata: { namespace }, status }) =>
@@ -97,7 +97,7 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
     });
     return pods.length === 0 ? true : null;
   };
-  // An operator that still runs would write again what is deleted here. On a node that is away it does no harm.
+  // A running operator would recreate the deleted objects. The wait has a limit: a pod on an unreachable node does no harm.
   return steps.length === 0
     ? []
     : [...steps, { description: 'operators that have to end first', run: () => poll(arePodsGone, DELETION_TIMEOUT_MS) }];
@@ -123,7 +123,7 @@ async function ungatePods(kube: Kube): Promise<readonly RemovalStep[]> {
     }));
 }
 
-/** Pods that were to go when their successor serves. Their ReplicaSet takes them back, and deletes one pod, which is not Ready if there is such a one. */
+/** Gives detached pods back to their ReplicaSet. The ReplicaSet then deletes one surplus pod, and prefers a pod that is not Ready. */
 async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
   const pods = (await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(({ metadata }) =>
     metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED),
@@ -149,7 +149,7 @@ async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
   });
 }
 
-/** Copies of config that a pod starts its containers with stay until that pod is gone: then Kubernetes deletes them, since the pod owns them. */
+/** A copy that is in use gets its pods and workloads as owners, so Kubernetes deletes the copy after them. Other copies are deleted now. */
 async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]> {
   const kept = (
     await Promise.all(
@@ -180,7 +180,7 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
   });
 }
 
-/** What an ExternalConfig copied stays: apps read it. Kubernetes would delete it along with its owner. */
+/** Apps read the objects that an ExternalConfig wrote. Without their owner reference, these objects outlive the ExternalConfig. */
 async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]> {
   const copying = await listObjects<ExternalConfig>(kube, { apiVersion: API_VERSION, plural: 'externalconfigs' });
   const steps = copying.map(async ({ metadata: { namespace = '', uid }, spec: { to } }) => {
@@ -198,7 +198,7 @@ async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]>
   return (await Promise.all(steps)).flat();
 }
 
-/** Pods, and workloads whose own template refers to what is kept. */
+/** Lists the pods and workloads of a namespace, each with the ConfigMaps and Secrets that it refers to. */
 async function findUsers(kube: Kube, namespace: string) {
   const pods = await listObjects<Pod>(kube, PODS, {}, '', namespace);
   const user = (apiVersion: string, kind: string, { name, uid }: Metadata, spec: Referring) => ({
@@ -226,7 +226,7 @@ async function unlabelNamespaces(kube: Kube): Promise<readonly RemovalStep[]> {
   });
 }
 
-/** Also what the operator made for itself, and Helm's records of the release. */
+/** Also deletes the operator's keys and Lease, and Helm's records of the release. */
 async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
   const accounts = await listObjects<Listed>(kube, { apiVersion: 'v1', plural: 'serviceaccounts' }, BY_OUR_LABEL);
   const releaseByNamespace = new Map(
@@ -253,7 +253,7 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
   return [...labelled.flat(), ...own, ...records.flat()];
 }
 
-/** Last, since all policies and Reloads go with them. A finalizer of somebody who is gone, too, would hold them for ever. */
+/** This phase is last, because it deletes all policies and Reloads. Finalizers are removed first: their controller may be gone. */
 async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
   const crds = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
   const ourCrds = (await listObjects<Listed>(kube, crds)).filter(({ metadata }) => metadata.name.endsWith('.fleetreload.dev'));
@@ -271,7 +271,7 @@ async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
   const description = 'definitions, with all policies and Reloads';
   const removeAll = async ({ metadata }: Listed) => {
     await kube.remove(objectPath(crds, metadata));
-    // The API server deletes its objects first. Until then, nobody can install the definition again.
+    // The API server deletes the CRD's objects first. Until then, the CRD cannot be installed again.
     const isGone = async () => ((await listObjects<Listed>(kube, crds)).some((it) => it.metadata.name === metadata.name) ? null : true);
     await poll(isGone, DELETION_TIMEOUT_MS);
   };
@@ -290,7 +290,7 @@ async function deleteSteps(
   return found.map(({ metadata }) => ({ description, run: () => kube.remove(objectPath(kind, metadata)) }));
 }
 
-/** None where the cluster does not have that kind. */
+/** Returns an empty list if the cluster does not have the kind. */
 async function listObjects<T>(
   kube: Kube,
   kind: Resource,

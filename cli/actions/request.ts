@@ -10,10 +10,13 @@ export type ActionFields = { readonly wave?: number; readonly reason?: string };
 type Status = NonNullable<ReloadPolicy['status']>;
 type Acknowledged = NonNullable<Status['heard']>[number];
 
-/** An operator that is there hears an action at once. */
+/** A running operator acknowledges an action at once. */
 const ACK_TIMEOUT_MS = 10_000;
 
-/** Says an action to the Reload of the rollout that is under way, and tells what came of it; `is`: what it is then, such as `is paused`. */
+/**
+ * Writes an action into the Reload of the open rollout, and waits for the operator to acknowledge it. `result` ends the success message,
+ * such as `is paused`.
+ */
 export async function requestAction(
   cluster: Cluster,
   policy: ReloadPolicy,
@@ -25,7 +28,7 @@ export async function requestAction(
   const reload = openReloadName(policy);
   if (reload === null) return refused(describeNoRollout(policy));
   const value = { ...fields, ...(await readUserField(cluster)) };
-  // Replaced as a whole: a merge would keep what the last one said beside it.
+  // The patch replaces the whole field. A merge would keep parts of the previous request.
   await patchReload(cluster, reload, [{ op: 'add', path: `/spec/${action}`, value }]);
   const acknowledged = await poll(async () => findAcknowledgement(action, value, await readStatus(cluster, policy)), timeoutMs);
   if (acknowledged === null)
@@ -37,7 +40,7 @@ export async function requestAction(
     : refused(`${reload} refuses to ${action}: ${acknowledged.refused}; once that is mended, say it again with another --reason`);
 }
 
-/** The name of the Reload; null where none can be spoken to. */
+/** The name of the open rollout's Reload, such as `web-7`. Null if no rollout is open. */
 export function openReloadName({ metadata, status }: ReloadPolicy): string | null {
   return status?.rollout && status.outcome === undefined ? `${metadata.name}-${status.rollout}` : null;
 }
@@ -56,7 +59,7 @@ async function readStatus(cluster: Cluster, { metadata }: ReloadPolicy): Promise
   return (await getPolicy(cluster, metadata.name)).status ?? {};
 }
 
-/** What was said already in the same words is answered already. */
+/** A request that equals an earlier one matches the earlier acknowledgement. */
 function findAcknowledgement(
   action: Acknowledged['verb'],
   { wave, reason, by }: ActionFields & { by?: string },
@@ -69,7 +72,7 @@ function findAcknowledgement(
 
 type ReloadAnswer = NonNullable<ReloadStatus['answer']>;
 
-/** What came of a request, or of a retry, by its Reload. `is`: tells its own answer from an older one. */
+/** Waits for `status.answer` of the Reload of an undo or a retry. `isOwnAnswer` must reject answers to older requests. */
 export async function awaitAnswer(
   cluster: Cluster,
   reload: string,
@@ -87,10 +90,10 @@ export async function awaitAnswer(
   return done(answer.rollout === undefined ? `${reload} was taken up` : `${reload} was taken up: rollout ${answer.rollout}`);
 }
 
-/** What an approval does not lift. */
+/** An approval does not lift these holds. */
 const HOLDS: ReadonlySet<ReasonCode> = new Set(['PolicyPaused', 'RolloutPaused', 'Frozen', 'WindowClosed', 'WindowInvalid']);
 
-/** `paused by admin`; null where nothing but the approval was missing. */
+/** The holds that remain after an approval, such as `paused by admin`. Null if there are none. */
 export function describeRemainingHolds({ status }: ReloadPolicy): string | null {
   const holds = (status?.reasons ?? []).flatMap((it) => readReason(it) ?? []).filter(({ reason }) => HOLDS.has(reason));
   return holds.length === 0 ? null : sayReasons(holds);

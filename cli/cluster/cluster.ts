@@ -3,26 +3,26 @@ import { connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/credentials.ts';
 import { VERSION } from '../../lib/process/process.ts';
 
-/** Beside each write: who is asked later by whom a verb was said finds the plugin, and not the operator. */
+/** The field manager of our writes. In `managedFields`, it tells the plugin's writes from the operator's. */
 export const MANAGER = { fieldManager: 'kubectl-reload' };
 
 export type ClusterFlags = { readonly kubeconfig?: string; readonly context?: string; readonly namespace?: string };
 
 export type Cluster = { readonly kube: Kube; readonly namespace: string };
 
-/** As kubectl finds it. No request is made yet; throws in words where there is nothing to find. */
+/** Finds the cluster as kubectl does, and sends no request. Throws a message for the user if there is no usable kubeconfig. */
 export async function createCluster({ kubeconfig, context, namespace }: ClusterFlags): Promise<Cluster> {
   const credentials = await (context ? loadContext(kubeconfig, context) : findCredentials(kubeconfig, process.env)).catch(shortenYamlError);
   return { kube: connectAs(credentials, { version: VERSION }), namespace: namespace ?? credentials.namespace };
 }
 
-/** Loaded only here, as in findCredentials: `inject` and `--help` need no client-node. */
+/** The import is lazy, because `inject` and `--help` do not need client-node. */
 async function loadContext(kubeconfig: string | undefined, context: string) {
   const { loadKubeconfig } = await import('../../lib/kube/kubeconfig.ts');
   return loadKubeconfig(kubeconfig, context);
 }
 
-/** Behind the first line of a fault of YAML comes a drawing of the place. */
+/** Keeps the first line of a YAML error. The other lines quote the file. */
 function shortenYamlError(error: Error): never {
   if (error.name !== 'YAMLException') throw error;
   throw new Error(`the kubeconfig is no YAML: ${error.message.split('\n')[0]}`, { cause: error });
@@ -30,7 +30,10 @@ function shortenYamlError(error: Error): never {
 
 const REVIEWS = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 
-/** Who we are to the API server, for the `by` beside a verb; nothing where it does not say: then the field manager of the write is recorded. */
+/**
+ * The `by` field of an action: the user's name at the API server. If the name is unknown or too long, the result is empty, and the operator
+ * records the field manager.
+ */
 export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: string }> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   const answer = await kube

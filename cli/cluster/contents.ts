@@ -8,7 +8,7 @@ import { keptName, type SourceRef } from '../../lib/sources/revisions.ts';
 import type { Cluster } from './cluster.ts';
 import { listPolicies, listReloads } from './objects.ts';
 
-/** By name: what each revision is made of that the policies of the namespace can go to. */
+/** The sources of each kept revision in the namespace, by revision name. */
 export async function readRevisions(cluster: Cluster): Promise<ReadonlyMap<string, readonly SourceRef[]>> {
   const [policies, reloads] = await Promise.all([listPolicies(cluster), listReloads(cluster)]);
   return indexRevisions(policies, reloads);
@@ -18,7 +18,7 @@ export function indexRevisions(policies: readonly ReloadPolicy[], reloads: reado
   return new Map(policies.flatMap((policy) => [...keptRevisions(policy, reloads)]));
 }
 
-/** As it is kept, source by source. Throws in words where one of them is gone. */
+/** Reads the kept copy of each source. Throws a message for the user if a copy is gone. */
 export function readContents({ kube, namespace }: Cluster, sources: readonly SourceRef[]): Promise<readonly SourceContent[]> {
   return Promise.all(
     sources.map(async ({ kind, name, digest }) => {

@@ -6,7 +6,10 @@ const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
 
 type Namespace = { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> } };
 
-/** Of the Namespace; null takes it off. What it said before: undefined where it said nothing. Throws in words where there is no such Namespace. */
+/**
+ * Sets the freeze annotation of a Namespace, or removes it if `reason` is null. Returns the previous value. Throws if the Namespace does
+ * not exist.
+ */
 export async function annotateFreeze({ kube }: Cluster, name: string, reason: string | null): Promise<string | undefined> {
   const path = pathOf(NAMESPACES, { name });
   const found = await kube.get<Namespace>(path);
@@ -15,7 +18,7 @@ export async function annotateFreeze({ kube }: Cluster, name: string, reason: st
   return found.metadata.annotations?.[FREEZE_ANNOTATION];
 }
 
-/** Why nothing goes forward in the namespace, in the operator's words; null where it is not frozen, or where Namespaces may not be read. */
+/** The operator's message for a freeze of this namespace or of `system`. Null if neither is frozen, or if the user may not read Namespaces. */
 export async function readFreeze({ kube, namespace }: Cluster, system: string): Promise<string | null> {
   const reasonOf = async (name: string) =>
     freezeIn((await kube.get<Namespace>(pathOf(NAMESPACES, { name })).catch(() => null))?.metadata.annotations);

@@ -8,7 +8,7 @@ import { suggestName } from '../terminal/nearest.ts';
 const POLICIES = { apiVersion: API_VERSION, plural: 'reloadpolicies' };
 const RELOADS = { apiVersion: API_VERSION, plural: 'reloads' };
 
-/** The API server writes most defaults into the object, and leaves out `handle`. A definition that is older than the plugin lacks others. */
+/** The API server fills in most defaults, but not `handle`. A CRD that is older than the plugin lacks more defaults. */
 const DEFAULTS = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'any' } } } });
 
 export async function listPolicies({ kube, namespace }: Cluster, { everywhere = false } = {}): Promise<readonly ReloadPolicy[]> {
@@ -16,11 +16,11 @@ export async function listPolicies({ kube, namespace }: Cluster, { everywhere = 
   return items.map((item) => withDefaults({ ...item, apiVersion: API_VERSION, kind: 'ReloadPolicy' as const }));
 }
 
-/** Throws in words where there is none. */
+/** Throws a message for the user if the policy does not exist. */
 export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadPolicy> {
   const policy = await findPolicy(cluster, name);
   if (policy !== null) return policy;
-  // Who may read one by its name may not be allowed to list them.
+  // A user may have the right to get policies, but not to list them.
   const names = (await listPolicies(cluster).catch(() => [])).map(({ metadata }) => metadata.name);
   throw new Error(`there is no ReloadPolicy ${name} in the namespace ${cluster.namespace}${suggestName(name, names)}`);
 }
@@ -30,7 +30,7 @@ export async function findPolicy({ kube, namespace }: Cluster, name: string): Pr
   return policy && withDefaults(policy);
 }
 
-/** Fields that this version does not know stay: `get -o yaml` shows them. */
+/** Unknown fields are kept, so that `get -o yaml` shows them. */
 export function withDefaults(policy: ReloadPolicy): ReloadPolicy {
   return { ...policy, spec: { ...DEFAULTS, ...policy.spec } };
 }
@@ -39,7 +39,7 @@ export function policyPath(namespace: string, name: string): string {
   return pathOf(POLICIES, { namespace, name });
 }
 
-/** Oldest first; requests, which have no number, at their age among them. */
+/** The Reloads of the namespace, oldest first. Requests, which have no rollout number, are included. */
 export async function listReloads({ kube, namespace }: Cluster): Promise<readonly Reload[]> {
   const { items } = await kube.list<Reload>(pathOf(RELOADS, { namespace }));
   return items

@@ -2,13 +2,13 @@ import { isKube } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import type { Cluster } from './cluster.ts';
 
-/** Where it is looked for by whoever may not look everywhere. */
+/** The operator is searched here if the user may not list Deployments in all namespaces. */
 const DEFAULT_NAMESPACE = 'fleet-reload-system';
 
 const LABELS = 'app.kubernetes.io/name=fleet-reload';
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
 
-/** An operator as it is installed, whatever its release is called. */
+/** An installed operator, read from its Deployment. */
 export type Operator = {
   readonly namespace: string;
   readonly name: string;
@@ -17,17 +17,17 @@ export type Operator = {
   readonly sidecarImage: string | null;
   readonly lease: string;
   readonly webhook: string;
-  /** Where it looks for policies, and where these may name Secrets; null: in all. */
+  /** The namespaces that the operator watches, and those in which it reads Secrets. Null means all. */
   readonly namespaces: readonly string[] | null;
   readonly secretsIn: readonly string[] | null;
-  /** Replicas that are Ready, of so many. */
+  /** The number of Ready replicas. */
   readonly ready: number;
   readonly replicas: number;
-  /** Replicas of the webhook that are Ready. */
+  /** The number of Ready replicas of the webhook. */
   readonly webhookReady: number;
 };
 
-/** By the labels of its Deployment: of that namespace, or of all; of the usual one where all may not be looked at. */
+/** Finds operators by the labels of their Deployments: in `system` if given, else in all namespaces, else in the default one. */
 export async function findOperators({ kube }: Cluster, system?: string): Promise<readonly Operator[]> {
   const found = async (namespace?: string) => {
     const at = pathOf(DEPLOYMENTS, namespace === undefined ? {} : { namespace });
@@ -43,7 +43,7 @@ export async function findOperators({ kube }: Cluster, system?: string): Promise
   }
 }
 
-/** The namespace of the operator: a freeze of that one is a freeze of all. The usual one where nobody may say. */
+/** The operator's namespace, or the default one if no operator is found. A freeze of this namespace freezes all namespaces. */
 export async function findOperatorNamespace(cluster: Cluster): Promise<string> {
   const [operator] = await findOperators(cluster).catch(() => []);
   return operator?.namespace ?? DEFAULT_NAMESPACE;
@@ -61,7 +61,7 @@ export type Deployment = {
   readonly status?: { readonly readyReplicas?: number };
 };
 
-/** Null for what only bears its labels, such as its webhook, and the app that `helm test` rolls out to. `beside`: Deployments with these labels. */
+/** Returns null for other Deployments with our labels, such as the webhook and the app of `helm test`. The webhook is searched in `beside`. */
 export function parseOperator({ metadata, spec, status }: Deployment, beside: readonly Deployment[] = []): Operator | null {
   const container = findContainer(spec, 'operator');
   if (!container) return null;

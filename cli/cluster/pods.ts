@@ -15,16 +15,16 @@ export type ObservedPod = {
   readonly name: string;
   readonly ready: boolean;
   readonly managed: boolean;
-  /** What its sidecar said, or its pin says; a sentence where its log cannot be read, null where it was not. */
+  /** The report from the sidecar's log, or from the pin. A string is the error of reading the log. Null means that the log was not read. */
   readonly report: PodReport | string | null;
 };
 
-/** More logs are not read: a request each. Of the others the policy's status names those that refused. */
+/** Each log costs one request. For the other pods, the policy's status still names those that refused. */
 const MAX_LOGS = 50;
 const MAX_LOG_LINES = 200;
 const MAX_LOG_BYTES = 256 * 1024;
 
-/** The pods that the policy selects and that are not on their way out, by name. */
+/** Lists the policy's pods, as `selectPods` filters and sorts them. */
 export async function listPods({ kube }: Cluster, { metadata: { namespace }, spec }: ReloadPolicy): Promise<readonly Pod[]> {
   const { matchLabels = {} } = spec.targets.selector;
   const labelSelector = Object.entries(matchLabels)
@@ -37,14 +37,14 @@ export async function listPods({ kube }: Cluster, { metadata: { namespace }, spe
   );
 }
 
-/** Those of the policy's namespace that it selects and that are not on their way out, by name. */
+/** The pods that match the selector, sorted by name. Ended, terminating and Job pods are left out. */
 export function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec']): readonly Pod[] {
   return pods
     .filter(({ labels, phase, terminating, isJob }) => matches(targets.selector, labels) && phase !== 'ended' && !terminating && !isJob)
     .toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** The same, with what their sidecars say. */
+/** Lists the policy's pods, each with its report. */
 export async function observePods(cluster: Cluster, policy: ReloadPolicy): Promise<readonly ObservedPod[]> {
   const pods = await listPods(cluster, policy);
   const isManaged = managedBy(policy);
@@ -67,16 +67,16 @@ export async function observePods(cluster: Cluster, policy: ReloadPolicy): Promi
   );
 }
 
-/** Whether a pod takes part: it has the sidecar or, where the policy replaces pods, a pin. The next rollout gives a pin to pods that are older than their policy. */
+/** A pod is managed if it has the sidecar or, under `handle.restart`, a pin. A pod that gets its pin in the next rollout also counts. */
 export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   const sidecarIn = sidecarOf(policy);
   if (!isReplacing(policy)) return (pod) => sidecarIn(pod) !== null;
-  // The label may be that of the namespace, which the operator has seen.
+  // The inject label may be on the Namespace. The operator has read that label, so its count decides.
   const isLabelled = policy.status?.pods?.managed !== 0;
   return ({ slot, owner, unpinnable }) => slot !== undefined || (isLabelled && owner !== null && unpinnable === undefined);
 }
 
-/** The revision whose objects the pod refers to. */
+/** The report of a pod without a sidecar. The pod runs the revision whose pinned objects it refers to. */
 export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): PodReport {
   const { candidateRevision, stableRevision, revisions = [], rollout = 0 } = status;
   const isOn = (revision: string | undefined) =>
@@ -106,11 +106,11 @@ export function isReady({ unreadySince, containers }: Pod): boolean {
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 
-/** A sentence where its log cannot be read. */
+/** Reads the end of a sidecar's log. Returns the error message if the log cannot be read. */
 export async function readSidecarReport(kube: Kube, namespace: string, name: string, sidecar: string | null): Promise<PodReport | string> {
   const query = { watch: undefined, container: sidecar ?? SIDECAR_CONTAINER, tailLines: MAX_LOG_LINES, limitBytes: MAX_LOG_BYTES };
   try {
-    // A log is a stream of lines, as a watch is.
+    // `kube.watch` streams any response, so it also reads a log.
     const log = await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), { query, signal: AbortSignal.timeout(10_000) });
     return parseSidecarLog(await text(log));
   } catch (error) {

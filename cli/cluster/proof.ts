@@ -3,14 +3,14 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 
 type Spec = ReloadPolicy['spec'];
 
-/** Does anything look whether apps took an edit? An app may answer 200 to its reload and ignore it. */
+/** Whether `handle.verify` or a gate checks the apps after an edit. An app may answer 200 to a reload and still ignore the edit. */
 export function provesEdits({ handle, gates }: Pick<Spec, 'handle' | 'gates'>): boolean {
   return handle.verify !== undefined || gatesIn(gates, () => true).length > 0;
 }
 
-/** `3 told, 0 proved: set handle.verify`; null where edits are proved, or nobody was told. */
+/** A warning such as `3 told, 0 proved: set handle.verify`. Null if edits are checked, or if no pod is unconfirmed. */
 export function describeUnproved({ spec, status }: Pick<ReloadPolicy, 'spec' | 'status'>): string | null {
-  // A pod that starts on an edit runs it. One that is not confirmed is not Ready yet.
+  // A restarted pod always runs the edit. There, an unconfirmed pod is only not Ready yet.
   if (spec.handle.restart !== undefined) return null;
   const { applied = 0, confirmed = 0 } = status?.pods ?? {};
   return provesEdits(spec) || applied <= confirmed ? null : `${applied} told, ${confirmed} proved: set handle.verify`;

@@ -4,12 +4,12 @@ import { KubeError } from '../../lib/kube/errors.ts';
 
 type Api = Pick<Kube, 'watch'>;
 
-/** Asks pods through the API server, since none can be reached from here. A host is a pod's name. It needs `get` of `pods/proxy`. */
+/** Sends HTTP requests to pods through the API server. The host of a request is the pod's name. The user needs `get` on `pods/proxy`. */
 export function createPodProxy(kube: Api, namespace: string): Ask {
   return createProxy(kube, (host) => ({ namespace, plural: 'pods', name: host }));
 }
 
-/** Asks Services the same way: it needs `get` of `services/proxy`. */
+/** Sends HTTP requests to Services through the API server. The user needs `get` on `services/proxy`. */
 export function createServiceProxy(kube: Api): Ask {
   return createProxy(kube, (host) => {
     const { service, namespace } = parseServiceHost(host) ?? { service: host, namespace: '' };
@@ -17,7 +17,7 @@ export function createServiceProxy(kube: Api): Ask {
   });
 }
 
-/** What `prometheus.monitoring` and `prometheus.monitoring.svc.cluster.local` name; null where a host is outside of the cluster. */
+/** Parses `prometheus.monitoring` or `prometheus.monitoring.svc.cluster.local`. Returns null for a host of another form. */
 export function parseServiceHost(host: string): { readonly service: string; readonly namespace: string } | null {
   const [, service, namespace] = /^([a-z0-9-]+)\.([a-z0-9-]+)(?:\.svc(?:\.cluster\.local)?)?$/.exec(host) ?? [];
   return service && namespace ? { service, namespace } : null;
@@ -56,7 +56,7 @@ async function readBody(stream: AsyncIterable<Buffer>, maxBytes: HttpRequest['ma
   return { kind: 'answer', status: 200, body: Buffer.concat(pieces).toString('utf8') };
 }
 
-/** Whose no it is: who was asked says none of the API server's own reasons. Throws where it is the API server's. */
+/** An error status of the target has no reason of the API server, and becomes an answer. Errors of the API server itself are thrown. */
 function answerFromError(error: unknown): HttpAnswer {
   if (!(error instanceof KubeError)) throw error;
   const { status, reason } = error;

@@ -1,13 +1,13 @@
-/** What a pod's sidecar said last in its log, which has a JSON object a line. */
+/** The latest state of a pod, as its sidecar logged it. */
 export type PodReport = {
-  /** The last revision that it applied. */
+  /** The last revision that the sidecar applied. */
   readonly running: { readonly revision: string; readonly proof: string } | null;
-  /** The last that it was asked, as `7.1`: in rollout 7, at that time. Null where the log goes back no further. */
+  /** The last assignment. `attempt` is such as `7.1`, `at` is in ms since 1970. Null if the lines that were read have no assignment. */
   readonly asked: { readonly attempt: string; readonly revision: string; readonly at: number } | null;
-  /** It has answered what it was asked. */
+  /** True if the sidecar has acknowledged the last assignment. */
   readonly answered: boolean;
   readonly refused: { readonly attempt: string; readonly revision: string; readonly message: string } | null;
-  /** Why its app waits for its files, or nobody can ask it. */
+  /** Why the app waits for its files, or why the sidecar is disconnected. */
   readonly trouble: string | null;
 };
 
@@ -19,7 +19,7 @@ export function parseSidecarLog(log: string): PodReport {
   return log.split('\n').reduce((report, line) => applyLine(report, parseLine(line)), EMPTY_REPORT);
 }
 
-/** `event` is a `LogEvent` of the sidecar. Other lines say nothing of the pod. */
+/** `event` is a `LogEvent` of the sidecar. Other lines are ignored. */
 function applyLine(report: PodReport, line: Line): PodReport {
   const { ts = '', event = '', msg = '', revision = '', attempt = '', proof = '', message = '' } = line;
   switch (event) {
@@ -29,7 +29,7 @@ function applyLine(report: PodReport, line: Line): PodReport {
     case 'Connected':
       return { ...report, trouble: null };
     case 'Assigned':
-      // Stated whole again whenever it connects: it was asked when it was asked first.
+      // The operator repeats the assignment on each reconnect. The first time counts.
       if (report.asked?.attempt === attempt && report.asked.revision === revision) return report;
       return { ...report, asked: { attempt, revision, at: Date.parse(ts) }, answered: false };
     case 'Applied':
@@ -40,7 +40,7 @@ function applyLine(report: PodReport, line: Line): PodReport {
   return report;
 }
 
-/** The first line may be a part of one, and a container may say something before it is ours. */
+/** A line that is no JSON object counts as empty. The first line may be cut, and a container may print other text. */
 function parseLine(line: string): Line {
   try {
     const value: unknown = JSON.parse(line);

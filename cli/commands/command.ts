@@ -9,17 +9,17 @@ export type Help = {
   readonly description: string;
   readonly example: string;
   readonly options?: readonly Option[];
-  /** In place of the usual words. */
+  /** This text replaces the default description of exit codes. */
   readonly exitCodes?: string;
 };
 
 export type CommandInput<O> = { readonly args: readonly string[]; readonly options: O };
 export type ClusterCall<O> = CommandInput<O> & { readonly cluster: Cluster; readonly screen: Screen };
 
-/** How a command finds its cluster, and where its outcome goes. */
+/** `open` connects to the cluster, and `end` receives the outcome. The dashboard and tests pass their own. */
 export type CommandContext = { readonly open: (flags: ClusterFlags) => Promise<Cluster>; readonly end: (outcome: Outcome) => void };
 
-/** One word of the program: what its help says, and how it is put in. */
+/** A command: its help, and a function that adds it to a program. */
 export type CommandEntry = { readonly help: Help; readonly add: (program: Command, surroundings: CommandContext) => void };
 
 const EXIT_CODES = '0 done; 1 failed or refused; 2 the command line is wrong.';
@@ -52,7 +52,7 @@ export function onCluster<O extends object = object>(help: Help, act: (call: Clu
   };
 }
 
-/** A command on files, or without them on the cluster; `inFiles` answers null where none are named, and no cluster is opened where it answers. */
+/** A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only then is the cluster opened. */
 export function inFilesOrCluster<O extends object>(
   help: Help,
   inFiles: (given: CommandInput<O>) => Outcome | null,

@@ -45,7 +45,7 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
   return checkPod(pod, await listPolicies(cluster), (sidecar) => report.get(sidecar) ?? 'its log was not read', await isLabelled(cluster));
 }
 
-/** Null where the API server does not let us look. */
+/** Whether the Namespace has the inject label. Null if the user may not read the Namespace. */
 async function isLabelled({ kube, namespace }: Cluster): Promise<boolean | null> {
   try {
     const found = await kube.get<KubeObject & { readonly metadata: { readonly labels?: Readonly<Record<string, string>> } }>(

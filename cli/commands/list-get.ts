@@ -55,7 +55,7 @@ export const get = onCluster<GetOptions>(
 
 const EVERY_MS = 1000;
 
-/** Until somebody interrupts it. */
+/** Redraws the policy until Ctrl-C. */
 async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Outcome> {
   const interrupted = new AbortController();
   process.once('SIGINT', () => interrupted.abort());
@@ -71,7 +71,7 @@ async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Ou
   return done('');
 }
 
-/** A policy, its present or last rollout, and its pods, as they are now. */
+/** Reads a policy, its current or last rollout, and its pods. */
 async function readPolicySnapshot(cluster: Cluster, name: string): Promise<PolicySnapshot> {
   const policy = await getPolicy(cluster, name);
   const { rollout = 0 } = policy.status ?? {};
@@ -82,7 +82,7 @@ async function readPolicySnapshot(cluster: Cluster, name: string): Promise<Polic
   return { policy, reload, pods };
 }
 
-/** Who approves may read the policy, and need not be allowed to read pods. */
+/** An approver may have the right to read the policy, but not its pods. */
 function describeForbidden(error: unknown): string {
   if (isKube(error, 'Forbidden')) return describeError(error);
   throw error;

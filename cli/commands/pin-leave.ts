@@ -87,7 +87,7 @@ export const leave = onCluster<LeaveOptions>(
   },
 );
 
-/** Pods that leave start on what the sources say now: where that failed before, they would crash on it. */
+/** After `leave`, new pods start on the live sources. If that content has failed before, they would fail too. */
 async function warnOfFailedSources(cluster: Cluster, policy: ReloadPolicy): Promise<readonly string[]> {
   const now = judgeProgress(policy, await readSourceVersions(cluster, policy));
   if (now.kind !== 'failed') return [];

@@ -91,14 +91,14 @@ export const plan = onCluster<Options>(
   },
 );
 
-/** As text, to be compared. */
+/** The spec as YAML, so that `renderChanges` can compare it. */
 function specAsFile({ kind, metadata: { name }, spec }: ReloadPolicy): Comparable {
   return { kind, name, files: [{ key: 'spec', bytes: Buffer.from(stringify(spec, { sortMapEntries: true })) }] };
 }
 
 type Kept = ReadonlyMap<string, readonly SourceRef[]>;
 
-/** Why that content failed before, where it did and is kept. By its bytes: the key that names a revision is the operator's. */
+/** The quarantine message of this content, or null. Bytes are compared, because only the operator has the key that names revisions. */
 async function findQuarantineMessage(
   cluster: Cluster,
   { status }: ReloadPolicy,
@@ -110,7 +110,7 @@ async function findQuarantineMessage(
   return null;
 }
 
-/** Not where it may not be read. */
+/** Returns false if the user may not read the revision. */
 async function hasSameContent(
   cluster: Cluster,
   revision: readonly SourceRef[] | undefined,
@@ -125,7 +125,7 @@ function nullIfForbidden(error: unknown): null {
   throw error;
 }
 
-/** Which policy has a pod of these already: the older one has it, and this one would send nothing. Null where none has. */
+/** The name of an older policy that conflicts with this one over a pod, or null. The older policy wins. */
 function findOlderPolicy(policy: ReloadPolicy, pods: readonly Pod[], policies: readonly ReloadPolicy[]): string | null {
   const older = policies.filter((it) => it.metadata.name !== policy.metadata.name && isOlder(it, policy));
   return older.find((it) => conflictWith(it, policy, pods) !== null)?.metadata.name ?? null;

@@ -32,7 +32,7 @@ export const uninstall = onCluster<{ readonly yes?: boolean }>(
   },
 );
 
-/** One refusal does not keep the rest. */
+/** A failed step does not stop the other steps. */
 async function tryStep(run: NonNullable<RemovalStep['run']>, failed: string[]): Promise<boolean> {
   try {
     await run();

@@ -25,7 +25,7 @@ export const wait = onCluster<Options>(
     let last = { kind: 'waits', message: '' } as Progress;
     await poll(async () => {
       const policy = await getPolicy(cluster, name);
-      // Each time anew: of two edits it is the last one that is waited for.
+      // Each poll reads the versions again, so the command waits for the newest edit.
       last = judgeProgress(policy, await readSourceVersions(cluster, policy));
       return last.kind === 'waits' ? null : last;
     }, millis(timeout));

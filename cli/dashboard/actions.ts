@@ -28,7 +28,7 @@ type Caches = {
   readonly reloads: (namespace: string) => readonly Reload[];
 };
 
-/** What the page sends: the action, and what the person read of it. */
+/** The body of a POST: the action, with the description and the target that the user confirmed. */
 const ActionRequest = z.object({
   namespace: z.string(),
   policy: z.string(),
@@ -85,7 +85,7 @@ function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
   };
 }
 
-/** As the terminal runs it. */
+/** Runs the same command that the terminal would run. */
 async function run(cluster: { readonly kube: Kube; readonly namespace: string }, args: readonly string[]): Promise<Outcome> {
   const program = new Command().exitOverride();
   let outcome = refused('The command did not end.');
@@ -100,7 +100,7 @@ async function run(cluster: { readonly kube: Kube; readonly namespace: string },
 async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<Right>> {
   const allowed = await Promise.all(
     RIGHTS.map(async ([right, asked]) => {
-      // A Namespace is an object of the cluster, and its own name is the namespace that is asked about.
+      // The API server checks access to a Namespace inside that same namespace, so both fields have its name.
       const resourceAttributes = { namespace, ...asked, ...(right === 'patch namespaces' && { name: namespace }) };
       const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec: { resourceAttributes } };
       const { status } = await kube.create<{ readonly status?: { readonly allowed?: boolean } }>(REVIEWS, body, { query: MANAGER });
@@ -110,7 +110,7 @@ async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<
   return new Set(allowed.flat());
 }
 
-/** Who may not read the Namespace is offered to freeze it: the API server decides. */
+/** If the user may not read the Namespace, the page offers Freeze. The API server then decides. */
 async function isFrozenIn(kube: Kube, namespace: string): Promise<boolean> {
   type Namespace = { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> } };
   const found = await kube.get<Namespace>(pathOf({ apiVersion: 'v1', plural: 'namespaces' }, { name: namespace })).catch(() => null);

@@ -9,7 +9,7 @@ import { createActions } from './actions.ts';
 import { watchCluster, type Live, type LiveView } from './live.ts';
 import { pageFiles, serve, type Server, type Write } from './server.ts';
 
-/** What the page gets as one line, again with each change. `now` is this machine's clock: that of the browser may be another one. */
+/** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
 export type PageUpdate = LiveView & {
   readonly now: number;
   readonly server: string;
@@ -17,14 +17,14 @@ export type PageUpdate = LiveView & {
   readonly canAct: boolean;
 };
 
-/** The page gets so many lines a second at most. */
+/** The shortest time between two updates. */
 const MIN_INTERVAL_MS = 400;
-/** Also without news: a page that hears nothing connects again. */
+/** An update is also sent without a change, because the page reconnects after a long silence. */
 const HEARTBEAT_MS = 10_000;
 
 export type Dashboard = Server & { readonly url: string };
 
-/** `namespace` is null for all. It ends with the signal. */
+/** Starts the dashboard's server, which runs until the signal aborts. A null `namespace` means all namespaces. */
 export async function createDashboard(
   { kube }: Pick<Cluster, 'kube'>,
   namespace: string | null,
@@ -64,14 +64,14 @@ export async function createDashboard(
   };
   const server = await serve(site, token, port);
   signal.addEventListener('abort', server.close, { once: true });
-  // Behind the #: a browser sends it to nobody, and no log has it.
+  // The token is in the URL's fragment, which the browser never sends, so no log has it.
   return { ...server, url: `http://127.0.0.1:${server.port}/#token=${token}` };
 }
 
 type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
 type DiffContext = Pick<Cluster, 'kube' | 'namespace'> & { readonly live: Live };
 
-/** Line by line, as `kubectl reload diff` has it: of Secrets only key names and sizes leave this function. */
+/** The lines of `kubectl reload diff`. For Secrets, only key names and sizes are returned. */
 async function diff({ kube, namespace, live }: DiffContext, query: URLSearchParams): Promise<{ readonly lines: readonly DiffLine[] }> {
   const policies = live.policies().filter(({ metadata }) => metadata.namespace === namespace);
   const kept = indexRevisions(policies, live.reloads(namespace));
@@ -86,7 +86,7 @@ async function diff({ kube, namespace, live }: DiffContext, query: URLSearchPara
   return { lines: lines.filter((line) => line !== '').map(parseDiffLine) };
 }
 
-/** A painted line has its colour before a NUL, which no shown text has. */
+/** A painted line starts with its colour and a NUL. No shown text contains a NUL. */
 function parseDiffLine(line: string): DiffLine {
   const end = line.indexOf('\0');
   return end < 0 ? { kind: 'same', text: line } : { kind: line.slice(0, end) as Colour, text: line.slice(end + 1) };

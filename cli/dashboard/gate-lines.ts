@@ -5,18 +5,21 @@ import type { Kube } from '../../lib/kube/client.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
 import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';
 
-/** What the query of a metrics gate answered since shortly before the rollout: of several values the one that is nearest to a bound, or beyond it. */
+/**
+ * The chart of a metrics gate, from shortly before the rollout. Of several series, each point has the highest value if the gate has `max`,
+ * else the lowest.
+ */
 export type GateLine = {
   readonly min: number | null;
   readonly max: number | null;
-  /** Times in ms since 1970, the oldest first. */
+  /** The times are in ms since 1970, oldest first. */
   readonly points: readonly (readonly [at: number, value: number])[];
 };
 
 export type GateLines = {
-  /** By the gate's name; empty where Prometheus cannot be asked from here. */
+  /** The charts by gate name. A gate is missing if the CLI cannot reach its Prometheus. */
   readonly of: (policy: ReloadPolicy) => ReadonlyMap<string, GateLine>;
-  /** Asks for what is due; true where there is something new. */
+  /** Runs the queries that are due. Returns true if a chart was fetched. */
   readonly read: (
     targets: readonly { readonly policy: ReloadPolicy; readonly pods: readonly ObservedPod[] }[],
     now: number,
@@ -32,7 +35,7 @@ const POINTS = 60;
 const TIMEOUT_MS = 5_000;
 const NONE: ReadonlyMap<string, GateLine> = new Map();
 
-/** Asks Prometheus through the API server, with the person's own rights. The lines of the last rollout stay until the next one. */
+/** Queries Prometheus through the API server, with the user's rights. The charts of the last rollout stay until the next rollout. */
 export function createGateLines(kube: Kube): GateLines {
   let known = new Map<string, Read>();
   const ask = createServiceProxy(kube);
@@ -82,13 +85,13 @@ export function createGateLines(kube: Kube): GateLines {
     };
     const path = `${pathname.replace(/\/+$/, '')}/api/v1/query_range`;
     const question = { origin, path, method: 'GET', body: new URLSearchParams(asked).toString(), tls: {}, timeoutMs: TIMEOUT_MS } as const;
-    // Who may not ask sees the verdict alone.
+    // If the query fails, the page shows only the verdict.
     const answer = await ask({ ...question, maxBytes: 1024 * 1024 }, new AbortController().signal).catch(() => null);
     return answer?.kind === 'answer' ? { min, max, points: parsePoints(answer.body, max !== null) } : null;
   }
 }
 
-/** `[[time in s, "0.5"], …]` of each series. */
+/** Each series has values such as `[[time in s, "0.5"], …]`. */
 type Matrix = { readonly data?: { readonly result?: readonly { readonly values?: readonly (readonly [number, string])[] }[] } };
 
 function parsePoints(body: string, hasUpperBound: boolean): GateLine['points'] {

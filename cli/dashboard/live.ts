@@ -17,27 +17,27 @@ import { countedStable, type PolicyView, policyView } from './view.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 
-/** `failing`: why what is shown may be old; null while the watches work. */
+/** `failing` says why the data may be stale, and is null while the watches work. */
 export type LiveView = { readonly policies: readonly PolicyView[]; readonly failing: string | null };
 
 export type Live = {
-  /** The first list is there, or why there is none. */
+  /** True after the first list of policies has arrived or failed. */
   readonly isKnown: () => boolean;
   readonly see: () => LiveView;
   readonly policies: () => readonly ReloadPolicy[];
   /** Oldest first. */
   readonly reloads: (namespace: string) => readonly Reload[];
-  /** Resolves when there is something new to see. */
+  /** Resolves at the next change. */
   readonly changed: () => Promise<void>;
 };
 
-/** Logs are read so often while somebody looks. */
+/** The interval between reads of logs while a page is open. */
 const EVERY_MS = 1000;
 
-/** What failed is in `health`, and stands on the page: nothing is written over the terminal. */
+/** The page shows failures from `health()`, so nothing is logged to the terminal. */
 const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Follows one namespace, or all (null), by watches. `isWatched`: logs are read only while somebody looks. */
+/** Watches one namespace, or all if `namespace` is null. Logs are read only while `isWatched` returns true. */
 export function watchCluster(kube: Kube, namespace: string | null, signal: AbortSignal, isWatched: () => boolean): Live {
   let next = Promise.withResolvers<void>();
   const onChange = () => {
@@ -92,16 +92,16 @@ function watchFailure(store: Pick<Store<unknown>, 'health'>): string | null {
   return failing && withoutRequest(failing);
 }
 
-/** What pods say of themselves, as far as their logs were read. */
+/** A cache of the pods' reports. */
 export type Logs = {
   readonly pods: (policy: ReloadPolicy, pods: readonly Pod[]) => readonly ObservedPod[];
-  /** Reads the next logs of these fleets; true where something new was said. */
+  /** Reads the next batch of logs. Returns true if a report changed. */
   readonly read: (targets: readonly PolicyPods[]) => Promise<boolean>;
 };
 
 export type PolicyPods = { readonly policy: ReloadPolicy; readonly pods: readonly Pod[] };
 
-/** So many logs are read at once, a request each: a large fleet is read in turns. */
+/** Each log costs one request, so many pods are read in turns. */
 const MAX_LOGS_AT_ONCE = 50;
 
 type Read = { readonly report: ObservedPod['report']; readonly turn: number; readonly version: string };
@@ -133,7 +133,7 @@ function createLogs(kube: Kube): Logs {
           return isDue ? [{ key, pod, sidecar: sidecarIn(pod), version, turn: last?.turn ?? 0 }] : [];
         });
       });
-      // Those that were never read come first, then those that were read longest ago.
+      // Logs that were never read come first, then those that were read longest ago.
       const next = due.toSorted((a, b) => a.turn - b.turn).slice(0, MAX_LOGS_AT_ONCE);
       const results = await Promise.all(
         next.map(async ({ key, pod, sidecar, version }) => {

@@ -1,16 +1,16 @@
-/** What a person can do from the page. Each action is a command of the terminal: the page shows it, and the server runs it. Pure. */
+/** The buttons of the page. Each action is a CLI command: the page shows it, and the server runs it. The functions here are pure. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { previousStable, retryableRevisions } from '../actions/past-revisions.ts';
 import { describeNoRollout, openReloadName } from '../actions/request.ts';
 
-/** `lacks`: why it cannot be done now; null where it can. `does`: what comes of it, as the person agrees to it. */
+/** `lacks` says why the action is unavailable, and is null if it is available. `does` is the effect that the user confirms. */
 export type OfferedAction = {
   readonly name: string;
   readonly does: string;
   readonly args: readonly string[];
-  /** Null: the action is about the namespace. */
+  /** Null if the action is about the namespace. */
   readonly target: ActionTarget | null;
   /** Whether the command takes `--reason`. */
   readonly reason: 'required' | 'optional' | 'none';
@@ -27,7 +27,7 @@ export type OfferInput = {
   readonly policy: ReloadPolicy;
   /** Oldest first. */
   readonly reloads: readonly Reload[];
-  /** What the person may do in the namespace. */
+  /** The user's rights in the namespace. */
   readonly rights: ReadonlySet<Right>;
   readonly isFrozen: boolean;
 };

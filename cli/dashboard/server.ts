@@ -7,24 +7,24 @@ import { text } from 'node:stream/consumers';
 import { describeError } from '../terminal/outcome.ts';
 
 export type Site = {
-  /** By path, such as `/page.css`. They say nothing of the cluster. */
+  /** Static files by path, such as `/page.css`. They have no data of the cluster, so they need no token. */
   readonly files: ReadonlyMap<string, PageFile>;
-  /** What a page asks for, by path. */
+  /** The GET handlers, by path. */
   readonly answers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
-  /** What a page may do, by path, with the JSON that it sends. */
+  /** The POST handlers, by path. Each handler gets the parsed JSON body. */
   readonly offers: Readonly<Record<string, (body: unknown) => Promise<object>>>;
-  /** Writes lines of JSON until the signal. */
+  /** Writes lines of JSON until the signal aborts. */
   readonly stream: (write: Write, signal: AbortSignal) => Promise<void>;
 };
 
 export type PageFile = { readonly type: string; readonly text: string };
 
-/** Resolves when the page has room for more. */
+/** Resolves when the connection can take more data. */
 export type Write = (line: string) => Promise<void>;
 
 export type Server = { readonly port: number; readonly close: () => void };
 
-/** Nothing from elsewhere, and nowhere else to: the browser keeps to it, whatever a name in the cluster says. */
+/** The page may load from and connect to this server only. The browser enforces that, even if a name in the cluster contains markup. */
 const HEADERS = {
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'",
@@ -37,7 +37,7 @@ const HEADERS = {
 
 const MAX_BODY_BYTES = 10_000;
 
-/** On the loopback alone. Another website in the same browser can reach it there: `allowed` keeps it out. */
+/** Listens on 127.0.0.1 only. Other websites in the same browser can still reach it: `isSameOrigin` and `hasToken` keep them out. */
 export async function serve(site: Site, token: string, port: number): Promise<Server> {
   const server = createServer((request, response) => {
     handleRequest(site, token, request, response).catch((error: unknown) => {
@@ -81,16 +81,14 @@ async function handleRequest(site: Site, token: string, request: IncomingMessage
   sendJson(response, 404, { message: 'there is nothing here' });
 }
 
-/**
- * Whether the page itself asks. `Host`: a website may let its own name point to 127.0.0.1. `Origin`: a browser names the website that sends a request.
- */
+/** Whether the request comes from our own page. The check of `Host` stops DNS rebinding. The check of `Origin` stops other websites. */
 function isSameOrigin({ headers, socket }: IncomingMessage): boolean {
   const hosts = ['127.0.0.1', 'localhost'].map((name) => `${name}:${socket.localPort}`);
   const { host = '', origin } = headers;
   return hosts.includes(host) && (origin === undefined || origin === `http://${host}`);
 }
 
-/** In a header, which no other website can send: a cookie would go to every port of this machine. */
+/** The token is in a header, which no other website can send. A cookie would go to every port of this machine. */
 function hasToken({ headers }: IncomingMessage, token: string): boolean {
   const [received, expected] = [headers.authorization ?? '', `Bearer ${token}`].map((it) => createHash('sha256').update(it).digest());
   return received !== undefined && expected !== undefined && timingSafeEqual(received, expected);
@@ -122,7 +120,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** The plugin is one file: its build puts the text of the page's files here, by name. */
+/** The released plugin is one file. Its build replaces this expression with the page's files, as JSON by name. */
 const BUILT_IN = process.env['FLEETRELOAD_PAGE'];
 
 /** The page's files by path; the page itself is `/`. */

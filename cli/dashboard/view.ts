@@ -1,4 +1,4 @@
-/** What the dashboard shows, as plain data without a page: also for other programs, by `dashboard -o json`. Pure. */
+/** The data of the dashboard, which `dashboard -o json` also prints. The functions here are pure. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
@@ -15,7 +15,7 @@ import type { GateLine } from './gate-lines.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
-/** `mark`: ✓ well, ● is asked, ! needs a look, ✗ refused, ? not known. `revision` is empty where nobody said it. */
+/** `mark` is ✓ healthy, ● assigned, ! has a problem, ✗ refused, or ? unknown. `revision` is empty if it is unknown. */
 export type PodView = {
   readonly name: string;
   readonly revision: string;
@@ -24,7 +24,7 @@ export type PodView = {
   readonly message?: string | undefined;
 };
 
-/** `bake`: when it began, and how long it lasts; `startedAt` is null while pods are still on their way. */
+/** `bake.startedAt` is null unless this wave's bake has begun and the wave is still open. */
 export type WaveView = {
   readonly upTo: string;
   readonly state: 'passed' | 'open' | 'promoted' | 'ended' | 'next';
@@ -36,7 +36,7 @@ export type WaveView = {
   readonly bake: { readonly startedAt: string | null; readonly ms: number };
 };
 
-/** `verdict` is null where no wave bakes; `line` where its values cannot be asked for from here. */
+/** `verdict` is null if the status has no result of the gate. `line` is null if the CLI cannot query the gate's values. */
 export type GateView = {
   readonly name: string;
   readonly verdict: string | null;
@@ -48,7 +48,7 @@ export type RolloutView = {
   readonly rollout: number;
   readonly revision: string;
   readonly from: string | null;
-  /** Null while it runs. */
+  /** Null while the rollout runs. */
   readonly outcome: string | null;
   readonly startedAt: string | null;
   readonly finishedAt: string | null;
@@ -59,7 +59,7 @@ export type RolloutView = {
 export type PolicyView = {
   readonly namespace: string;
   readonly name: string;
-  /** Null: no operator has looked at it yet. */
+  /** Null until an operator has reconciled the policy. */
   readonly phase: Status['phase'] | null;
   readonly message: string;
   readonly stable: string | null;
@@ -67,13 +67,13 @@ export type PolicyView = {
   /** The revision of the last rollout, if that rollout put it in quarantine. */
   readonly failed: string | null;
   readonly unproved: string | null;
-  /** The number of the present or the last one; 0 before the first one. */
+  /** The number of the current or last rollout, or 0 before the first rollout. */
   readonly rollout: number;
-  /** Why the rollout that is under way was begun; null between rollouts. */
+  /** The cause of the current rollout. Null between rollouts. */
   readonly begun: string | null;
   /** The wave that a person has to approve now. */
   readonly awaitsApproval: number | null;
-  /** A sentence where pods may not be read. */
+  /** A string says why the pods are unknown. */
   readonly pods: readonly PodView[] | string;
   readonly waves: readonly WaveView[];
   readonly gates: readonly GateView[];
@@ -81,15 +81,15 @@ export type PolicyView = {
   readonly history: readonly RolloutView[];
 };
 
-/** So many rollouts are shown. The operator keeps more of them. */
+/** The page shows at most this many rollouts. */
 const MAX_ROLLOUTS = 20;
 
-/** `reloads`: those of the namespace. `pods`: a sentence where pods may not be read. */
+/** `reloads` are all Reloads of the namespace. A string in `pods` says why the pods are unknown. */
 export type ViewInput = {
   readonly policy: ReloadPolicy;
   readonly reloads: readonly Reload[];
   readonly pods: readonly ObservedPod[] | string;
-  /** By the gate's name. */
+  /** The charts, by gate name. */
   readonly lines?: ReadonlyMap<string, GateLine>;
 };
 
@@ -132,19 +132,19 @@ function podView(pod: ObservedPod, status: Status): PodView {
   };
 }
 
-/** Between rollouts, the operator has counted that every pod is on stable: then nobody has to read a thousand logs. */
+/** If the status counts every pod on stable, no log has to be read. */
 function reportFromCounts(status: Status): ObservedPod['report'] {
   const revision = countedStable(status);
   return revision && { running: { revision, proof: 'on stable' }, asked: null, answered: true, refused: null, trouble: null };
 }
 
-/** The revision that all pods run by the operator's count; null where it has not counted so. */
+/** The stable revision, if the status counts all pods on it. Else null. */
 export function countedStable({ phase, candidateRevision, stableRevision, pods }: Status): string | null {
   const isCounted = pods !== undefined && pods.applied === pods.managed && !pods.unknown;
   return phase === 'Healthy' && candidateRevision === undefined && isCounted ? (stableRevision ?? null) : null;
 }
 
-/** Those that the present or last rollout opened, and then those that the policy has beyond them. */
+/** The waves that the current or last rollout opened, followed by the policy's remaining waves. */
 function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   const { waves = [], candidateRevision, bakeStartedAt = null } = status;
   const plan = toPlannerPolicy(spec).waves;

@@ -1,10 +1,13 @@
 import { KubeError } from '../../lib/kube/errors.ts';
 import { describeError } from '../terminal/outcome.ts';
 
-/** `wrong`: what is, and what to change; null where all is well. `unknown`: we may not look, or cannot tell, which is no fault. */
+/**
+ * The result of one check. `problem` says what is wrong and what to change, and is null if the check passed. With `unknown`, the check
+ * could not decide, and does not count as failed.
+ */
 export type Finding = { readonly title: string; readonly problem: string | null; readonly unknown?: true };
 
-/** `look` answers what is wrong. Where the API server says no, nothing is known. */
+/** `findProblem` returns the problem, or null. An error of the API server makes the finding unknown, unless the kind is missing. */
 export async function runCheck(title: string, findProblem: () => Promise<string | null>): Promise<Finding> {
   try {
     return { title, problem: await findProblem() };
@@ -14,7 +17,7 @@ export async function runCheck(title: string, findProblem: () => Promise<string 
   }
 }
 
-/** `✓ what`, `✗ what: …`, `? what: …`. */
+/** Renders `✓ title`, `✗ title: problem` or `? title: problem`. */
 export function renderFinding({ title, problem, unknown }: Finding): string {
   if (problem === null) return `✓ ${title}\n`;
   return `${unknown ? '?' : '✗'} ${title}: ${problem}\n`;

@@ -10,12 +10,12 @@ import { listPolicies } from '../cluster/objects.ts';
 import { type Operator, findOperators } from '../cluster/operators.ts';
 import { type Finding, runCheck } from './finding.ts';
 
-/** A Lease that is not renewed for so many of its durations has no holder. */
+/** A Lease counts as abandoned after this many lease durations without a renewal. */
 const MAX_LEASE_DURATIONS = 3;
 
 const INSTALL = 'install one by the chart, helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
 
-/** What has to be there before anything can be rolled out. `system`: the operator's namespace, where it is not to be looked for. */
+/** Checks everything that a rollout needs. `system` is the operator's namespace. Without it, the operator is searched. */
 export async function checkInstallation(cluster: Cluster, system?: string): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
   let operators: readonly Operator[] = [];
@@ -39,7 +39,7 @@ export async function checkInstallation(cluster: Cluster, system?: string): Prom
   ];
 }
 
-/** What they have to be together, for this namespace. */
+/** Checks that the operators together serve this namespace. */
 async function checkCoverage(cluster: Cluster, operators: readonly Operator[]): Promise<readonly Finding[]> {
   const { namespace } = cluster;
   return [
@@ -134,11 +134,11 @@ export function versionSkew(ours: string, { namespace, version }: Operator): str
   return `the plugin is ${ours}, the operator in ${namespace} ${version}: use the plugin of ${version}`;
 }
 
-/** What the API server knows of our kinds is older than who writes them, where an upgrade left it out. */
+/** An upgrade may have skipped the CRDs. Then they are older than the operator. */
 function checkCrds({ kube }: Cluster, operators: readonly Operator[]): Promise<Finding> {
   return runCheck('the definitions of our kinds are those of the operator', async () => {
     const found: Labelled[] = [];
-    // One after the other: who may read none is told of the same one each time.
+    // The reads are sequential, so a user without the right always sees the same error.
     for (const name of CRD_NAMES) {
       const definition = await kube.get<Labelled>(pathOf(DEFINITIONS, { name }), { metadataOnly: true });
       if (definition !== null) found.push(definition);
@@ -150,7 +150,7 @@ function checkCrds({ kube }: Cluster, operators: readonly Operator[]): Promise<F
 export function crdSkew(found: readonly Labelled[], operators: readonly Operator[]): string | null {
   const versions = operators.flatMap(({ version }) => version ?? []);
   const [version] = versions;
-  // Who applies them by hand labels nothing: then nobody can tell.
+  // CRDs that were applied by hand have no version label, and are not compared.
   const apart = found.find(
     ({ metadata: { labels = {} } }) => labels[VERSION_LABEL] !== undefined && !versions.includes(labels[VERSION_LABEL]),
   );
@@ -158,7 +158,7 @@ export function crdSkew(found: readonly Labelled[], operators: readonly Operator
   return `${apart.metadata.name} is of ${apart.metadata.labels?.[VERSION_LABEL]}, the operator ${version}: upgrade the release with crds.install=true, or apply crds/ of ${version}`;
 }
 
-/** A sidecar is of the operator that gave it, and stays as it is until its pod is made again. */
+/** A pod keeps its sidecar image until the pod is recreated. */
 function checkSidecarImages({ kube, namespace }: Cluster, operators: readonly Operator[]): Promise<Finding> {
   return runCheck(`pods in ${namespace} have the sidecar that pods get now`, async () => {
     const { items } = await kube.list<WithImages>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }));

@@ -14,8 +14,8 @@ import type { Finding } from './finding.ts';
 const SIDECAR = 'it has the sidecar';
 
 /**
- * What the sidecars of a pod need, and what they said last. `words`: of that container, a sentence where its log cannot be read. `isLabelled`: its Namespace has the label; null
- * where nobody may look.
+ * Checks one pod against each policy that selects it. `report` returns a sidecar's report, or the error of reading its log. `isLabelled`
+ * says whether the Namespace has the inject label, and is null if the user may not read the Namespace.
  */
 export function checkPod(
   pod: PodManifest,
@@ -48,9 +48,9 @@ export function checkPod(
 type PodFacts = {
   readonly pod: PodManifest;
   readonly policy: ReloadPolicy;
-  /** All that select the pod. */
+  /** All policies that select the pod. */
   readonly claims: readonly ReloadPolicy[];
-  /** The policy's container there. */
+  /** The name of the policy's sidecar in the pod. */
   readonly sidecar: string | null;
   readonly report: (sidecar: string) => PodReport | string;
   readonly isLabelled: boolean | null;
@@ -58,7 +58,7 @@ type PodFacts = {
 
 function checkPodForPolicy({ pod, policy, claims, sidecar, report, isLabelled }: PodFacts): readonly Finding[] {
   if (policy.spec.handle.restart !== undefined) return checkRestartedPod(pod as unknown as RawPod, isLabelled);
-  // Without it there is nothing else to be seen: what it needs comes with it.
+  // The other checks need the sidecar.
   if (sidecar === null) return [explainMissingSidecar(pod, policy, claims)];
   const target = targetOf(policy.spec.handle);
   return [
@@ -95,14 +95,14 @@ function checkTargetContainer(pod: PodManifest, { handle, by, process, container
   return { title, problem: isThere ? null : `it has ${names.join(', ')}: let spec.handle.${handle}.container be one of them` };
 }
 
-/** A signal reaches a process of the same user only, unless it comes from root, to whom injection gives the capability for it. */
+/** A process can signal only processes of the same user. Root is the exception: injection gives a root sidecar the capability. */
 function checkUsers(pod: PodManifest, name: string, { container }: Target): Finding {
   const title = 'the sidecar may signal the app';
   const ofPod = pod.spec.securityContext?.runAsUser;
   const sidecar = allContainers(pod).find((it) => it.name === name)?.securityContext?.runAsUser ?? ofPod;
   const appUser = appsOf(pod).find((it) => container === undefined || it.name === container)?.securityContext?.runAsUser ?? ofPod;
   if (sidecar === 0) return { title, problem: null };
-  // Who says it by the annotation knows the image.
+  // The annotation states the user of the app's image.
   const app = appUser ?? annotatedUser(pod);
   if (app === undefined)
     return { title, problem: "only the app's image says which that is: set runAsUser in the pod's securityContext", unknown: true };
@@ -140,7 +140,7 @@ function checkReport(report: PodReport | string, policy: ReloadPolicy, sidecar: 
   return [{ title: connected, problem: trouble }, ...(isAnswer ? [answer] : []), checkFiles(files, report, policy, sidecar)];
 }
 
-/** By its log, and by what the operator assigns: who may look into the pod sees them in the folder itself. */
+/** Compares the revision in the sidecar's log with the policy's status. The files themselves are not read. */
 function checkFiles(title: string, { running, asked }: PodReport, { metadata, status = {} }: ReloadPolicy, sidecar: string): Finding {
   const { stableRevision, candidateRevision } = status;
   if (running === null)
@@ -157,10 +157,10 @@ function checkFiles(title: string, { running, asked }: PodReport, { metadata, st
 
 const PINNED = 'its config is pinned';
 const LABELLED = `it takes part by the label ${INJECT_LABEL}`;
-/** Argo Rollouts puts it on its pods. */
+/** Argo Rollouts puts this label on its pods. */
 const ROLLOUT = 'rollouts-pod-template-hash';
 
-/** Of a pod whose policy gives it another revision by replacing it. `isLabelled`: its Namespace has the label; null where nobody may look. */
+/** Checks a pod whose policy has `handle.restart`. */
 function checkRestartedPod(pod: RawPod, isLabelled: boolean | null): readonly Finding[] {
   const { annotations = {} } = pod.metadata;
   if (annotations[SLOT_ANNOTATION] !== undefined)
@@ -168,7 +168,7 @@ function checkRestartedPod(pod: RawPod, isLabelled: boolean | null): readonly Fi
   const unpinnable = annotations[UNPINNABLE_ANNOTATION];
   if (unpinnable !== undefined) return [checkOwner(pod), { title: PINNED, problem: unpinnable }];
   const label = checkLabel(pod, isLabelled);
-  // The next rollout replaces it, and its successor is pinned.
+  // A missing pin is no problem: the next rollout replaces the pod with a pinned one.
   const live = 'it reads the live objects until the next rollout: it was made before its policy, or the webhook did not answer';
   return [checkOwner(pod), label, ...(label.problem === null ? [{ title: live, problem: null }] : [])];
 }

@@ -7,12 +7,12 @@ import { findToolSetups } from '../migrate/migrate.ts';
 import { nameOf, readNamespace, type AnnotatedObject } from '../migrate/objects.ts';
 import type { Finding } from './finding.ts';
 
-/** What is known of the policies themselves. Who may not list them is told so elsewhere. */
+/** Checks the status of each policy. If policies cannot be listed, another check reports that. */
 export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[]> {
   return (await listPolicies(cluster).catch(() => [])).map(checkPolicy);
 }
 
-/** A failure is a fault. What is held, or has no pods, may be as somebody wants it. */
+/** Only a Degraded policy fails the check. A pause or missing pods may be intended, so they count as unknown. */
 export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): Finding {
   const title = `policy ${name} is well`;
   const { phase, message: reason = '', conditions = [], pods } = status;
@@ -37,7 +37,7 @@ function describeMissingPods(name: string, { total, managed, connected }: Counts
     : null;
 }
 
-/** Nothing is said to who may not list workloads: rights are told elsewhere. */
+/** The check is skipped if the user may not list policies or workloads. */
 export async function checkOtherTools(cluster: Cluster): Promise<readonly Finding[]> {
   try {
     const policies = await listPolicies(cluster);
@@ -49,7 +49,7 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
   }
 }
 
-/** Which workloads of the policies another tool restarts, too: an edit then reaches all of their pods at once. Null where there are none. */
+/** Names the policies' workloads that another tool also restarts, or returns null. With such a tool, an edit reaches all pods without waves. */
 export function findOtherRestarts(policies: readonly ReloadPolicy[], objects: readonly AnnotatedObject[]): string | null {
   const pods = objects.filter((it) =>
     policies.some(({ spec }) => matches(spec.targets.selector, it.spec?.template?.metadata?.labels ?? {})),

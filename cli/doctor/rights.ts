@@ -5,7 +5,7 @@ import type { Finding } from './finding.ts';
 const REVIEWS = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 const OURS = 'fleetreload.dev';
 
-/** What the commands do as you, and which of them need it. */
+/** The rights that the commands need. */
 const NEEDED = [
   { verb: 'list', group: OURS, resource: 'reloadpolicies', for: 'list' },
   { verb: 'get', group: OURS, resource: 'reloadpolicies', for: 'get, wait and the verbs' },
@@ -18,7 +18,7 @@ const NEEDED = [
 
 type Review = { readonly status?: { readonly allowed?: boolean } };
 
-/** Who may not do everything is not unhealthy: they are told what they cannot do. */
+/** Lists the rights that the user lacks. A missing right counts as unknown, not as a failure. */
 export async function checkRights({ kube, namespace }: Cluster): Promise<readonly Finding[]> {
   const lacking = await Promise.all(
     NEEDED.map(async ({ for: commands, ...attributes }) => {

@@ -5,7 +5,7 @@ import { parseManifests } from './yaml-documents.ts';
 
 export type ManifestFile = { readonly name: string; readonly text: string };
 
-/** `-` is stdin. Throws in words where one cannot be read. */
+/** The name `-` is stdin. Throws `Misuse` if a file cannot be read. */
 export function readFiles(names: readonly string[]): readonly ManifestFile[] {
   return names.map((name) => ({ name, text: readText(name) }));
 }
@@ -26,10 +26,10 @@ export function appended(value: string, before: readonly string[] | undefined): 
   return [...(before ?? []), value];
 }
 
-/** An object of a file, and where it stands: `web.yaml, document 2`. */
+/** An object from a file. `location` is such as `web.yaml, document 2`. */
 export type LocatedObject = { readonly location: string; readonly value: unknown };
 
-/** What is in files, those of a List each for itself. Throws in words where one is no YAML. */
+/** Parses the objects of all files, and unpacks each `List`. Throws `Misuse` for invalid YAML. */
 export function parseObjects(files: readonly ManifestFile[]): readonly LocatedObject[] {
   return files.flatMap(({ name, text }) =>
     parseValues(name, text).flatMap((value, i): readonly LocatedObject[] => {

@@ -8,16 +8,19 @@ import { editDocument, type Manifest, parseManifests } from './yaml-documents.ts
 
 type ParsedFile = ManifestFile & { readonly manifests: readonly Manifest[] };
 
-/** What became of one object, besides its value; null for one that makes no pods. */
+/** A message about one object, with the exit code that it causes. */
 type Note = { readonly exitCode: Outcome['exitCode']; readonly message: string } | null;
 type InjectedObject = { readonly value: unknown; readonly notes: readonly Note[] };
 
-/** Makes the webhook's change to files, for those who want it in Git. Where a pod is refused, or a file is wrong, nothing is written. The policies are those in the files, and those in `policyFiles`. */
+/**
+ * Applies the webhook's change to manifests, for users who want it in Git. Policies come from `files` and `policyFiles`. If a pod is
+ * refused or a file is wrong, stdout is empty.
+ */
 export function injectInto(files: readonly ManifestFile[], policyFiles: readonly ManifestFile[], options: InjectOptions): Outcome {
   const problems: string[] = [];
   const parsedFiles = files.map((file) => parseFile(file, problems));
   const all = policiesIn([...parsedFiles, ...policyFiles.map((file) => parseFile(file, problems))], problems);
-  // One may be in several files.
+  // The same policy may be in several files.
   const policies = all.filter((policy, i) => i === all.findIndex((it) => isSame(it, policy)));
   if (problems.length === 0 && policies.length === 0)
     problems.push('there is no ReloadPolicy in the files: name a file that has it with --policy');
@@ -94,7 +97,7 @@ function injectObject(object: unknown, policies: readonly ReloadPolicy[], option
   };
 }
 
-/** As `kubectl get -o yaml` writes several objects. */
+/** `kubectl get -o yaml` wraps several objects in a `List`. */
 function isList(object: unknown): object is { readonly kind: string; readonly items: readonly unknown[] } {
   const { kind, items } = (object ?? {}) as { kind?: unknown; items?: unknown };
   return kind === 'List' && Array.isArray(items);
@@ -108,7 +111,7 @@ function formatLocation(name: string, index: number): string {
   return `${name}, document ${index + 1}`;
 }
 
-/** One stream of documents, as kubectl reads it. */
+/** Joins the texts to one YAML stream. */
 function joinDocuments(texts: readonly string[]): string {
   return texts.reduce((all, text) => {
     if (all === '') return text;

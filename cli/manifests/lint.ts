@@ -10,7 +10,10 @@ import { type ManifestFile, parseObjects, type LocatedObject } from './files.ts'
 import { parsePolicy } from './policies.ts';
 import { type PodTemplateRef, findPodTemplate } from './templates.ts';
 
-/** What the API server would refuse, and what it would take and nobody wants. Exit code 1: there is something to mend. 3: an app could ignore its reload, and nobody would know. */
+/**
+ * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a file is wrong or has no policy; 3 nothing
+ * checks the apps after an edit.
+ */
 export function lintFiles(files: readonly ManifestFile[]): Outcome {
   const problems: string[] = [];
   const objects = files.flatMap((file) => parseFile(file, problems));
@@ -40,7 +43,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   return { exitCode: unproved.length > 0 ? 3 : 0, stdout: checked + unproved.join(''), stderr: [] };
 }
 
-/** How an edit can be proved. A pod that is replaced needs no proof that it took the edit, but one that its app does well with it. */
+/** A reloaded app needs `handle.verify`. A replaced pod always runs the edit, so it needs a gate instead. */
 function adviceFor(policy: ReloadPolicy): string {
   if (!isReplacing(policy)) return 'apps are told, and prove nothing: set handle.verify';
   return `without a gate, an edit that leaves the probes green reaches all pods. Add a gate to spec, with the app's own port and path:
@@ -70,10 +73,10 @@ type Files = {
   readonly sources: readonly LocatedObject[];
 };
 
-/** What the webhook would put in is not looked at. */
+/** These values are placeholders: lint ignores the injected pod. */
 const OPTIONS = { image: 'sidecar', operator: 'fleet-reload:8443' };
 
-/** What the API server takes, and nobody wants. What is in none of the files may be elsewhere, and is no mistake. */
+/** Finds mistakes that the API server would accept. An object that is in no file is no mistake: it may be in the cluster. */
 function findMistakes(files: Files): readonly string[] {
   return [
     ...files.policies.flatMap((it) => [...windowMistakes(it), ...selectorMistakes(it, files), ...sourceMistakes(it, files)]),
@@ -81,7 +84,7 @@ function findMistakes(files: Files): readonly string[] {
   ];
 }
 
-/** What the API server cannot tell: whether a cron or a zone means anything. */
+/** The API server cannot validate a cron expression or a time zone. */
 function windowMistakes({ location, policy }: LocatedPolicy): readonly string[] {
   const windows = windowOf(policy.spec.windows, 0);
   return windows.kind === 'mistake' ? [`${location}: ReloadPolicy ${policy.metadata.name}: ${windows.message}`] : [];
@@ -138,7 +141,7 @@ function selects({ spec }: ReloadPolicy, { pod }: PodTemplateRef): boolean {
   return matches(spec.targets.selector, pod.metadata?.labels ?? {});
 }
 
-/** Where one of them names none, both are meant for wherever they are applied. */
+/** An object without a namespace matches every namespace. */
 function sameNamespace({ metadata }: ReloadPolicy, namespace: string | undefined): boolean {
   return metadata.namespace === '' || namespace === undefined || metadata.namespace === namespace;
 }

@@ -3,10 +3,10 @@ import { checkExpressions } from '../../crds/re2.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { tooLarge } from '../../lib/policy/read-policy.ts';
 
-/** `policy`: null where it is none for the API server. `wrong`: what that or the operator would refuse, a sentence each. */
+/** `policy` is null if the schema rejects the object. `problems` has one sentence for each error. */
 type ParsedPolicy = { readonly policy: ReloadPolicy | null; readonly problems: readonly string[] };
 
-/** A policy as a file has it: the API server has not seen it yet. Null for any other object. */
+/** Parses and validates a policy from a file. Returns null for any other kind. */
 export function parsePolicy(object: unknown): ParsedPolicy | null {
   const { kind, metadata, spec } = (object ?? {}) as { kind?: unknown; metadata?: { name?: string }; spec?: unknown };
   if (kind !== 'ReloadPolicy') return null;
@@ -22,7 +22,7 @@ export function parsePolicy(object: unknown): ParsedPolicy | null {
   return { policy: data, problems: problems.map((it) => `ReloadPolicy ${name || 'without a name'}: ${it}`) };
 }
 
-/** A field that is missing is one that is mistyped, more often than not: so those that are there are named. */
+/** A missing field is usually a typo, so the message lists the fields that exist. */
 function describeIssue({ path, message }: z.core.$ZodIssue, object: unknown): string {
   const parent = valueAt(object, path.slice(0, -1));
   const key = path.at(-1);
@@ -34,12 +34,12 @@ function valueAt(object: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce<unknown>((value, key) => (value as Readonly<Record<PropertyKey, unknown>> | null | undefined)?.[key], object);
 }
 
-/** `spec.waves[0].upTo` */
+/** Formats a path as `spec.waves[0].upTo`. */
 function formatPath(path: readonly PropertyKey[]): string {
   return path.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i === 0 ? '' : '.'}${String(key)}`)).join('');
 }
 
-/** Paths of fields that the type does not have, such as `spec.wavs`: parsing left them out. The API server would do the same, without a word. */
+/** The paths of fields that parsing dropped, such as `spec.wavs`. The API server may drop them silently. */
 export function unknownFields(written: unknown, parsed: unknown, path = ''): readonly string[] {
   if (Array.isArray(written)) return written.flatMap((it, i) => unknownFields(it, (parsed as readonly unknown[])[i], `${path}[${i}]`));
   if (typeof written !== 'object' || written === null) return [];

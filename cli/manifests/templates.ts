@@ -1,13 +1,13 @@
 import { z } from 'zod';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 
-/** A pod, or what pods are made from, in an object of a file. */
+/** A pod, or the pod template of a workload, from a file. */
 export type PodTemplateRef = {
-  /** `Deployment web` */
+  /** The object's kind and name, such as `Deployment web`. */
   readonly label: string;
   readonly namespace: string | undefined;
   readonly pod: PodManifest;
-  /** The object with this pod in place of its own. */
+  /** Returns a copy of the object with another pod template. */
   readonly with: (pod: PodManifest) => unknown;
 };
 
@@ -34,7 +34,7 @@ const Head = z.object({
   metadata: z.object({ name: z.string(), generateName: z.string(), namespace: z.string() }).partial().optional(),
 });
 
-/** What injection looks into has the shape that it has in Kubernetes, whose API server says the rest. */
+/** Only the fields that injection reads are checked. The API server validates the rest. */
 const PodShape = z.looseObject({
   metadata: z.looseObject({ labels: z.record(z.string(), z.string()).optional() }).optional(),
   spec: z.looseObject({
@@ -44,7 +44,7 @@ const PodShape = z.looseObject({
   }),
 });
 
-/** Null where the object makes no pods; a sentence where it should, and is not what Kubernetes has under that name. */
+/** Returns null if the kind has no pod template, and an error message if the template is malformed. */
 export function findPodTemplate(object: unknown): PodTemplateRef | string | null {
   const { kind = '', metadata = {} } = Head.safeParse(object).data ?? {};
   const path = PATHS[kind];

@@ -19,29 +19,29 @@ export type Manifest = { readonly document: Document.Parsed; readonly text: stri
 
 type Values = Readonly<Record<string, unknown>>;
 
-/** As kubectl reads it: YAML 1.1, so that 0644 is octal and `on` a boolean, but for its times and its numbers by sixties. */
+/** kubectl reads YAML 1.1: 0644 is octal, and `on` is a boolean. kubectl does not parse timestamps or base-60 numbers. */
 const READING = {
   version: '1.1',
   customTags: (tags: Tags) => tags.filter((tag) => typeof tag === 'string' || !(tag.tag.endsWith(':timestamp') || tag.format === 'TIME')),
 } as const;
 const ALIASES = { maxAliasCount: 1000 };
-/** What stands twice in a new value is written twice. */
+/** A repeated value is written out again, without an alias. */
 const NEW = { aliasDuplicateObjects: false };
 
-/** Throws with the line where it is no YAML. */
+/** Splits a file into its documents. Throws with the line number for invalid YAML. */
 export function parseManifests(text: string): readonly Manifest[] {
   const documents = parseAllDocuments(text, READING);
   if (!Array.isArray(documents)) return [];
   return (documents as Document.Parsed[]).map((document, i, { length }) => {
     const [error] = document.errors;
-    // Behind its first line comes a drawing of the place.
+    // The other lines of the message quote the file.
     if (error) throw new Error(error.message.split('\n')[0]?.replace(/:$/, ''), { cause: error });
     const own = text.slice(documents[i - 1]?.range[2] ?? 0, i === length - 1 ? text.length : document.range[2]);
     return { document, text: own, value: withoutNulls(document.toJS(ALIASES)) };
   });
 }
 
-/** The text of that document with another value. One that has the value already stays byte for byte. In another one comments and order stay. */
+/** The document's text, changed to the wanted value. Comments and the order of fields are kept. An unchanged document stays byte for byte. */
 export function editDocument({ document, text, value }: Manifest, wanted: unknown): string {
   if (isDeepStrictEqual(value, wanted)) return text;
   const start = /^---\s+/.exec(text)?.[0] ?? '';
@@ -50,7 +50,7 @@ export function editDocument({ document, text, value }: Manifest, wanted: unknow
   const written = document.toString({
     lineWidth: 0,
     indent: /^ +(?=\S)/m.exec(text)?.[0].length ?? 2,
-    // False where a list stands as deep as its key. Comments may stand between them.
+    // This is false if a list has the same indent as its key. Comments may be between the two.
     indentSeq: !/^( *)[^\s#-].*\n(?: *(?:#.*)?\r?\n)*\1- /m.test(text),
   });
   return text.includes('\r\n') ? written.replaceAll('\n', '\r\n') : written;
@@ -65,14 +65,14 @@ function isJson(text: string): boolean {
   }
 }
 
-/** To Kubernetes a field that is null is not there. */
+/** Kubernetes treats a null field as absent. */
 function withoutNulls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNulls);
   if (!isValues(value)) return value;
   return Object.fromEntries(Object.entries(value).flatMap(([key, each]) => (each === null ? [] : [[key, withoutNulls(each)]])));
 }
 
-/** Undefined where an alias has lost its anchor: the anchor was in something that was replaced. */
+/** Returns undefined if an alias lost its anchor, because the anchor's node was replaced. */
 function valueOf(document: Document, node: unknown): unknown {
   try {
     return isNode(node) ? withoutNulls(node.toJS(document, ALIASES)) : node;
@@ -81,17 +81,17 @@ function valueOf(document: Document, node: unknown): unknown {
   }
 }
 
-/** Leaves alone what has its value already: so comments, quotes and anchors stay. An alias whose anchor has another value by now is written out. */
+/** A node that has the wanted value is not touched, so its comments, quotes and anchors stay. An alias is written out if its anchor changed. */
 function changeNode(document: Document, node: unknown, wanted: unknown): unknown {
   const hasValue = () => isDeepStrictEqual(valueOf(document, node), wanted);
   if (hasValue()) return node;
   if (isMap(node) && isValues(wanted)) changeMap(document, node, wanted);
   if (isSeq(node) && Array.isArray(wanted)) changeList(document, node, wanted);
-  // A key that comes by a merge key cannot be taken away.
+  // A key from a merge key (<<) cannot be removed. Then the whole node is replaced.
   return hasValue() ? node : replaceNode(document, node, wanted);
 }
 
-/** A new key takes the place and the comments of one that goes, as \`emptyDir\` does of a volume's \`configMap\`. */
+/** A new key takes the position and comments of a removed key. For example, `emptyDir` replaces a volume's `configMap`. */
 function changeMap(document: Document, node: YAMLMap, wanted: Values): void {
   const pairs = (node.items as Pair<unknown>[]).filter(({ key }) => isScalar(key) && typeof key.value !== 'symbol');
   const keyOf = ({ key }: Pair) => String(key);
@@ -106,14 +106,14 @@ function changeMap(document: Document, node: YAMLMap, wanted: Values): void {
     else added.push(document.createPair(key, value, NEW));
   }
   for (const { key } of gone) node.delete(key);
-  // Comments at the end of a document belong to its last key. So new keys of a pod stand before its containers.
+  // Comments at the end of a document belong to its last key. So a pod's new keys go before `containers`.
   const containers = node.items.findIndex((pair) => keyOf(pair) === 'containers');
   const [first] = node.items;
   node.items.splice(containers === -1 ? node.items.length : containers, 0, ...added);
   keepComment(node, first);
 }
 
-/** Containers, volumes and mounts are known by their names. */
+/** Containers, volumes and mounts are matched by name. */
 function changeList(document: Document, node: YAMLSeq, wanted: readonly unknown[]): void {
   const left = [...node.items];
   const [first] = left;
@@ -125,7 +125,10 @@ function changeList(document: Document, node: YAMLSeq, wanted: readonly unknown[
   keepComment(node, first);
 }
 
-/** The package gives a comment above the first item to the whole collection. It stays with its item where another one comes first. */
+/**
+ * The yaml package attaches a comment above the first item to the whole collection. If another item becomes first, the comment must stay
+ * with its item.
+ */
 function keepComment(node: YAMLMap | YAMLSeq, first: unknown): void {
   const own = isPair(first) ? first.key : first;
   if (!isNode(own) || node.items[0] === first || !node.commentBefore) return;

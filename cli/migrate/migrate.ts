@@ -8,22 +8,22 @@ import { readReloader } from './reloader.ts';
 import { readSpring } from './spring.ts';
 import { readWave } from './wave.ts';
 
-/** A tool that we know is one line here, and one file. */
+/** To support another tool, add a file and an entry here. */
 const TOOLS: readonly ((workload: AnnotatedObject, objects: readonly AnnotatedObject[]) => ToolSetup | null)[] = [
   readReloader,
   readWave,
   readSpring,
 ];
 
-/** Their pods are made again, so they can be replaced in waves. */
+/** These kinds recreate their pods, so a policy can replace the pods in waves. */
 const REPLACED = ['Deployment', 'StatefulSet', 'DaemonSet'];
 
-/** What other tools do for that workload, the first one first. */
+/** The setup of each tool that acts on this workload, in the order of `TOOLS`. */
 export function findToolSetups(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): readonly ToolSetup[] {
   return TOOLS.flatMap((read) => read(workload, objects) ?? []);
 }
 
-/** Policies that do the same in waves, as YAML; and on stderr what has no equivalent. Exit code 1: no other tool's annotation was found. */
+/** Prints policies that replace the other tools, as YAML. stderr lists settings without an equivalent. The exit code is 1 if no tool is found. */
 export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
   const workloads = objects.filter(({ spec }) => spec?.template !== undefined);
   const found = workloads.flatMap((workload) =>
@@ -74,7 +74,7 @@ function buildPolicy(setup: ToolSetup, name: string): object {
   };
 }
 
-/** Restarted for all that its pods refer to: that is what a policy does which names its targets alone, also for what they refer to later. */
+/** A policy without `sources` restarts pods for everything that they refer to. So such a setup needs no list of sources. */
 function restartsForAllReferences({ workload, sources, handle }: ToolSetup): boolean {
   return 'restart' in handle && referencesIn(workload.spec?.template?.spec ?? {}).every((source) => sources.includes(source));
 }
@@ -84,7 +84,7 @@ function toSourceSpec(source: string): object {
   return kind === 'Secret' ? { secret: { name } } : { configMap: { name } };
 }
 
-/** That of the workload, and its kind too where two have one name. */
+/** The policy gets the workload's name. The kind is added if two workloads have the same name. */
 function choosePolicyName({ kind, metadata: { name, namespace } }: AnnotatedObject, workloads: readonly AnnotatedObject[]): string {
   const alike = workloads.filter(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
   return alike.length > 1 ? `${name}-${kind.toLowerCase()}` : name;

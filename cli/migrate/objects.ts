@@ -3,7 +3,7 @@ import { pathOf } from '../../lib/kube/paths.ts';
 import type { Referring } from '../../lib/kube/references.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 
-/** As much of an object as another tool's annotations need: of a workload, a ConfigMap, a Secret or a Service. */
+/** The fields of a workload, ConfigMap, Secret or Service that the other tools read. */
 export type AnnotatedObject = {
   readonly kind: string;
   readonly metadata: {
@@ -13,7 +13,7 @@ export type AnnotatedObject = {
     readonly annotations?: Readonly<Record<string, string>>;
   };
   readonly spec?: {
-    /** Of a workload: `matchLabels` and `matchExpressions`. Of a Service: labels. */
+    /** A workload has `matchLabels` and `matchExpressions` here. A Service has plain labels. */
     readonly selector?: Readonly<Record<string, unknown>>;
     readonly ports?: readonly { readonly port: number; readonly targetPort?: number | string }[];
     readonly template?: WorkloadTemplate;
@@ -28,16 +28,16 @@ type Container = NonNullable<Referring['containers']>[number] & {
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
 };
 
-/** What another tool does for one workload, in the words of a ReloadPolicy. */
+/** Another tool's setup for one workload, in the terms of a ReloadPolicy. */
 export type ToolSetup = {
   readonly tool: string;
   readonly workload: AnnotatedObject;
-  /** `ConfigMap/web-config`. */
+  /** Each source is written as `ConfigMap/web-config`. */
   readonly sources: readonly string[];
   readonly handle: { readonly restart: object } | { readonly http: { readonly port: number; readonly path: string } };
-  /** A duration such as `5m`: at least so long from one rollout to the next. */
+  /** The shortest time between two rollouts, such as `5m`. */
   readonly minInterval?: string;
-  /** What a policy cannot do of it, a sentence each. */
+  /** One sentence for each setting that a policy cannot express. */
   readonly gaps: readonly string[];
 };
 
@@ -45,7 +45,7 @@ export function nameOf({ kind, metadata }: AnnotatedObject): string {
   return `${kind} ${metadata.name}`;
 }
 
-/** `a, b` → `a` and `b`. */
+/** Splits `a, b` into `a` and `b`. */
 export function splitList(text: string | undefined): readonly string[] {
   return (text ?? '')
     .split(',')
@@ -66,7 +66,7 @@ const KINDS = [
   { kind: 'Secret', apiVersion: 'v1', plural: 'secrets' },
 ] as const;
 
-/** What other tools look at in a namespace. Of ConfigMaps and Secrets only the metadata is read, and a Secret's only by who may list them. */
+/** Lists the objects that other tools read. Only the metadata of ConfigMaps and Secrets is fetched. Secrets are skipped if they are forbidden. */
 export async function readNamespace(cluster: Cluster): Promise<readonly AnnotatedObject[]> {
   return (await Promise.all(KINDS.map((each) => readKind(cluster, each)))).flat();
 }
@@ -77,6 +77,6 @@ async function readKind({ kube, namespace }: Cluster, { kind, ...where }: (typeo
     if (kind === 'Secret' && isKube(error, 'Forbidden')) return { items: [] };
     throw error;
   });
-  // Items of a list do not say their kind.
+  // Items of a list have no `kind`.
   return items.map((item) => ({ ...item, kind }));
 }

@@ -4,16 +4,16 @@ import { type ToolSetup, isTrue, splitList, type AnnotatedObject } from './objec
 
 const DOMAIN = 'reloader.stakater.com';
 
-/** Its word for each kind of source, in `configmap.reloader.stakater.com/reload` and `configmaps.exclude.reloader.stakater.com/reload`. */
+/** Reloader's word for each kind, as in `configmap.reloader.stakater.com/reload` and `configmaps.exclude.reloader.stakater.com/reload`. */
 const KINDS = [
   { kind: 'ConfigMap', word: 'configmap' },
   { kind: 'Secret', word: 'secret' },
 ] as const;
 
-/** What Stakater Reloader does for a workload, by the annotations of its version 1.4; null where it does nothing. */
+/** Reads the annotations of Stakater Reloader 1.4. Returns null if Reloader ignores the workload. */
 export function readReloader(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): ToolSetup | null {
   const template = workload.spec?.template;
-  // Those of the workload win over those of its pods.
+  // The workload's annotations override those of its pod template.
   const annotations = { ...template?.metadata?.annotations, ...workload.metadata.annotations };
   const ours = Object.keys(annotations).filter((key) => key.includes(DOMAIN));
   if (ours.length === 0 || annotations[`${DOMAIN}/auto`]?.toLowerCase() === 'false') return null;
@@ -48,7 +48,7 @@ export function readReloader(workload: AnnotatedObject, objects: readonly Annota
   return { tool: 'Stakater Reloader', workload, sources, handle: { restart: {} }, ...(isPause && { minInterval: pause }), gaps };
 }
 
-/** A name there is a regular expression for the whole of it; one that is none is a plain name. */
+/** Reloader treats a name as a regular expression that must match the whole name. An invalid expression matches only itself. */
 function isNamed(source: string, pattern: string): boolean {
   const name = source.slice(source.indexOf('/') + 1);
   if (name === pattern) return true;

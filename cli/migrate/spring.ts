@@ -1,14 +1,17 @@
 import { referencesIn } from '../../lib/kube/references.ts';
 import { type ToolSetup, isTrue, splitList, type AnnotatedObject, type WorkloadTemplate } from './objects.ts';
 
-/** Its word for each kind of source in annotations, and the label that marks one whose name is the app's. */
+/** `word` names the kind in annotations. `mark` is the label on a source that has the app's name. */
 const KINDS = [
   { kind: 'ConfigMap', word: 'configmap', mark: 'spring.cloud.kubernetes.config' },
   { kind: 'Secret', word: 'secret', mark: 'spring.cloud.kubernetes.secret' },
 ] as const;
 const ACTUATOR = 'boot.spring.io/actuator';
 
-/** What Spring Cloud Kubernetes Configuration Watcher does for a workload: it asks the apps of a Service to refresh. Null where it does nothing. */
+/**
+ * Reads the setup of the Spring Cloud Kubernetes Configuration Watcher, which refreshes the apps behind a Service. Returns null if the
+ * watcher ignores the workload.
+ */
 export function readSpring(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): ToolSetup | null {
   const template = workload.spec?.template;
   const services = objects.filter((it) => it.kind === 'Service' && selectsTemplate(it, template));
@@ -36,7 +39,7 @@ export function readSpring(workload: AnnotatedObject, objects: readonly Annotate
   };
 }
 
-/** Is that Service's app told of an edit of the source? Labels win over names, and without both an app is told of the source that has its name. */
+/** Whether an edit of the source refreshes this Service's app. The `labels` annotation wins over `apps`. Without both, the names must be equal. */
 function isRefreshedBy({ kind, metadata }: AnnotatedObject, service: AnnotatedObject): boolean {
   const ofKind = KINDS.find((it) => it.kind === kind);
   if (ofKind === undefined) return false;
@@ -53,7 +56,7 @@ function selectsTemplate({ spec }: AnnotatedObject, template: WorkloadTemplate |
   return wanted.length > 0 && wanted.every(([key, value]) => template?.metadata?.labels?.[key] === value);
 }
 
-/** `app=demo,tier=backend`. */
+/** `labels` is such as `app=demo,tier=backend`. */
 function hasLabels({ metadata }: AnnotatedObject, labels: string): boolean {
   return splitList(labels).every((pair) => {
     const at = pair.indexOf('=');
@@ -61,7 +64,7 @@ function hasLabels({ metadata }: AnnotatedObject, labels: string): boolean {
   });
 }
 
-/** Where the app is asked: `http://:9090/myactuator` in the Service's annotation, or else the Service's first port. */
+/** The refresh endpoint comes from the Service's annotation, such as `http://:9090/myactuator`, or else from the Service's first port. */
 function refreshEndpoint(
   { metadata, spec }: AnnotatedObject,
   template: WorkloadTemplate | undefined,

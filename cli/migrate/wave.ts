@@ -3,7 +3,7 @@ import { type ToolSetup, isTrue, splitList, type AnnotatedObject } from './objec
 
 const DOMAIN = 'wave.pusher.com';
 
-/** What wave does for a workload, by its annotations; null where it does nothing. */
+/** Reads the annotations of wave-k8s. Returns null if wave ignores the workload. */
 export function readWave(workload: AnnotatedObject): ToolSetup | null {
   const annotations = workload.metadata.annotations ?? {};
   if (!isTrue(annotations[`${DOMAIN}/update-on-config-change`])) return null;

@@ -9,10 +9,10 @@ import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { poll } from '../terminal/poll.ts';
 
-/** The check ends by itself at its own timeout. */
+/** This limit is only a fallback: the check has its own timeout. */
 const MAX_WAIT_MS = 2 * 60 * 60_000;
 
-/** Runs the policy's own checker on these sources as the operator would, with the rights of whoever asks. Null where it passes, else why not. */
+/** Runs the policy's checker on these sources as the operator would, but with the user's rights. Returns the failure message, or null. */
 export async function runChecker(
   { kube }: Cluster,
   policy: ReloadPolicy,
@@ -22,7 +22,7 @@ export async function runChecker(
   const owner = pods.find((pod) => pod.owner !== null)?.owner ?? null;
   const checked = buildCheckInput(policy, { name: '', sources }, owner);
   const name = `${shortPolicyName(policy.metadata.name)}-plan-${randomBytes(3).toString('hex')}`;
-  // Only the operator may set its mark.
+  // `marks` is empty, because only the operator may set them.
   const check = createCheck(kube, { ...checked, name, metadata: {}, marks: {} });
   try {
     const verdict = await poll(async () => {

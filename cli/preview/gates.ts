@@ -13,17 +13,17 @@ import { faultIn } from '../../operator/plan/steps/measured-gates.ts';
 import { parseServiceHost, createPodProxy, createServiceProxy } from '../cluster/proxy.ts';
 import { describeError } from '../terminal/outcome.ts';
 
-/** A gate that is measured in bakes: what holds of it now, as far as it can be measured from here. */
+/** A measured gate. `now` is a sentence about its current result, or says why the CLI cannot measure it. */
 export type GatePreview = { readonly name: string; readonly now: string };
 
 type HttpSpec = NonNullable<GatesSpec['http']>[number];
 type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
 
-/** So many pods are asked: enough to see what they answer. */
+/** A few pods are enough for a preview. */
 const MAX_PODS = 10;
 const TIMEOUT_MS = 10_000;
 
-/** Measured and judged by the operator's own code; pods that run stable stand for the canary and for whom it is compared with. */
+/** Measures and judges the gates with the operator's own code. The same pods serve as canary and as control. */
 export async function previewGates(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GatePreview[]> {
   const asked = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, MAX_PODS);
   return await Promise.all(
@@ -41,7 +41,7 @@ export async function previewGates(kube: Kube, policy: ReloadPolicy, pods: reado
 
 type Measure = (kube: Kube, policy: ReloadPolicy, entry: unknown, pods: readonly Pod[]) => Promise<string>;
 
-/** Kinds that can be measured from here: through the API server, without the operator's place in the cluster. */
+/** The CLI can measure these kinds through the API server's proxy. */
 const MEASURE_BY_KIND: Readonly<Partial<Record<GateName, Measure>>> = {
   http: (kube, policy, entry, pods) => measureHttp(kube, policy, entry as HttpSpec, pods),
   metrics: (kube, policy, entry, pods) => measureMetrics(kube, policy, entry as MetricsSpec, pods),
@@ -60,7 +60,7 @@ async function measureMetrics(kube: Kube, policy: ReloadPolicy, spec: MetricsSpe
   if (token !== undefined) return describeOperatorOnly(policy, spec.name, `it has the token in Secret ${token.secret.name}`);
   if (parseServiceHost(new URL(address).hostname) === null)
     return describeOperatorOnly(policy, spec.name, `${new URL(address).host} is outside of the cluster`);
-  // The API server, which asks it for us, trusts whatever certificate a Service has.
+  // The CA is left out: the API server's proxy accepts any certificate of a Service.
   const gate = metricsGate(
     { ...spec, prometheus: { address, query } },
     { kube, ask: createServiceProxy(kube), inTurn: (work) => work(), fewAtOnce: (work) => work(), podOf: podOf(pods) },
@@ -92,13 +92,13 @@ async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: rea
   }
 }
 
-/** By the last bake in which it was measured. */
+/** The gate's result in its last bake, as the end of a sentence. Empty if there is none. */
 function describeLastBake({ status }: ReloadPolicy, name: string): string {
   const last = status?.gates?.find((it) => it.name === name);
   return last ? `; in its last bake: ${last.verdict}, ${last.message}` : '';
 }
 
-/** Through the API server a pod is found by its name, and not by its address. */
+/** The proxy finds a pod by its name, so the name replaces the IP address. */
 function podOf(pods: readonly Pod[]) {
   const byUid = new Map(pods.map(({ uid, name }) => [uid, { name, ip: name }]));
   return (uid: string) => byUid.get(uid);

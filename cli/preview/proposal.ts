@@ -7,7 +7,7 @@ import { parseObjects, type LocatedObject, readFiles } from '../manifests/files.
 import { parsePolicy } from '../manifests/policies.ts';
 import { Misuse } from '../terminal/outcome.ts';
 
-/** What is to be planned. `present`: the policy as the cluster has it; null where it is not there yet. */
+/** The input of `plan`. `present` is the policy in the cluster, or null if the policy is new. */
 export type Proposal = { readonly policy: ReloadPolicy; readonly present: ReloadPolicy | null; readonly edits: readonly EditedSource[] };
 
 type ProposalArguments = {
@@ -17,7 +17,7 @@ type ProposalArguments = {
   readonly namespace?: string;
 };
 
-/** A policy of the cluster, or of a file with the status that the cluster has of it; and sources that files say otherwise. */
+/** Reads the policy from the cluster or from files, and edited sources from files. Throws `Misuse` if the arguments or files are wrong. */
 export async function readProposal(
   cluster: Cluster,
   { name, filename = [], with: edited = [], namespace }: ProposalArguments,
@@ -54,7 +54,7 @@ function choosePolicy(policies: readonly ReloadPolicy[], name: string | undefine
   return first;
 }
 
-/** As it would be there after `kubectl apply`. */
+/** The policy as it would be after `kubectl apply`. An existing policy keeps its status. */
 function asAdmitted({ apiVersion, kind, metadata, spec }: ReloadPolicy, namespace: string, present: ReloadPolicy | null): ReloadPolicy {
   const { uid = '', creationTimestamp = new Date().toISOString() } = present?.metadata ?? {};
   const admitted = { apiVersion, kind, metadata: { ...metadata, namespace, uid, creationTimestamp }, spec };
@@ -63,7 +63,7 @@ function asAdmitted({ apiVersion, kind, metadata, spec }: ReloadPolicy, namespac
 
 const texts = () => z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
 
-/** A ConfigMap or Secret as a file has it. */
+/** A ConfigMap or Secret from a file. */
 export type EditedSource = z.output<typeof EditedSource>;
 const EditedSource = z.object({
   kind: z.enum(['ConfigMap', 'Secret']),
@@ -73,13 +73,13 @@ const EditedSource = z.object({
   stringData: texts(),
 });
 
-/** Those of the policy's sources that are among the objects, which may be of several namespaces. */
+/** Picks the policy's sources from the objects. Other objects and other namespaces are ignored. */
 function editsAmong(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
   const isHere = ({ metadata }: EditedSource) => (metadata.namespace ?? policy.metadata.namespace) === policy.metadata.namespace;
   return objects.flatMap((located) => parseEdit(located, policy) ?? []).filter(isHere);
 }
 
-/** The same, where an object that is no source of the policy is a mistake. What it is called counts, and not for which namespace it was written. */
+/** Like `editsAmong`, but throws `Misuse` for an object that is no source of the policy. The object's namespace does not matter. */
 function editsOnly(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
   return objects.flatMap((located) => {
     if (located.value === null || located.value === undefined) return [];
@@ -93,7 +93,7 @@ function editsOnly(objects: readonly LocatedObject[], policy: ReloadPolicy): rea
   });
 }
 
-/** Null where it is something else. Throws in words where it is a source, and not as Kubernetes has them. */
+/** Returns null if the object is no source of the policy. Throws `Misuse` if the source is malformed. */
 function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
   const { kind, metadata: objectMetadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
   const isSource = sourcesOfPolicy(policy).some((source) => source.kind === kind && source.name === objectMetadata?.name);

@@ -10,14 +10,17 @@ import { readContents } from '../cluster/contents.ts';
 import { describeError } from '../terminal/outcome.ts';
 import type { EditedSource } from './proposal.ts';
 
-/** `from` stable `to` what the sources say. What we may not read is in neither of them: `unread` has it by name, and why. */
+/**
+ * `from` is the stable revision, and `to` is the proposed content. A forbidden source is in neither: `unread` maps `ConfigMap web` to the
+ * error.
+ */
 export type Comparison = {
   readonly from: readonly SourceContent[];
   readonly to: readonly SourceContent[];
   readonly unread: ReadonlyMap<string, string>;
 };
 
-/** What the sources say, with those that are edited in place of the cluster's own. Throws in words where a required one is missing. */
+/** Reads the stable revision and the live sources. `edits` replace live sources. Throws if a required source is missing. */
 export async function readComparison(
   cluster: Cluster,
   policy: ReloadPolicy,
@@ -56,7 +59,7 @@ async function readSource({ kube }: Cluster, namespace: string, source: Source, 
   return { kind, name, digest: null, files: files.filter(({ key }) => keys === null || keys.includes(key)) };
 }
 
-/** As the API server stores it: stringData of a Secret goes into data. */
+/** Moves `stringData` into `data`, as the API server does for a Secret. */
 function asStored({ data, stringData, binaryData }: EditedSource): Pick<SourceData, 'data' | 'binaryData'> {
   const encoded = Object.entries(stringData).map(([key, text]) => [key, Buffer.from(text, 'utf8').toString('base64')] as const);
   return { data: { ...data, ...Object.fromEntries(encoded) }, binaryData };

@@ -2,13 +2,13 @@ import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { renderTable } from './format.ts';
 
-/** What the digest of a record proves. Sealed: it is as the operator wrote it. Changed: it is not, or its digest was removed. Open: the rollout has not ended. */
+/** Sealed: the Reload matches its digest. Changed: the Reload does not match, or its digest was removed. Open: the rollout has not ended. */
 type Seal = 'Sealed' | 'Changed' | 'Open';
 
 export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy' | 'because'> &
   Pick<ReloadStatus, 'startedAt' | 'finishedAt' | 'outcome' | 'podCounts' | 'pods' | 'heard' | 'historyLimit' | 'digest' | 'previous'> & {
     readonly rollout: number;
-    /** Why it ended so. */
+    /** The message with which the rollout ended. */
     readonly ended?: string | undefined;
     readonly approvals: readonly { readonly wave: number; readonly by: string; readonly openedAt: string }[];
     readonly seal: Seal;
@@ -16,7 +16,10 @@ export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy'
 
 export type Audit = { readonly records: readonly AuditRecord[]; readonly problems: readonly string[] };
 
-/** `reloads`: the records of one policy, the oldest first. `limit`: its revisionHistoryLimit. `ended`: the number of its last rollout that has ended. */
+/**
+ * Finds changed and deleted Reloads of one policy. `reloads` is oldest first. `limit` is the policy's revisionHistoryLimit. `ended` is the
+ * number of the last rollout that has ended.
+ */
 export function auditReloads(reloads: readonly Reload[], limit: number, ended: number): Audit {
   const records = reloads.map(toAuditRecord);
   const missingIn = (numbers: readonly number[]) =>
@@ -37,7 +40,7 @@ export function auditReloads(reloads: readonly Reload[], limit: number, ended: n
         : [];
     return [...gone, ...broken, ...changed];
   });
-  // The policy's status knows of the newest ones.
+  // Only the policy's status reveals that the newest Reloads are missing.
   const newest = records.at(-1)?.rollout ?? Math.max(0, ended - 1);
   return { records, problems: [...problems, ...missingIn(numbersBetween(newest, ended + 1))] };
 }
@@ -81,8 +84,9 @@ function numbersBetween(a: number, b: number): readonly number[] {
 const MAX_MISSING = 100;
 
 /**
- * Of each outcome the newest are kept. Nobody knows how a missing one ended: it may have been collected where any outcome has that many newer ones.
- * The lowest limit since then counts: a limit that is raised brings no record back.
+ * Whether the history limit explains a missing Reload. The operator keeps the newest Reloads of each outcome. The outcome of the missing
+ * one is unknown, so any outcome with enough newer Reloads counts. The lowest limit since then applies, because a higher limit brings no
+ * Reload back.
  */
 function isCollected(number: number, records: readonly AuditRecord[], limit: number): boolean {
   const newer = records.filter(({ rollout, outcome }) => rollout > number && outcome !== undefined);
@@ -90,7 +94,7 @@ function isCollected(number: number, records: readonly AuditRecord[], limit: num
   return lowest === 0 || [...Map.groupBy(newer, ({ outcome }) => outcome).values()].some(({ length }) => length >= lowest);
 }
 
-/** A line a rollout, newest first. */
+/** Renders one line for each rollout, newest first. */
 export function auditTable(records: readonly AuditRecord[]): string {
   const heads = ['ROLLOUT', 'REVISION', 'CHANGED BY', 'APPROVED BY', 'PODS', 'ENDED', 'OUTCOME', 'RECORD'];
   const rows = records

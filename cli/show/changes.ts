@@ -1,18 +1,17 @@
-// Not by its name, which an older Node does not have: it would end before it can be told so.
+// An older Node has no `util.diff`. A named import would fail before the version check can explain why.
 import * as util from 'node:util';
 import type { SourceFile } from '../../lib/sources/content.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Paint } from './screen.ts';
 
-/** So many lines around what changed. */
 const CONTEXT_LINES = 3;
-/** Longer files are not compared line by line: that takes the square of what changed. */
+/** Longer files are not compared line by line, because the time grows with the square of the changes. */
 const MAX_LINES = 5000;
 
-/** What has files: a source's content, say. */
+/** Anything with files, such as the content of a source. */
 export type Comparable = { readonly kind: string; readonly name: string; readonly files: readonly SourceFile[] };
 
-/** What `to` has otherwise than `from`, source by source and key by key; empty where they are equal. Of Secrets only key names and sizes. */
+/** Renders the differences by source and key. The text is empty if there are none. Secrets show only key names and sizes. */
 export function renderChanges(from: readonly Comparable[], to: readonly Comparable[], paint: Paint): string {
   const names = [...new Set([...from, ...to].map(nameOf))];
   return names
@@ -51,7 +50,7 @@ function diffLines(before: SourceFile | undefined, after: SourceFile | undefined
   if (a === null || b === null) return ['  no text'];
   if (a.length + b.length > MAX_LINES) return [`  ${a.length} → ${b.length} lines: too many to compare`];
   const all = util.diff(a, b);
-  // 1: only before; -1: only after.
+  // The sign is 1 for a removed line, and -1 for an added line.
   return all.flatMap(([sign, line], i) => {
     if (sign < 0) return [paint('green', `+ ${sanitizeLine(line)}`)];
     if (sign > 0) return [paint('red', `- ${sanitizeLine(line)}`)];
@@ -61,7 +60,7 @@ function diffLines(before: SourceFile | undefined, after: SourceFile | undefined
   });
 }
 
-/** Null for what is no text. */
+/** Returns null for a binary file. */
 function splitLines(file: SourceFile | undefined): string[] | null {
   if (!file) return [];
   const text = file.bytes.toString('utf8');
@@ -69,7 +68,7 @@ function splitLines(file: SourceFile | undefined): string[] | null {
   return text.replace(/\n$/, '').split('\n');
 }
 
-/** Tabs and indents stay; what steers a terminal does not. */
+/** Keeps the indent, and removes characters that control a terminal. */
 function sanitizeLine(line: string): string {
   const indent = /^[\t ]*/.exec(line)?.[0] ?? '';
   return indent + oneLine(line);

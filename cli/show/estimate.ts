@@ -3,15 +3,15 @@ import { countReached } from '../../operator/plan/pods/limits.ts';
 import type { Wave } from '../../operator/plan/policy.ts';
 import { formatDuration } from './format.ts';
 
-/** So many of the last rollouts tell how long pods take. */
+/** The estimate uses this many successful rollouts. */
 const RECENT_ROLLOUTS = 5;
 
-/** `ms`: at least so long, where no rollout tells of more than the bakes. */
+/** Without an earlier rollout, `ms` counts only the bakes and is a lower bound. */
 export type Estimate = { readonly ms: number; readonly message: string };
 
 /**
- * How long a rollout takes: its bakes, and beside them what waves took of the last rollouts that succeeded. A wave that ended with somebody's
- * approval tells nothing: how long people take, nobody knows. `reloads`: those of the policy, oldest first. `pods`: how many there are, where that is known.
+ * Estimates the duration of a rollout: its bakes, plus the extra time of each wave in recent successful rollouts. Waves that waited for an
+ * approval are ignored. `reloads` are the policy's own, oldest first. `pods` is the number of pods, if known.
  */
 export function estimateRollout(waves: readonly Wave[], reloads: readonly Reload[], pods?: number): Estimate {
   const bakes = totalBakeMs(waves, pods);
@@ -33,13 +33,13 @@ export function estimateRollout(waves: readonly Wave[], reloads: readonly Reload
   return { ms, message: `It takes about ${formatDuration(ms)}${people}: ${formatDuration(bakes)} of bakes, and the rest as in ${from}.` };
 }
 
-/** Waves that reach the same pods bake together: as long as the longest of them. */
+/** Waves that reach the same pods bake together, so only the longest bake counts. */
 function totalBakeMs(waves: readonly Wave[], pods: number | undefined): number {
   const groups = Map.groupBy(waves, ({ upTo }) => (pods === undefined ? upTo : countReached(upTo, pods)));
   return [...groups.values()].reduce((sum, together) => sum + Math.max(...together.map(({ bakeMs }) => bakeMs)), 0);
 }
 
-/** What each wave took beside its bake. The record does not say how long that was: it is as the policy has it now. */
+/** The time of each wave without its bake. A Reload does not record the bake time, so the policy's current one is used. */
 function waveOverheads(waves: readonly Wave[], { status }: Reload): readonly { readonly upTo: string; readonly ms: number }[] {
   const records = status?.waves ?? [];
   return records.flatMap(({ upTo, openedAt, passedAt }, i) => {
@@ -49,7 +49,7 @@ function waveOverheads(waves: readonly Wave[], { status }: Reload): readonly { r
   });
 }
 
-/** One rollout that was paused overnight makes no other one longer. */
+/** With the median, one rollout that was paused overnight does not distort the estimate. */
 function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;

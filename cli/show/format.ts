@@ -8,7 +8,7 @@ export function outputOption(): Option {
   return new Option('-o, --output <format>', 'another format').choices(['json', 'yaml', 'wide']);
 }
 
-/** The object for programs; null where a person reads. */
+/** The object as JSON or YAML. Null if the format is a table. */
 export function renderStructured(object: unknown, format: Format | undefined): string | null {
   switch (format) {
     case 'json':
@@ -21,12 +21,12 @@ export function renderStructured(object: unknown, format: Format | undefined): s
   }
 }
 
-/** Several, as kubectl writes them. */
+/** Wraps objects in a `List`, as kubectl does. */
 export function asList(items: readonly object[]): object {
   return { apiVersion: 'v1', kind: 'List', items };
 }
 
-/** Columns as kubectl has them: three spaces between, none at the end. A cell that is empty is a -. */
+/** Aligns columns as kubectl does, with three spaces between them. An empty cell shows `-`. */
 export function renderTable(heads: readonly string[], rows: readonly (readonly string[])[]): string {
   const cells = [heads, ...rows.map((row) => row.map((cell) => oneLine(cell) || '-'))];
   const widths = heads.map((_, i) => Math.max(...cells.map((row) => row[i]?.length ?? 0)));
@@ -48,7 +48,7 @@ const UNITS = [
   ['s', 1000],
 ] as const;
 
-/** How long, as kubectl says it: `42s`, `10m`, `3h`, `12d`. Clocks that do not agree make it no shorter than 0s. */
+/** Formats a duration as kubectl does: `42s`, `10m`, `3h`, `12d`. A negative duration, from clock skew, is `0s`. */
 export function formatDuration(ms: number): string {
   const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? ['s', 1000];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;

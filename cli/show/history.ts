@@ -3,7 +3,7 @@ import type { Reload } from '../../crds/reload.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { formatDuration, renderTable } from './format.ts';
 
-/** A line a rollout, newest first. `TOOK`: from its beginning to its end; so far where it runs. */
+/** Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far. */
 export function renderRollouts(reloads: readonly Reload[], { wide, now }: { readonly wide: boolean; readonly now: number }): string {
   const heads = ['ROLLOUT', 'REVISION', 'OUTCOME', 'TOOK', 'APPLIED', 'AGE', 'WHY'];
   const rows = reloads.toReversed().map(({ metadata, spec, status = {} }) => {
@@ -22,14 +22,14 @@ export function renderRollouts(reloads: readonly Reload[], { wide, now }: { read
   return renderTable(wide ? [...heads, 'FROM', 'MESSAGE'] : heads, rows);
 }
 
-/** Why a rollout was begun, and who edited what it brings: `the sources changed (edited by helm)`. */
+/** Adds the editor to the cause of a rollout: `the sources changed (edited by helm)`. */
 export function withEditor(message: string, changedBy: string | undefined): string {
   return changedBy ? `${message} (edited by ${changedBy})` : message;
 }
 
 type Edit = NonNullable<ReloadPolicyStatus['edits']>[number];
 
-/** A line an edit, newest first. `READY`: of the pods that started on it. */
+/** Renders one line for each edit, newest first. `READY` counts the pods that started on that edit. */
 export function renderObservedEdits(edits: readonly Edit[], now: number): string {
   const rows = edits
     .toReversed()

@@ -12,20 +12,20 @@ import { estimateRollout } from './estimate.ts';
 import { formatDuration, renderTable } from './format.ts';
 
 export type PlanFacts = HoldFacts & {
-  /** What a file changes of the policy, as text; null where the cluster has none of that name. */
+  /** The diff of the policy's spec. Null if the policy is not in the cluster yet. */
   readonly edited: string | null;
-  /** Pods: all, those with our sidecar, and of them those that are not Ready. */
+  /** `unready` has the names of the managed pods that are not Ready. */
   readonly pods: { readonly total: number; readonly managed: number; readonly unready: readonly string[] };
-  /** What differs from stable, as text. */
+  /** The diff of the sources against stable. */
   readonly changes: string;
-  /** By name, sources that we may not read, and why. */
+  /** The error for each source that the user may not read. */
   readonly unread: ReadonlyMap<string, string>;
   /** The policy's rollouts, oldest first. */
   readonly reloads: readonly Reload[];
   readonly gates: readonly GatePreview[];
 };
 
-/** What a rollout of these changes would do: by the planner's own shares, and by what holds it now. */
+/** Renders the output of `kubectl reload plan`. The planner's own functions compute the sizes of the waves. */
 export function renderPlan(facts: PlanFacts): string {
   const { policy, edited, pods, changes, unread, reloads } = facts;
   const { name } = policy.metadata;
@@ -84,18 +84,18 @@ function lines(all: readonly string[]): string {
 
 export type HoldFacts = {
   readonly policy: ReloadPolicy;
-  /** Why nothing goes forward in the namespace; null where it is not frozen. */
+  /** The message of the freeze, or null if the namespace is not frozen. */
   readonly freeze: string | null;
-  /** Why the operator would pass this content over; null where it would not. */
+  /** The quarantine message of this content, or null if the content is not in quarantine. */
   readonly quarantined: string | null;
-  /** It is what rolls out now. */
+  /** True if this content is rolling out already. */
   readonly isCandidate: boolean;
-  /** The policy that has some of the pods already; null where none has. */
+  /** The name of an older policy that has some of the pods, or null. */
   readonly older: string | null;
   readonly now: Millis;
 };
 
-/** What a rollout would wait for, a sentence each. `takesMs`: how long it goes on. */
+/** One sentence for each thing that would delay the rollout. `takesMs` is the rollout's estimated duration. */
 function describeHolds({ policy, freeze, quarantined, isCandidate, older, now }: HoldFacts, takesMs: Millis): readonly string[] {
   const { metadata, spec, status } = policy;
   return [

@@ -4,7 +4,7 @@ import { formatDuration, renderTable } from './format.ts';
 
 type Shown = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 
-/** A line a policy. `UP-TO-DATE` counts those on the candidate, or on stable between rollouts, of the pods that have our sidecar. */
+/** Renders one line for each policy. `UP-TO-DATE` counts the managed pods on the candidate, or on stable between rollouts. */
 export function renderPolicies(found: readonly ReloadPolicy[], { everywhere, wide, now }: Shown): string {
   const heads = [...(everywhere ? ['NAMESPACE'] : []), 'NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'AGE'];
   const rows = found.map(({ metadata, spec, status = {} }) => {
@@ -25,7 +25,7 @@ export function renderPolicies(found: readonly ReloadPolicy[], { everywhere, wid
   return renderTable(wide ? [...heads, 'MESSAGE'] : heads, rows);
 }
 
-/** How a policy stands, in a line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */
+/** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */
 export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): string {
   const { phase, message, wave, candidateRevision, pods } = status;
   if (!phase) return `${metadata.name} was looked at by no operator yet\n`;

@@ -12,7 +12,7 @@ import { withEditor } from './history.ts';
 import type { Colour } from './screen.ts';
 import { progressBar, type Branch, type Piece } from './tree.ts';
 
-/** `reload`: the record of the present rollout, or of the last one; null where it is gone. `pods`: a sentence where we may not read pods. */
+/** `reload` belongs to the current or last rollout, and is null if there is none. `pods` is an error message if the user may not read pods. */
 export type PolicySnapshot = {
   readonly policy: ReloadPolicy;
   readonly reload: Reload | null;
@@ -28,7 +28,7 @@ const PHASES: Readonly<Record<NonNullable<Status['phase']>, Colour>> = {
   Degraded: 'red',
 };
 
-/** The policy, its rollout, the waves of it, and the pods in each. */
+/** Builds the tree of `kubectl reload get`: the policy, its rollout, the waves, and the pods of each wave. */
 export function buildPolicyTree({ policy, reload, pods: found }: PolicySnapshot): Branch {
   const pods = typeof found === 'string' ? [] : found;
   const { metadata, status = {} } = policy;
@@ -52,7 +52,7 @@ export function buildPolicyTree({ policy, reload, pods: found }: PolicySnapshot)
   };
 }
 
-/** Under way, or the last one: that one has no pods of its own any more. */
+/** The branch of the current or last rollout. An ended rollout shows no waves and no pods. */
 function rolloutBranch({ metadata, spec, status = {} }: ReloadPolicy, reload: Reload | null, pods: readonly ObservedPod[]): Branch | null {
   const { rollout = 0, outcome, candidateRevision, waves = [] } = status;
   if (rollout === 0) return null;
@@ -78,7 +78,7 @@ function rolloutBranch({ metadata, spec, status = {} }: ReloadPolicy, reload: Re
   };
 }
 
-/** How many of how many, by what they say themselves; where some are not asked, by the last step of the rollout. */
+/** Returns [pods on the candidate, managed pods]. The pods' reports are counted. If a report is missing, the status gives the numbers. */
 function countOnCandidate(candidate: string, pods: readonly ObservedPod[], { pods: counted }: Status): readonly [number, number] {
   const managed = pods.filter((pod) => pod.managed);
   const running = managed.map(({ report }) => (report !== null && typeof report !== 'string' ? (report.running?.revision ?? '') : null));
@@ -102,15 +102,15 @@ function waveLine(number: number, { upTo, pods, openedAt, passedAt, approvedBy }
 
 type OpenRollout = { readonly rollout: number; readonly candidate: string; readonly waves: readonly Wave[] };
 
-/** By pod: the wave that was open when it was asked. Whoever was not asked in this rollout has none. */
+/** Maps a pod's name to the index of the wave that assigned it the candidate. Other pods are left out. */
 function waveIndexByPod(pods: readonly ObservedPod[], { rollout, candidate, waves }: OpenRollout): ReadonlyMap<string, number> {
   return new Map(
     pods.flatMap(({ name, report }) => {
       if (report === null || typeof report === 'string' || !report.asked?.attempt.startsWith(`${rollout}.`)) return [];
       const { at, revision } = report.asked;
-      // Who is born meanwhile is told by the same attempt to run stable.
+      // A pod that starts during the rollout may be assigned stable, in the same attempt.
       if (revision !== candidate) return [];
-      // The clock of a node may be behind the operator's.
+      // The index is at least 0, because a node's clock may be behind the operator's.
       return [
         [
           name,
@@ -130,7 +130,7 @@ function podListBranch(pods: readonly ObservedPod[], status: Status): readonly B
     : [{ line: [`${pods.length} ${pods.length === 1 ? 'pod' : 'pods'}`], branches: podBranches(pods, status) }];
 }
 
-/** Nobody reads a thousand lines: those in trouble come first, and the rest is counted. */
+/** Pods with a problem are shown first. Pods beyond this limit are only counted. */
 const MAX_PODS_SHOWN = 20;
 
 export type PodState = { readonly mark: Piece; readonly state: string; readonly message?: string | undefined };
@@ -146,7 +146,7 @@ function podBranches(pods: readonly ObservedPod[], status: ReloadPolicyStatus): 
   return pods.length > MAX_PODS_SHOWN ? [...branches, { line: [['dim', `and ${pods.length - MAX_PODS_SHOWN} more`]] }] : branches;
 }
 
-/** How a pod stands, and why where something is wrong with it. */
+/** The mark and state of a pod, with a message if the pod has a problem. */
 export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodState {
   const { name, managed, ready, report } = pod;
   const unready = ready ? '' : ', not Ready';
@@ -165,7 +165,7 @@ export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodSt
   return { mark: ready ? ['green', '✓'] : ['yellow', '!'], state: `${report.running?.proof ?? 'has said nothing yet'}${unready}` };
 }
 
-/** Of the present rollout, or of the last one where that failed; in the operator's words. */
+/** The pod's refusal in the current rollout, or in the last rollout if that one failed. The wording equals the operator's. */
 function currentRefusal({ refused, running }: PodReport, { rollout = 0, outcome }: ReloadPolicyStatus): string | null {
   if (refused === null || !refused.attempt.startsWith(`${rollout}.`) || running?.revision === refused.revision) return null;
   return outcome === 'Succeeded' || outcome === 'Superseded' ? null : `refused ${refused.revision}: ${refused.message}`;

@@ -6,7 +6,7 @@ export type Paint = (colour: Colour, text: string) => string;
 export const plain: Paint = (_, text) => text;
 export const coloured: Paint = (colour, text) => styleText(colour, text, { validateStream: false });
 
-/** Where it is shown. Elsewhere than on a terminal there is no end of a line, no colour, and nothing is drawn over. */
+/** The output device. If it is no terminal, `columns` and `rows` are null, and `paint` adds no colour. */
 export type Screen = {
   readonly columns: number | null;
   readonly rows: number | null;
@@ -25,7 +25,7 @@ export function createScreen(out: NodeJS.WriteStream, { NO_COLOR, TERM }: NodeJS
 
 type Draw = (text: string) => void;
 
-/** A line for each change, below what was. */
+/** Writes a text only if it differs from the previous text. */
 export function createLineWriter(write: Draw): Draw {
   let last = '';
   return (text) => {
@@ -35,8 +35,8 @@ export function createLineWriter(write: Draw): Draw {
 }
 
 /**
- * Over what was there before. No line may be longer than the terminal, so that they are as many on it as in the text; and what has scrolled away
- * cannot be drawn over, so that there are no more of them than `rows` less the one where the cursor is.
+ * Draws each text over the previous one. The caller must cut lines to the terminal's width, because wrapped lines are not counted. A text
+ * is cut to `rows` - 1 lines, because lines that have scrolled away cannot be redrawn.
  */
 export function createRedrawer(write: Draw, rows: number): Draw {
   let drawn = 0;

@@ -3,13 +3,13 @@ import type { Colour, Paint } from './screen.ts';
 
 export type Piece = string | readonly [Colour, string];
 
-/** A line, the reason below it, and what hangs on it. */
+/** A node of the tree: its line, a message below the line, and its children. */
 export type Branch = { readonly line: readonly Piece[]; readonly message?: string | undefined; readonly branches?: readonly Branch[] };
 
-/** `columns`: lines are cut there, and reasons broken; null where a line has no end. */
+/** Lines are cut at `columns`, and messages are wrapped there. Null means no limit. */
 export type Width = { readonly columns: number | null; readonly paint: Paint };
 
-/** A reason has so much room at least, however deep it stands. */
+/** A message gets at least this width, even deep in the tree. */
 const MIN_MESSAGE_COLUMNS = 20;
 
 export function renderTree(root: Branch, width: Width): string {
@@ -47,7 +47,7 @@ function paintLine(line: readonly Piece[], columns: number | null, paint: Paint)
     .join('');
 }
 
-/** Between words, but for one that is longer than a line. */
+/** Wraps between words. A word that is longer than a line is split. */
 function wrapText(text: string, columns: number | null): readonly string[] {
   if (columns === null || text.length <= columns) return [text];
   const space = text.lastIndexOf(' ', columns);
@@ -57,7 +57,7 @@ function wrapText(text: string, columns: number | null): readonly string[] {
 
 const CELLS = 20;
 
-/** `[██████████░░░░░░░░░░] 2 of 4`. Full only when all are there, and empty only when nobody is. */
+/** A bar such as `[██████████░░░░░░░░░░] 2 of 4`. Rounding never makes it full or empty. */
 export function progressBar(count: number, of: number): readonly Piece[] {
   const share = of === 0 ? 0 : count / of;
   const full = count >= of ? CELLS : Math.min(CELLS - 1, Math.max(count > 0 ? 1 : 0, Math.round(share * CELLS)));

@@ -1,7 +1,7 @@
-/** So many letters may be wrong: of a short name fewer. */
+/** The largest edit distance of a suggestion. The limit is lower for short names. */
 const MAX_DISTANCE = 3;
 
-/** `: did you mean web?` where one of the names is near to what was typed; else nothing. */
+/** Returns `: did you mean web?` if a name is close to the typed one, else an empty string. */
 export function suggestName(typed: string, names: readonly string[]): string {
   const max = Math.min(MAX_DISTANCE, Math.ceil(typed.length / 3));
   const [nearest] = names
@@ -11,7 +11,7 @@ export function suggestName(typed: string, names: readonly string[]): string {
   return nearest ? `: did you mean ${nearest.name}?` : '';
 }
 
-/** How many letters to put in, take out, change, or swap with their neighbour. */
+/** The edit distance: the number of insertions, deletions, replacements and swaps of neighbours. */
 function distance(a: string, b: string): number {
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   const at = (i: number, j: number) => rows[i]?.[j] ?? Number.POSITIVE_INFINITY;

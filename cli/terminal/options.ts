@@ -3,14 +3,14 @@ import { WAVES_MAX } from '../../crds/action.ts';
 import { DURATION } from '../../crds/duration.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 
-/** The reason is shown beside the verb in the record, in Events and in the policy's status. */
+/** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
 export function reasonOption(): Option {
   return new Option('--reason <text>', 'your reason, as free text; it is saved for other users to read');
 }
 
 export type WithReason = { readonly reason?: string };
 
-/** As it is heard, in one line; nothing where none was given. */
+/** The reason on one line, as the operator acknowledges it. The result is empty if no reason was given. */
 export function reasonField({ reason }: WithReason): { readonly reason?: string } {
   return reason ? { reason: oneLine(reason) } : {};
 }
@@ -23,7 +23,7 @@ export function waveOption(description: string): Option {
   });
 }
 
-/** Of an option. */
+/** Checks the value of a duration option, and returns it unchanged. */
 export function parseDuration(text: string): string {
   if (!DURATION.test(text)) throw new InvalidArgumentError('A duration is such as 30s or 1h30m.');
   return text;

@@ -1,6 +1,9 @@
 import { KubeError } from '../../lib/kube/errors.ts';
 
-/** How a command ends: 0 done, 1 failed or refused, 2 the files or the command line are wrong, 3 done, and nothing proves that apps took it. `said` is for people, on stderr. */
+/**
+ * The result of a command. Exit codes: 0 done; 1 failed or refused; 2 the files or the command line are wrong; 3 done, but nothing checks
+ * that the apps load an edit. `stderr` has one message an entry.
+ */
 export type Outcome = { readonly exitCode: 0 | 1 | 2 | 3; readonly stdout: string; readonly stderr: readonly string[] };
 
 export function done(stdout: string): Outcome {
@@ -15,14 +18,14 @@ export function misused(message: string): Outcome {
   return { exitCode: 2, stdout: '', stderr: [message] };
 }
 
-/** Thrown where the command line, or a file that it names, is wrong: in words, and ends as `misused`. */
+/** The command line is wrong, or a file that it names. The command prints the message and exits with 2. */
 export class Misuse extends Error {}
 
 function withNewline(text: string): string {
   return text === '' || text.endsWith('\n') ? text : `${text}\n`;
 }
 
-/** What went wrong, in one sentence: the API server's own words without the request that they answer. */
+/** One sentence about an error, for the user. */
 export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (!(error instanceof KubeError)) return error.message;
@@ -32,7 +35,7 @@ export function describeError(error: unknown): string {
   return withoutRequest(error.message);
 }
 
-/** `GET /api/v1/pods: 403 Forbidden: pods is forbidden` without the request that it answers. */
+/** Shortens `GET /api/v1/pods: 403 Forbidden: pods is forbidden` to `pods is forbidden`. */
 export function withoutRequest(message: string): string {
   return message.replace(/^[A-Z]+ \S+: (\d+ \w+: )?/, '');
 }

@@ -4,8 +4,8 @@ import { KubeError } from '../../lib/kube/errors.ts';
 const EVERY_MS = 500;
 
 /**
- * What `ask` answers as soon as it is not null; null where it still is after `ms`. An outage is no answer yet, and is thrown where it still lasts
- * then. It needs no right to watch.
+ * Calls `ask` until it returns a value other than null. Returns null after `ms`. An outage of the API server is retried, and thrown if it
+ * lasts until then. Unlike a watch, polling needs no extra right.
  */
 export async function poll<T>(ask: () => Promise<T | null>, ms: number, everyMs = EVERY_MS): Promise<T | null> {
   const end = performance.now() + ms;

@@ -15,12 +15,12 @@ const LABELS = {
 
 const QUESTIONS = { required: 'Why should it go well now?', optional: 'Why? (optional, others see it)' };
 
-/** Of the chosen policy. */
+/** The actions of the chosen policy. */
 let known = { key: '', offers: [] };
 /** A slow answer must not replace the answer to a later question. */
 const questions = { asked: 0, answered: 0 };
 
-/** What can be done with the policy now; `onNews` is called when it is another list than before. */
+/** Fetches the policy's actions. `onNews` is called if the list has changed. */
 export async function learnOfferedActions({ namespace, name }, onNews) {
   const key = `${namespace}/${name}`;
   const number = ++questions.asked;
@@ -33,14 +33,14 @@ export async function learnOfferedActions({ namespace, name }, onNews) {
     known = { key, offers: actions };
     if (isNews) onNews();
   } catch {
-    // The page says itself that its program is away.
+    // The page already shows that the server is unreachable.
   }
 }
 
-/** Resume takes the place of Pause: it is the same element, so that it keeps the focus. */
+/** Resume reuses the element of Pause, so the button keeps the focus. */
 const KEYS = { resume: 'pause', unfreeze: 'freeze' };
 
-/** A button for each action. One that cannot be done now says why when it is pressed. Missing rights also stand below the buttons. */
+/** Renders a button for each action. An unavailable button explains itself when pressed. Missing rights are also listed below the buttons. */
 export function buttons({ namespace, name }) {
   if (known.key !== `${namespace}/${name}`) return null;
   const missingRights = new Set(known.offers.filter(({ hasRight }) => !hasRight).map(({ lacks }) => lacks));
@@ -64,7 +64,7 @@ export function buttons({ namespace, name }) {
   );
 }
 
-/** Says what the action will do, and does it when the person agrees. */
+/** Shows the effect of the action, and runs the action if the user confirms. */
 export function offer({ namespace, name }, actionName) {
   const action = known.offers.find((it) => it.name === actionName);
   const dialog = document.getElementById('deed');

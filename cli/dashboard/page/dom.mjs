@@ -1,4 +1,7 @@
-/** `h('li.pod', { title: 'web-1' }, 'text', node)`: all text is text, never markup. Attributes that are null or false are left out. */
+/**
+ * Creates an element: `h('li.pod', { title: 'web-1' }, 'text', node)`. Strings are never parsed as markup. Null and false attributes are
+ * left out.
+ */
 export function h(tag, attributes = {}, ...children) {
   const [name, ...classes] = tag.split('.');
   const node = DRAWN.has(name) ? document.createElementNS('http://www.w3.org/2000/svg', name) : document.createElement(name);
@@ -11,13 +14,13 @@ export function h(tag, attributes = {}, ...children) {
 
 const DRAWN = new Set(['svg', 'polyline', 'line']);
 
-/** `data-share`, from 0 to 1, is there for the style sheet as --share: the page allows no style attributes. */
+/** Copies `data-share`, from 0 to 1, to the CSS property --share. The page's security policy allows no style attributes. */
 function set(node, key, value) {
   node.setAttribute(key, value);
   if (key === 'data-share') node.style.setProperty('--share', value);
 }
 
-/** Makes `node` have these children, and keeps those that are the same: the focus and the place on the page stay. */
+/** Sets the children of `node`. Unchanged children are kept, so the focus and the scroll position stay. */
 export function show(node, ...children) {
   const wanted = h('div', {}, ...children).childNodes;
   showChildren(node, [...wanted]);

@@ -1,15 +1,15 @@
-/** A line comes every ten seconds at least. */
+/** The server sends a line at least every ten seconds. */
 const SILENT_MS = 25_000;
 const AGAIN_MS = [500, 1000, 2000, 5000];
 
-/** In the address behind the #, which no browser sends anywhere. */
+/** The token is in the URL's fragment, which the browser never sends. */
 export const address = new URLSearchParams(location.hash.slice(1));
 
 export async function ask(path, options = {}) {
   return await fetch(path, { ...options, headers: { authorization: `Bearer ${address.get('token') ?? ''}`, ...options.headers } });
 }
 
-/** Calls `onLine` with each thing that the server says, and `onAway` with why it says nothing now. It connects again by itself. */
+/** Calls `onLine` with each update, and `onAway` with a message when the connection is lost. Reconnects automatically. */
 export async function listen(onLine, onAway) {
   for (let failures = 0; ; failures += 1) {
     const silence = new AbortController();
@@ -27,12 +27,12 @@ export async function listen(onLine, onAway) {
         timer = setTimeout(() => silence.abort(), SILENT_MS);
         const lines = (rest + read.value).split('\n');
         rest = lines.pop();
-        // Of several, the last one says all.
+        // Each line has the whole state, so only the last line matters.
         if (lines.length > 0) onLine(JSON.parse(lines.at(-1)));
         failures = 0;
       }
     } catch {
-      // Nothing is lost: each line says all anew.
+      // No data is lost: each line has the whole state.
     }
     clearTimeout(timer);
     onAway('The page has lost its program. Is `kubectl reload dashboard` still running in your terminal? It connects again by itself.');

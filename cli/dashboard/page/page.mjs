@@ -7,7 +7,7 @@ import { clock, count } from './words.mjs';
 
 const at = (id) => document.getElementById(id);
 
-/** What was heard last, and what the person chose. `compared`: the rollout whose changes are shown; null is the newest. */
+/** The last update, and the user's choices. `compared` is the rollout whose changes are shown. Null means the newest. */
 const state = {
   seen: /** @type {import('../dashboard.ts').PageUpdate | null} */ (null),
   receivedAt: 0,
@@ -17,14 +17,17 @@ const state = {
   compared: null,
   filter: '',
 };
-/** By query. `lines`: lines, or a sentence; null while they are fetched first. `askAt`: when to ask again, after a failure. */
+/**
+ * The diffs, by query. `lines` is an array, an error message, or null during the first fetch. `askAt` is the time of the retry after a
+ * failure.
+ */
 const diffs = new Map();
 const DIFF_AGAIN_MS = 5000;
 
 const keyOf = ({ namespace, name }) => `${namespace}/${name}`;
 const now = () => state.seen.now + (performance.now() - state.receivedAt);
 
-/** Those that a person should look at first. */
+/** Policies that need attention come first. */
 const URGENCY = ['Degraded', 'Paused', 'Progressing', null, 'Healthy'];
 
 function chosenPolicy() {
@@ -59,7 +62,7 @@ function draw() {
   }
   document.title = `${policy.name} ${policy.phase ?? ''} · Fleet Reload`;
   const rollout = comparedRollout(policy);
-  // The history stands in the shorter column.
+  // The history goes into the shorter column.
   const isRightShorter = policy.gates.length === 0 || (Array.isArray(policy.pods) && policy.pods.length > 400);
   const past = h('section.card.past', { 'data-key': 'history' }, history(policy, rollout?.rollout ?? null, now()));
   show(
@@ -132,7 +135,7 @@ function policyList(policies) {
   ];
 }
 
-/** The chosen one; without a choice the newest that has a revision before it. */
+/** The chosen rollout, or else the newest rollout that has a previous revision. */
 function comparedRollout({ history: all }) {
   return all.find(({ rollout }) => rollout === state.compared) ?? all.find(({ from }) => from !== null) ?? null;
 }
@@ -185,7 +188,7 @@ document.addEventListener('click', ({ target }) => {
   draw();
 });
 
-// The link would replace the part of the address behind the #, which has the token.
+// The link would replace the URL's fragment, which has the token.
 document.querySelector('.skip').addEventListener('click', (event) => {
   event.preventDefault();
   at('policy').focus();
@@ -207,7 +210,7 @@ document.addEventListener('input', ({ target }) => {
   draw();
 });
 
-// Between two lines only the bars move.
+// Between two updates, only the progress bars move.
 setInterval(() => {
   const ticking = document.querySelector('[data-ticks]');
   const policy = state.seen && chosenPolicy();

@@ -1,11 +1,11 @@
 import { h } from './dom.mjs';
 import { count, short } from './words.mjs';
 
-/** So many troubles are listed, each with the names of so many pods. */
+/** The page lists at most this many problems, and this many pod names for each. */
 const MAX_TROUBLES = 12;
 const MAX_NAMES = 5;
 
-/** A map with a cell for each pod. `chosen`: the name of the pod that is told of below it. */
+/** Renders a cell for each pod. `chosen` is the name of the pod whose details are shown below the map. */
 export function podMap(policy, chosen) {
   const { pods } = policy;
   if (typeof pods === 'string') return [h('h2', {}, 'Fleet'), h('p.muted', {}, `Its pods are not known: ${pods}`)];
@@ -97,7 +97,7 @@ function podDetails(pod, policy) {
   ];
 }
 
-/** Pods with the same trouble stand together: 300 refusals of one mistake are one item. */
+/** Pods with the same problem are grouped: 300 refusals of one mistake are one item. */
 function troubled(pods) {
   const unhealthy = pods.filter(({ mark, message }) => mark === '✗' || mark === '!' || message);
   if (unhealthy.length === 0) return null;
@@ -124,7 +124,7 @@ function trouble([message, pods]) {
   );
 }
 
-/** The arrow keys go from cell to cell, as the map is laid out now. */
+/** The cell that a key moves to, in the map's current layout. Null for other keys. */
 export function cellAfter(cell, key) {
   const cells = [...cell.parentElement.children];
   const at = cells.indexOf(cell);

@@ -1,7 +1,7 @@
 import { h } from './dom.mjs';
 import { count, short, span } from './words.mjs';
 
-/** The waves of the rollout that is under way, or of the last one; then those that the policy has beyond them. `now`: by the operator's side. */
+/** Renders the waves of the current or last rollout, then the policy's remaining waves. `now` is the time by the server's clock. */
 export function waves(policy, now) {
   const { waves: all, candidate, rollout, pods } = policy;
   const onCandidate = typeof pods === 'string' ? null : pods.filter(({ revision }) => revision === candidate).length;
@@ -33,7 +33,7 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
   );
 }
 
-/** `up to 1 pod`, `up to 50% (7 pods)`. */
+/** Returns a text such as `up to 1 pod` or `up to 50% (7 pods)`. */
 function saysReach({ upTo, pods }) {
   if (!upTo.endsWith('%')) return `up to ${count(Number(upTo), 'pod')}`;
   return `up to ${upTo}${pods ? ` (${count(pods, 'pod')})` : ''}`;
@@ -54,12 +54,12 @@ function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
   }
 }
 
-/** First the pods on their way, then the bake. */
+/** The bar shows the pods that apply the candidate, and then the bake. */
 function bars({ pods, bake }, onCandidate, now) {
   const reached = onCandidate === null ? null : Math.min(onCandidate, pods);
   const bakedMs = bake.startedAt === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startedAt)));
   return [
-    // They are counted in a moment.
+    // The pods are not counted yet.
     reached !== null && pods > 0 && bar('pods', `${reached} of ${count(pods, 'pod')} on the candidate`, reached / pods),
     bake.startedAt === null
       ? h('div.bar-says', {}, `The bake of ${span(bake.ms)} begins when all of them run it.`)
@@ -117,10 +117,10 @@ export function gates({ gates: all, waves: opened }) {
 
 const [WIDE, HIGH] = [300, 96];
 
-/** The values since a minute before the rollout, and the bounds as dashed lines. */
+/** Draws the values since a minute before the rollout, and the bounds as dashed lines. */
 function chart(name, { min, max, points }) {
   const bounds = [min, max].filter((bound) => bound !== null);
-  // With an upper bound alone, how far it is away is seen from 0.
+  // With only an upper bound, the axis starts at 0.
   const values = [...points.map(([, value]) => value), ...bounds, ...(min === null ? [0] : [])];
   const [low, high] = [Math.min(...values), Math.max(...values)];
   const [from, to] = [points[0][0], points.at(-1)[0]];
@@ -150,7 +150,7 @@ const OUTCOMES = {
   Superseded: ['»', 'muted'],
 };
 
-/** `compared`: the rollout whose changes are shown. */
+/** `compared` is the rollout whose changes are shown. */
 export function history({ history: all, failed }, compared, now) {
   if (all.length === 0) return [h('h2', {}, 'History'), h('p.muted', {}, 'There was no rollout yet.')];
   return [
@@ -194,7 +194,7 @@ export function history({ history: all, failed }, compared, now) {
   ];
 }
 
-/** `diff`: lines, or a sentence; null while they are fetched. */
+/** `diff` is an array of lines, an error message, or null during the fetch. */
 export function diff(rollout, lines) {
   if (rollout === null) return [];
   return [

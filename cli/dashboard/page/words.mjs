@@ -5,7 +5,7 @@ const UNITS = [
   ['s', 1000],
 ];
 
-/** How long, as kubectl says it: `42s`, `10m`, `3h`. */
+/** Formats a duration as kubectl does: `42s`, `10m`, `3h`. */
 export function span(ms) {
   const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? ['s', 1000];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
@@ -15,7 +15,7 @@ export function count(number, one, many = `${one}s`) {
   return `${number.toLocaleString('en')} ${number === 1 ? one : many}`;
 }
 
-/** A revision is known by its first characters: all of them are in its title. */
+/** The page shows the first characters of a revision. The element's title has the full name. */
 export function short(revision) {
   return revision.slice(0, 8);
 }
