@@ -12,7 +12,7 @@ export type PodTemplateRef = {
 };
 
 const PATHS: Readonly<Record<string, readonly string[]>> = {
-  PodManifest: [],
+  Pod: [],
   Deployment: ['spec', 'template'],
   StatefulSet: ['spec', 'template'],
   DaemonSet: ['spec', 'template'],
