@@ -75,7 +75,7 @@ export function createHeld(
       queue.addAfter(key, POLL_MS);
     },
     onError: (pod, error, awayMs) =>
-      log.warn({ pod, message: String(error), retryInMs: Math.round(awayMs) }, 'a pod that waits for nothing could not be started yet'),
+      log.warn({ pod, message: String(error), retryInMs: Math.round(awayMs) }, 'a pod that no release holds could not be started yet'),
   });
   const touch = (key: string) => queue.addAfter(key, POLL_MS);
   for (const pod of pods.list()) if (pod.isHeld) touch(`${pod.namespace}/${pod.name}`);

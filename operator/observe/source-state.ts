@@ -107,7 +107,7 @@ export function heldByPreflight({ policy, reading, contents, pods, isReleasing }
   const edit = reading.kind === 'present' && stable !== undefined && !isKnown(reading.revision.name, status) ? reading.revision : null;
   const suspicious = edit && stable && !isReleasing ? compareWithStable(stable.sources, edit.sources, spec.preflight) : null;
   const verdict = checks.verdictOn(policy, suspicious === null ? edit : null, pods);
-  if (verdict.kind === 'running') return heldBy('PreflightRunning', 'preflight looks at the edit before any pod gets it');
+  if (verdict.kind === 'running') return heldBy('PreflightRunning', 'preflight checks the edit before any pod gets it');
   return heldBy('PreflightFailed', suspicious ?? (verdict.kind === 'failed' ? verdict.message : null));
 }
 

@@ -158,7 +158,7 @@ const REASONS = {
   WebhookUnreachable: reason(
     ['names', 'at'],
     ({ names, at }) =>
-      `new pods came without a pin, and so read the live objects: ${sayNames(names)}. Look whether the webhook's pods are Ready. One of these pods is replaced at ${at}, to see whether it gets a pin`,
+      `new pods came without a pin, and so read the live objects: ${sayNames(names)}. Check whether the webhook's pods are Ready. One of these pods is replaced at ${at}, to see whether it gets a pin`,
   ),
   PodUnpinnable: reason(['text'], ({ text }) => text),
   PodsWait: reason(['text'], ({ text }) => text),
@@ -169,7 +169,7 @@ const REASONS = {
   RevisionsTooLarge: reason(['text'], ({ text }) => text),
   RightMissing: reason(['text'], ({ text }) => text),
   PolicyTooLarge: reason(['text'], ({ text }) => text),
-  PolicyTooCostly: reason([], () => 'the operator looks at this policy less often, since each look takes more than 200 ms of CPU'),
+  PolicyTooCostly: reason([], () => 'the operator reconciles this policy less often, since each reconcile takes more than 200 ms of CPU'),
   RevisionGone: reason(['text'], ({ text }) => text),
   RevisionNotKept: reason(['text'], ({ text }) => text),
   PolicyConflict: reason(['text'], ({ text }) => text),
