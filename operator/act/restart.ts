@@ -121,7 +121,7 @@ async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUi
 }
 
 /** Ends a pod whose successor serves. Its activeDeadlineSeconds ends it also if the eviction fails. */
-export async function endDetachedPod(pod: Pod, { kube, now }: Pick<RestartContext, 'kube' | 'now'>): Promise<void> {
+async function endDetachedPod(pod: Pod, { kube, now }: Pick<RestartContext, 'kube' | 'now'>): Promise<void> {
   const { namespace, name, uid, bornAt } = pod;
   const activeDeadlineSeconds = Math.ceil((now() - bornAt) / 1000) + GRACE_S;
   if (!pod.endsItself) await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { uid }, spec: { activeDeadlineSeconds } }, 'merge');

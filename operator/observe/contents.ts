@@ -191,7 +191,7 @@ type BudgetRequest = {
 };
 
 /** Whether the policy may keep the revision in memory. A revision that it already has always fits. Bytes that several revisions share count once. */
-export function fitsBudget(
+function fitsBudget(
   { metadata }: ReloadPolicy,
   { kind, revision, beside }: BudgetRequest,
   { policies, cache }: Pick<Context, 'policies' | 'cache'>,

@@ -4,7 +4,7 @@ import type { TemplateRevision, Millis, NewestTemplate, Progress, Snapshot } fro
 
 export const TOGETHER_MS: Millis = 60_000;
 /** The time after an edit in which its template may still arrive. */
-export const TEMPLATE_WAIT_MS: Millis = 2_000;
+const TEMPLATE_WAIT_MS: Millis = 2_000;
 /** Equals TEMPLATES_MAX in crds/rollout.ts, the limit of the status. */
 export const MAX_TEMPLATES = 20;
 /** The longest wait for a controller to observe a change of its workload. */

@@ -9,7 +9,7 @@ import type { TargetPod, Millis, Plan, Policy, Progress, Situation, Snapshot } f
 import { earliest, formatDuration } from './words.ts';
 
 const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
-export const MAX_EDITS = 30;
+const MAX_EDITS = 30;
 
 /** Stands for the unknown revision that pods had before the edit. */
 const BEFORE = 'before';

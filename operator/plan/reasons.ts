@@ -230,7 +230,7 @@ const FAILURES = [
   'Undone',
   'ReleaseUndone',
 ] as const satisfies readonly ReasonCode[];
-export type FailureCode = (typeof FAILURES)[number];
+type FailureCode = (typeof FAILURES)[number];
 
 /** A person or a workload rollback took the revision back. The planner never retries such a revision by itself. */
 export function isByPerson(reason: string): boolean {

@@ -6,7 +6,7 @@ import type { AnsweredPod } from './answer.ts';
 import { hasStopped, isServing, isSince, startedPods, timeoutMs, UNREADY_MS } from './state.ts';
 
 /** `refuse`: the edit failed. `undecided`: pods on stable are unhealthy, too. `alone`: no pod is left on stable to compare with. */
-export type Evidence =
+type Evidence =
   | { readonly kind: 'refuse'; readonly failure: Failure }
   | { readonly kind: 'undecided'; readonly failure: Failure }
   | { readonly kind: 'alone' };

@@ -79,7 +79,7 @@ function contentsBehind({ renewed = [], progress }: Snapshot, { managed, pin, bo
 export type ContentParts = { readonly written: string; readonly renewed: string };
 
 /** `isFinal`: a person took the content back, so it is not tried again. */
-export type FailedContent = ContentParts & { readonly isFinal?: boolean };
+type FailedContent = ContentParts & { readonly isFinal?: boolean };
 
 /**
  * Picks the content that rolls out next, or null. A renewal goes first, together with the last good edit. A failed edit is tried once more with a newer renewal,

@@ -205,7 +205,7 @@ const PIN_RETRY_MS: Millis = 60_000;
 /** The wait needs a limit, because a rollout may have begun days ago. */
 const MAX_PIN_RETRY_MS: Millis = 600_000;
 
-export type Unpinned = {
+type Unpinned = {
   readonly pods: readonly TargetPod[];
   /** When one of the pods is replaced as a test. */
   readonly triedAt: Millis;

@@ -93,7 +93,7 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
  * Returns the pods that the next wave replaces. The wave begins when all replaced pods are Ready and the previous wave has baked. `staying`: pods that are yet to
  * be replaced. The wave follows from the number of replaced pods, so no state is stored.
  */
-export function nextInWaves(
+function nextInWaves(
   { pods, owners = [], policy, now }: Snapshot,
   staying: readonly TargetPod[],
   isDone: (pod: TargetPod) => boolean,

@@ -9,7 +9,7 @@ import { awaitingPods, baking, countWave, earliest, joinFailures, sayVerdict, se
 import { judgeGates } from './measured-gates.ts';
 
 /** Whether the rollout may go beyond the open wave. */
-export type WaveVerdict =
+type WaveVerdict =
   | { readonly kind: 'pass' }
   | Wait
   | { readonly kind: 'fail'; readonly failure: Failure }

@@ -53,7 +53,8 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
     const missing = proofMissing(last, canaryPods(view));
     return missing === null ? verdict('pass', 'holds') : verdict('wait', missing);
   }
-  if (gate.kind === 'values' && gate.noData === 'Pause' && isEmpty(last)) return verdict('pause', `${fault}: fix the gate, promote or abort`);
+  if (gate.kind === 'values' && gate.noData === 'Pause' && isEmpty(last))
+    return verdict('pause', `${fault}: fix the gate, promote or abort`);
   const inARow = faults.length - 1 - faults.lastIndexOf(null);
   const needed = gate.kind === 'job' ? 1 : gate.failures;
   return inARow >= needed ? verdict('fail', fault) : verdict('wait', 'its last measurement did not hold');

@@ -9,7 +9,7 @@ import { earliest, sayVerdict, sentence, formatTime } from '../words.ts';
 import { judgeGates } from './measured-gates.ts';
 
 /** The longest hold after the first pod is Ready: two minutes, minus the time to see that pod and to start the others. */
-export const MAX_PROVING_MS: Millis = 115_000;
+const MAX_PROVING_MS: Millis = 115_000;
 /** Equals RELEASES_MAX in crds/rollout.ts, the limit of the status. */
 const MAX_RELEASES = 10;
 
