@@ -78,10 +78,10 @@ function seenAs(pods: readonly Pod[], contents: readonly RevisionContent[]): Obs
 }
 
 /** As it is by now. */
-function aContext(pods: readonly Pod[], holds: () => boolean) {
+function aContext(pods: readonly Pod[], isLeading: () => boolean) {
   const said: string[] = [];
   const byKey = new Map(pods.map((it) => [`shop/${it.name}`, it]));
   const assign = (uid: string, { enclosed = {} }: { enclosed?: object }) => said.push(`${uid}: ${Object.keys(enclosed).length} enclosed`);
-  const context = { link: { assign, withdraw: () => {} }, lead: { holds }, pods: { get: (key: string) => byKey.get(key) } };
+  const context = { link: { assign, withdraw: () => {} }, lead: { isLeading }, pods: { get: (key: string) => byKey.get(key) } };
   return { said, context: context as unknown as Context };
 }
