@@ -57,8 +57,11 @@ withTwoPods('the webhook is killed again and again: a rollout ends all the same'
     clearInterval(killing);
   }
   // The kubelet makes a container wait that was killed often. A new pod starts at once.
+  const { webhooks } = fleet.operator;
+  const killed = webhooks().map(({ metadata }) => metadata.name);
   await kubectl(['delete', 'pod', '-n', SYSTEM, '-l', 'app.kubernetes.io/name=fleet-reload-webhook', '--wait=false']);
-  await kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']);
+  const successors = () => webhooks().filter((pod) => isReady(pod) && !killed.includes(pod.metadata.name));
+  await until('two new replicas are Ready', () => successors().length === 2, 120_000);
 });
 
 story('nobody leads: new pods start on stable, whatever the source says by now', async ({ namespace, cluster, operator }) => {
