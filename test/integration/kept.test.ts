@@ -20,6 +20,10 @@ let rules = '';
 
 before(async () => {
   await applyDefinitions();
+  await setUp();
+});
+
+async function setUp(): Promise<void> {
   await Promise.all([SHOP, ELSEWHERE].map(makeAnew));
   for (const namespace of [SHOP, ELSEWHERE])
     await kubectl(['create', 'rolebinding', TENANT, '-n', namespace, '--clusterrole=edit', `--user=${TENANT}`]);
@@ -30,15 +34,22 @@ before(async () => {
   await kubectl(['patch', 'rp', 'web', '-n', SHOP, '--subresource=status', '--type=merge', '-p', JSON.stringify({ status })]);
   // The API server takes a moment to know new rules.
   await until('the rules hold', async () => REFUSED.test(await write(TENANT, 'create', aConfigMap(REVISION, MARKED), DRY)));
-});
+  await keepAsOperator();
+}
+
+async function keepAsOperator(): Promise<void> {
+  for (const object of [aConfigMap(REVISION, MARKED), aConfigMap('web-stable', STABLE), aConfigMap('fleetreload-ca')])
+    assert.equal(await write(OPERATOR, 'create', object), '');
+}
+
 after(async () => {
   await kubectl(['delete', '-f', '-', '--ignore-not-found'], rules);
   await kubectl(['delete', 'namespace', SHOP, ELSEWHERE, '--ignore-not-found', '--wait=false']);
 });
 
 test('the operator keeps revisions, what pods start on, and its CA', async () => {
-  for (const object of [aConfigMap(REVISION, MARKED), aConfigMap('web-stable', STABLE), aConfigMap('fleetreload-ca')])
-    assert.equal(await write(OPERATOR, 'create', object), '');
+  await kubectl(['delete', 'configmap', REVISION, 'web-stable', 'fleetreload-ca', '-n', SHOP]);
+  await keepAsOperator();
   assert.equal(await write(OPERATOR, 'replace', aConfigMap('web-stable', STABLE, 'v2')), '');
 });
 
@@ -82,7 +93,8 @@ test('no rule has policies as its parameters', () => {
   );
 });
 
-test('a backup is restored by who may do everything, and the namespace goes with all that is in it', async () => {
+test('a backup is restored by who may do everything, and the namespace goes with all that is in it', async (t) => {
+  t.after(setUp);
   await kubectl(['delete', 'configmap', REVISION, '-n', SHOP]);
   await kubectl(['create', '-n', SHOP, '-f', '-'], JSON.stringify(aConfigMap(REVISION, MARKED)));
   await kubectl(['delete', 'namespace', SHOP, '--timeout=60s']);

@@ -154,18 +154,23 @@ test("a token that claims another pod's uid or name is refused, whoever signed i
   assert.match(await refusal(await dial(`${head}.${body}.${randomBytes(64).toString('base64url')}`)), /^401 /);
 });
 
-test('many that make the CA at once get the same one, and publishing again writes nothing', async () => {
-  await kube.remove(`${core}/secrets/fleet-reload-ca`);
-  const all = await Promise.all(Array.from({ length: 4 }, () => keepAuthority(kube, namespace, Date.now())));
+test('many that make the CA at once get the same one, and publishing again writes nothing', async (t) => {
+  // The other tests need their CA as it is.
+  const own = `${namespace}-ca`;
+  await makeNamespace(kube, own);
+  t.after(() => kube.remove(`/api/v1/namespaces/${own}`));
+  const all = await Promise.all(Array.from({ length: 4 }, () => keepAuthority(kube, own, Date.now())));
   for (const each of all) assert.deepEqual(each, all[0]);
 
+  await publishCa(kube, own, await publishedCa());
   const bundle = all[0]?.bundle ?? '';
   const version = async () =>
-    (await kube.get<{ metadata: { resourceVersion: string } }>(`${core}/configmaps/fleetreload-ca`))?.metadata.resourceVersion;
+    (await kube.get<{ metadata: { resourceVersion: string } }>(`/api/v1/namespaces/${own}/configmaps/fleetreload-ca`))?.metadata
+      .resourceVersion;
   const old = await version();
-  await publishCa(kube, namespace, bundle);
+  await publishCa(kube, own, bundle);
   const written = await version();
-  await publishCa(kube, namespace, bundle);
+  await publishCa(kube, own, bundle);
   assert.notEqual(written, old);
   assert.equal(await version(), written);
 });
