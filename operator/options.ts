@@ -36,7 +36,7 @@ const FLAGS = {
     '--webhook-configuration',
     'fleet-reload',
     textOrNull,
-    'the MutatingWebhookConfiguration that our CA is told to; empty where somebody else does that, such as cert-manager',
+    'the MutatingWebhookConfiguration that gets our CA; empty if another tool sets it, such as cert-manager',
   ),
   namespace: flag('--namespace', '', textOrNull, "the operator's own namespace; default: $POD_NAMESPACE, or that of the kubeconfig"),
   namespaces: flag(

@@ -84,9 +84,12 @@ export function keptRevisions(policy: ReloadPolicy, reloads: readonly Reload[]):
   return new Map([...alive, ...recorded.filter(([name, sources]) => isKept(name, sources))]);
 }
 
-/** The status of a Reload as the watch reports it, and what the leader has written since. `told` is keyed by the Reload's uid. */
-export function knownStatus({ metadata, status }: Reload, { told }: { readonly told: ReadonlyMap<string, ReloadStatus> }): ReloadStatus {
-  return { ...status, ...told.get(metadata.uid) };
+/** The status of a Reload as the watch reports it, and what the leader has written since. `written` is keyed by the Reload's uid. */
+export function knownStatus(
+  { metadata, status }: Reload,
+  { written }: { readonly written: ReadonlyMap<string, ReloadStatus> },
+): ReloadStatus {
+  return { ...status, ...written.get(metadata.uid) };
 }
 
 /** These fields do not change after a rollout has ended. `retry` and the state of messages still can. */

@@ -64,7 +64,7 @@ type ReloadsCache = {
   /** Reloads that were just created, by `namespace/name`. */
   readonly made: RecentlyCreated;
   /** The status that was written last, by the Reload's uid. */
-  readonly told: Map<string, ReloadStatus>;
+  readonly written: Map<string, ReloadStatus>;
 };
 
 export function createLeaderCache(): LeaderCache {
@@ -106,7 +106,7 @@ export function createLeaderCache(): LeaderCache {
     wroteAt: (uid) => times.get(uid) ?? null,
     bootable: (uid) => boots.get(uid),
     madeBootable: (uid, revision) => void boots.set(uid, revision),
-    reloads: { made: createRecentlyCreated(), told: new Map() },
+    reloads: { made: createRecentlyCreated(), written: new Map() },
     ...byPolicy,
     turns: new Map(),
     forget: (uid) => {

@@ -190,7 +190,7 @@ test('preflight is told to forget its edit while the policy only observes', asyn
 });
 
 test('a policy that is deleted during its pass is forgotten again when the pass ends', async () => {
-  const { context, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { passed() {}, waited() {}, queue() {} } });
+  const { context, forget } = open(ENDING, { publishCa: async () => forget(), metrics: { reconciled() {}, waited() {}, queue() {} } });
   const forgotten = Promise.withResolvers<readonly string[]>();
   const loop = createLoop(context, (...policy) => forgotten.resolve(policy));
   loop.touch('shop/web');
@@ -332,7 +332,11 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     receivers: [],
     traces: { add() {} },
     publishCa: async () => {},
-    metrics: { stands() {}, heard() {}, rolledOut: (_: string, name: string, outcome: string) => void counted.push(`${name} ${outcome}`) },
+    metrics: {
+      setPolicy() {},
+      acknowledged() {},
+      rolledOut: (_: string, name: string, outcome: string) => void counted.push(`${name} ${outcome}`),
+    },
     log: { debug() {}, info() {}, warn() {}, error() {} },
     now: () => NOW,
     createYielder,

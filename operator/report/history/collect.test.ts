@@ -66,7 +66,7 @@ function open() {
   const context = {
     rights: ALL_RIGHTS,
     reloads: { list: () => [] },
-    cache: { reloads: { told: new Map() } },
+    cache: { reloads: { written: new Map() } },
     kube: {
       list: async () => {
         if (failing) throw new Error('no answer');
@@ -101,7 +101,7 @@ type Shop = {
   readonly holds?: boolean;
   /** Whether we made what has our label. */
   readonly isOurs?: boolean;
-  readonly told?: Map<string, object>;
+  readonly written?: Map<string, object>;
 };
 
 /** What was collected of ConfigMaps `web-1111…` and so on, kept with the content `1` and so on. */
@@ -139,7 +139,7 @@ async function collected({ kept = [1], bornMs = 1_200_000, policy = null, ...sho
     sees: { ...SEES_ALL, policiesSince: () => ((shop.seesPolicies ?? true) ? 0 : null) },
     policies: { get: () => undefined, list: () => (policy === null ? [] : [entry]) },
     reloads: { get: () => undefined, list: () => shop.reloads ?? [] },
-    cache: { contents: () => shop.contents ?? [], reloads: { told: shop.told ?? new Map() } },
+    cache: { contents: () => shop.contents ?? [], reloads: { written: shop.written ?? new Map() } },
     revisions: { isKept: () => shop.isOurs ?? true },
     lead: { isLeading: () => shop.holds ?? true },
     log: { info() {} },
@@ -189,9 +189,9 @@ for (const [why, shop, expected] of cases) {
 }
 
 test('of Reloads that somebody deleted nothing is remembered', async () => {
-  const told = new Map(['uid-web-1', 'uid-web-2'].map((uid) => [uid, {}]));
-  await collected({ reloads: [aReload('web-2')], told });
-  assert.deepEqual([...told.keys()], ['uid-web-2']);
+  const written = new Map(['uid-web-1', 'uid-web-2'].map((uid) => [uid, {}]));
+  await collected({ reloads: [aReload('web-2')], written });
+  assert.deepEqual([...written.keys()], ['uid-web-2']);
 });
 
 test('what could not be listed is no reason to delete anything', async () => {

@@ -88,7 +88,7 @@ async function collectFrom(path: string, kind: SourceKind, context: Collecting):
 /** Drops the cached status of Reloads that were deleted. */
 function forgetGone({ reloads, cache }: Collecting): void {
   const there = new Set(reloads.list().map(({ metadata }) => metadata.uid));
-  for (const uid of cache.reloads.told.keys()) if (!there.has(uid)) cache.reloads.told.delete(uid);
+  for (const uid of cache.reloads.written.keys()) if (!there.has(uid)) cache.reloads.written.delete(uid);
 }
 
 async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kept[], context: Collecting): Promise<void> {
@@ -191,7 +191,7 @@ export async function collectReloads(observed: Observed, policy: ReloadPolicy, c
   for (const { metadata, spec } of beyond) {
     if (running.has(spec.revision) && !alive.includes(spec.revision)) continue;
     await context.kube.remove(reloadsAt(namespace, metadata.name));
-    context.cache.reloads.told.delete(metadata.uid);
+    context.cache.reloads.written.delete(metadata.uid);
   }
 }
 

@@ -28,10 +28,10 @@ export async function keepHistory(
   context: Context,
 ): Promise<void> {
   const { namespace } = policy.metadata;
-  const { pods: fleet, progress: before } = observed.situation;
+  const { pods: targetPods, progress: before } = observed.situation;
   const reloads = reloadsOf(policy, context.reloads.list(namespace));
   const { uid } = policy.metadata;
-  const turned = podsAtTurn(before, after, fleet);
+  const turned = podsAtTurn(before, after, targetPods);
   if (turned !== null) context.cache.turnedPods.set(uid, turned);
   const record = recordOf(observed, policy, after);
   if (record !== null) await createReload(policy, record, context);
@@ -49,7 +49,7 @@ export async function keepHistory(
     before,
     after,
     answer,
-    fleet,
+    targetPods,
     now: context.now(),
     outcomeOf,
     digestOf,
@@ -74,13 +74,13 @@ export async function keepHistory(
       // Somebody deleted the Reload.
       if (!isKube(error, 'NotFound')) throw error;
     }
-    context.cache.reloads.told.set(metadata.uid, cachedFields(status));
+    context.cache.reloads.written.set(metadata.uid, cachedFields(status));
   }
 }
 
 /** Drops the cached status once the watch shows it. */
-function forgetWritten({ metadata, status = {} }: Reload, { reloads: { told } }: LeaderCache): void {
-  if (isDeepStrictEqual(told.get(metadata.uid), cachedFields(status))) told.delete(metadata.uid);
+function forgetWritten({ metadata, status = {} }: Reload, { reloads: { written } }: LeaderCache): void {
+  if (isDeepStrictEqual(written.get(metadata.uid), cachedFields(status))) written.delete(metadata.uid);
 }
 
 function cachedFields({ outcome, heard, answer, templates, digest }: ReloadStatus): ReloadStatus {

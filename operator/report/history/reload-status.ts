@@ -19,7 +19,7 @@ export type Transition = {
   readonly before: Progress | null;
   readonly after: Progress;
   readonly answer: Plan['answer'];
-  readonly fleet: readonly TargetPod[];
+  readonly targetPods: readonly TargetPod[];
   readonly now: Millis;
   /** The outcome in the Reload of an earlier rollout. Null if that Reload is gone. */
   readonly outcomeOf: (rollout: number) => ReloadStatus['outcome'] | null;
@@ -70,7 +70,7 @@ function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadS
 
 function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, transition: Transition): ReloadStatus {
   const { spec, status } = reload;
-  const { before, after, fleet, receivers } = transition;
+  const { before, after, targetPods, receivers } = transition;
   // The policy has not reached this number. The Reload belongs to an earlier policy of the same name, or a person created it.
   if (rollout > after.rollout) return {};
   const own = rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
@@ -84,7 +84,7 @@ function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, transit
   const record = {
     ...end,
     ...times,
-    podCounts: countPods(fleet, own, spec.revision),
+    podCounts: countPods(targetPods, own, spec.revision),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     ...(heard !== undefined && { heard }),
     historyLimit: transition.policy.spec.revisionHistoryLimit,
@@ -107,8 +107,8 @@ function supersededBy({ rollout }: Progress, own: Progress | null, { policy, now
  * Counts the pods at the rollout's end. After a rollback no pod runs the revision any more.
  * The wave's own count is recorded only on transitions, so it may be too low.
  */
-function countPods(fleet: readonly TargetPod[], progress: Progress | null, revision: string): NonNullable<ReloadStatus['podCounts']> {
-  const count = (matches: (pod: TargetPod) => boolean) => fleet.filter(matches).length;
+function countPods(targetPods: readonly TargetPod[], progress: Progress | null, revision: string): NonNullable<ReloadStatus['podCounts']> {
+  const count = (matches: (pod: TargetPod) => boolean) => targetPods.filter(matches).length;
   return {
     asked: Math.max(
       progress?.waves.at(-1)?.pods ?? 0,
@@ -120,10 +120,10 @@ function countPods(fleet: readonly TargetPod[], progress: Progress | null, revis
 }
 
 /** The pods that have the candidate, in the reconcile in which its rollout ends or begins to roll back. Null in other reconciles. */
-export function podsAtTurn(before: Progress | null, after: Progress, fleet: readonly TargetPod[]): TurnedPods | null {
+export function podsAtTurn(before: Progress | null, after: Progress, targetPods: readonly TargetPod[]): TurnedPods | null {
   const revision = before?.candidate ?? null;
   if (before === null || revision === null || (after.rollout === before.rollout && after.candidate === revision)) return null;
-  const names = (matches: (pod: TargetPod) => boolean) => fleet.flatMap((pod) => (matches(pod) ? pod.name : [])).toSorted();
+  const names = (matches: (pod: TargetPod) => boolean) => targetPods.flatMap((pod) => (matches(pod) ? pod.name : [])).toSorted();
   const refused = names((pod) => pod.refused?.revision === revision);
   const applied = names((pod) => pod.refused?.revision !== revision && hasApplied(pod, revision));
   const others = Math.max(0, refused.length - PODS_MAX) + Math.max(0, applied.length - PODS_MAX);

@@ -48,9 +48,9 @@ export function standingOf(situation: Situation, { progress, assignments, gates 
  *
  * Example: all pods run r1 since 9:00, and a canary runs r2 since 10:00. The result is 2, since 10:00, until the last pod has r2.
  */
-export function skewOf(fleet: readonly TargetPod[]): { readonly revisions: number; readonly since: Millis | null } {
+export function skewOf(pods: readonly TargetPod[]): { readonly revisions: number; readonly since: Millis | null } {
   const cameAt = new Map<string, Millis>();
-  for (const { running } of startedPods(fleet)) {
+  for (const { running } of startedPods(pods)) {
     if (running === null || running.revision === null) continue;
     cameAt.set(running.revision, Math.min(running.at, cameAt.get(running.revision) ?? running.at));
   }

@@ -73,19 +73,19 @@ function reconcileMetrics(registry: Registry) {
   const leader = new Gauge({ name: 'leader', help: 'Whether this replica leads: 1 on one replica, 0 on the others.', registers });
   const reconciles = new Counter({
     name: 'passes_total',
-    help: 'Passes over a policy: observe, plan, record, publish. Leader only.',
+    help: 'Reconciles of a policy: observe, plan, record, publish. Leader only.',
     labelNames: ['result'] as const,
     registers,
   });
   const took = new Histogram({
     name: 'pass_duration_seconds',
-    help: 'How long a pass over a policy took, whatever came of it. Leader only.',
+    help: 'The duration of a reconcile, whether it succeeded or failed. Leader only.',
     buckets: SECONDS,
     registers,
   });
   const queued = new Gauge({
     name: 'queue_depth',
-    help: 'Policies that are due and wait for their pass. Leader only.',
+    help: 'Policies that are due and wait for their reconcile. Leader only.',
     registers,
     collect() {
       this.set(depth());
@@ -93,7 +93,7 @@ function reconcileMetrics(registry: Registry) {
   });
   const waited = new Histogram({
     name: 'queue_wait_seconds',
-    help: 'From when a policy was due to the start of its pass. Leader only.',
+    help: 'From when a policy was due to the start of its reconcile. Leader only.',
     buckets: SECONDS,
     registers,
   });

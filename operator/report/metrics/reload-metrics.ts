@@ -47,7 +47,7 @@ export function reloadMetrics(registry: Registry) {
   });
   const actions = new Counter({
     name: 'verbs_total',
-    help: 'Actions that people said to rollouts: taken up, or refused. Leader only.',
+    help: 'Actions that people requested for rollouts: taken, or refused. Leader only.',
     labelNames: ['namespace', 'policy', 'verb', 'result'] as const,
     registers,
   });

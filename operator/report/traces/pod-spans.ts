@@ -112,11 +112,11 @@ export type Replacing = {
 
 /** The spans of the pods that the last wave of `progress` created, each until it was Ready. Pods that are not Ready are sampled first. */
 export function replaceSpans({ policy, situation, replaced, pods }: Replacing, progress: Progress): readonly Span[] {
-  const { pods: fleet, now } = situation;
+  const { pods: targetPods, now } = situation;
   const { rollout, candidate, waves } = progress;
   const of: Rollout = { uid: policy.uid, rollout };
   const openedAt = waves.at(-1)?.openedAt ?? now;
-  const made = fleet
+  const made = targetPods
     .filter(({ pin, bornAt }) => pin?.on?.includes(candidate ?? '') === true && bornAt >= wholeSecond(openedAt))
     .toSorted((a, b) => a.bornAt - b.bornAt);
   const predecessors = pairPods(made, replaced?.pods ?? []);
