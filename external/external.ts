@@ -16,7 +16,7 @@ type Options = {
   readonly kube: Kube;
   readonly log: Log;
   readonly signal: AbortSignal;
-  /** Null: all. */
+  /** Null: all namespaces. */
   readonly namespaces: readonly string[] | null;
   readonly allow: readonly string[];
   /** For tests, whose servers are on the loopback. */
@@ -25,7 +25,7 @@ type Options = {
 
 export type External = {
   readonly store: Copy<ExternalConfig>;
-  /** What is not known yet, such as `externalconfigs in shop`. */
+  /** Lists the watches that have not synced yet, such as `externalconfigs in shop`. */
   readonly missing: () => readonly string[];
   readonly pollNow: Copying['pollNow'];
   readonly stop: () => Promise<void>;
@@ -57,7 +57,7 @@ export function createExternal({ kube, log, signal, namespaces, allow, locate = 
   }
 }
 
-/** Throws on what a newer version wrote: the store then keeps what it had, and the log says why. */
+/** Throws if a newer version wrote an object that this one cannot parse. The store then keeps the old object, and logs the error. */
 export function readConfig(object: KubeObject): ExternalConfig {
   const { metadata, ...config } = ExternalConfig.parse(object);
   // Labels, finalizers and the like may take megabytes.

@@ -20,7 +20,7 @@ if (isUsage(parsed)) {
   });
 }
 
-/** Copies config until SIGTERM or SIGINT. Two at the same time do no harm: both write the same. */
+/** Copies config until SIGTERM or SIGINT. Two replicas do no harm, because both write the same content. */
 async function run(options: ExternalOptions): Promise<void> {
   const ending = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());

@@ -3,7 +3,7 @@ import type { ExternalConfig } from '../crds/external-config.ts';
 import type { Copy } from '../lib/kube/reflector.ts';
 import { watchMetrics } from '../lib/kube/watch-metrics.ts';
 
-/** All that /metrics of this program has. */
+/** Creates the metrics that this program serves at /metrics. */
 export function createExternalMetrics(store: Copy<ExternalConfig>) {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });

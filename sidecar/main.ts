@@ -24,7 +24,7 @@ import { answerStartup } from './runtime/startup-probe.ts';
 import { keepCa, keptCa, trusted } from './link/trusted-ca.ts';
 import { volumesByHand } from './files/read-volumes.ts';
 
-/** The sidecar: it owns the files that the app reads, and tells the app of new ones. */
+/** The sidecar owns the files that the app reads, and reloads the app when they change. */
 function main(): void {
   const log = jsonLog((line) => process.stdout.write(line));
   const options = optionsFrom(process.env);
@@ -73,7 +73,7 @@ function main(): void {
   const keeper = createKeeper({ pod: () => driver.pod(), context, log });
   const journal = recover(readJournal(options.state), folders, (because) => log('warn', because));
   deleteOld(folders);
-  // A release knows no such variable: there this is `drive`, and nothing else.
+  // The release build sets this variable to '', so it always uses `drive`.
   const driving = process.env['FLEETRELOAD_FAILPOINT'] ? dyingAt(process.env['FLEETRELOAD_FAILPOINT']) : drive;
   const driver = driving(resume(journal, monotonic()), {
     now: monotonic,
@@ -93,7 +93,7 @@ function main(): void {
   );
   const onAssign = (frame: Assign | null): void => {
     if (frame === null) return;
-    // The journal keeps assignments, and no bytes: they may be a Secret's.
+    // The journal stores assignments. It must not store file contents, which may come from a Secret.
     const { enclosed = {}, ...assign } = frame;
     runner.enclose(enclosed);
     driver.post({ kind: 'assign', assign });
@@ -109,12 +109,12 @@ function main(): void {
         try {
           return keepCa(options.state, frame.pem);
         } catch (error) {
-          // It may still come by the mounted ConfigMap.
+          // The CA can still arrive through the mounted ConfigMap.
           return log('error', `the operator's next CA could not be kept: ${errorSummary(error)}`);
         }
     }
   };
-  /** A gate's: the operator has no login. Of an app that may be logged in to, nothing is quoted. */
+  /** Sends a gate's request, because only the sidecar has the login. The app's answer may contain the login, so it is never quoted. */
   const answerFor = async ({ id, port, path: at, access, timeoutMs }: GateQuestion): Promise<GateAnswer> => {
     const request = { port, path: at, method: 'GET', headers: [], access };
     const answer = await ask(request, timeoutMs, new AbortController().signal, { quote: () => null, logins: options.logins });
@@ -142,7 +142,7 @@ function main(): void {
     pod: () => driver.pod(),
     post: (event) => {
       driver.post(event);
-      // The operator was told that there are no files.
+      // The last hello reported no files.
       link?.send(sayHello());
     },
     log,
@@ -166,7 +166,7 @@ function main(): void {
   process.on('SIGINT', stop);
 }
 
-/** Milliseconds of a clock that goes on while the sidecar is restarted, and is never set. */
+/** A clock in ms that never jumps, and keeps running while the sidecar restarts. */
 function monotonic(): number {
   const [s, ns] = process.hrtime();
   return s * 1000 + Math.floor(ns / 1e6);

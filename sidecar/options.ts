@@ -2,29 +2,29 @@ import path from 'node:path';
 import type { Volume } from './files/layout.ts';
 import { volumesFrom } from './files/read-volumes.ts';
 
-/** By environment, since a pod's manifest says it. */
+/** The sidecar's settings. They come from environment variables in the pod's manifest. */
 export type SidecarOptions = {
   /** FLEETRELOAD_OPERATOR: HOST:PORT of the operator's stream Service. */
   readonly operator: string;
-  /** FLEETRELOAD_CONTAINER: its own name, by injection, in a pod with a sidecar for each of several policies. Null: the pod has one. */
+  /** FLEETRELOAD_CONTAINER: the name of this container, in a pod with several sidecars. Null if the pod has only one. */
   readonly container: string | null;
-  /** FLEETRELOAD_VOLUMES, by injection. Null: the folders say it. */
+  /** FLEETRELOAD_VOLUMES, which the webhook sets. Null: the volumes are found from the mounted folders. */
   readonly volumes: readonly Volume[] | null;
-  /** FLEETRELOAD_ROOT: where all that follows is mounted, and the volumes. */
+  /** FLEETRELOAD_ROOT: the parent folder of the volumes, and of all paths below. */
   readonly root: string;
   /** `<source>-stable`, mounted by the kubelet. */
   readonly bootstrap: string;
-  /** The sidecar's own: it outlives a restart of its container. */
+  /** The folder for the journal. It survives a restart of the container. */
   readonly state: string;
   readonly token: string;
   /** Logins and certificates for requests to the app, by `secrets/NAME/KEY`. */
   readonly logins: string;
   readonly ca: string;
-  /** The volume for models that it fetches. */
+  /** The volume for downloaded models. */
   readonly models: string;
-  /** FLEETRELOAD_HEALTH_PORT. Null: `none`, as injection has it, whose probe asks at a socket. */
+  /** FLEETRELOAD_HEALTH_PORT. Null for `none`, which injected pods use: their probe connects to a Unix socket. */
   readonly healthPort: number | null;
-  /** FLEETRELOAD_OPTIONAL: sources such as `secrets/extra`, separated by commas, without which a pod may boot that was not injected. */
+  /** FLEETRELOAD_OPTIONAL, for pods that were not injected: the sources that may be missing at the start, such as `secrets/a,secrets/b`. */
   readonly optional: ReadonlySet<string>;
 };
 

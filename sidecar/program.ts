@@ -1,9 +1,9 @@
 import path from 'node:path';
 import { askStartup } from './runtime/startup-probe.ts';
 
-/** What the image runs: the sidecar, or with `startup` the probe that asks it, which loads nothing more than it needs. */
+/** The image's entry point. It runs the sidecar, or with the argument `startup` the probe, which loads as little as possible. */
 if (process.argv[2] === 'startup') {
-  // Nobody who looks for a process `node` to signal means this one.
+  // A signal handle for the process `node` must not find the probe.
   process.title = 'fleet-reload-startup';
   const state = path.join(process.env['FLEETRELOAD_ROOT'] ?? '/fleet', 'state');
   askStartup(

@@ -11,7 +11,7 @@ import { pathOf } from '../../lib/kube/paths.ts';
 import type { Locate } from './locate.ts';
 import { type Refused, refused, type Role, SEND_TO } from '../presets/preset.ts';
 
-/** The access key's id, its secret, and the session token. `origin`: where requests with them go. Throws where the API server does not answer. */
+/** Returns the access key's id, its secret, and the session token. `origin` is the server that they are for. Throws if the API server fails. */
 export type AssumeRole = (role: Role, origin: string, namespace: string) => Promise<readonly string[] | Refused>;
 
 type Options = { readonly kube: Pick<Kube, 'get' | 'create'>; readonly ask: Ask; readonly locate: Locate; readonly now?: () => number };
@@ -21,7 +21,7 @@ const SERVICE_ACCOUNTS = { apiVersion: 'v1', plural: 'serviceaccounts' };
 const ROLE_ARN = 'eks.amazonaws.com/role-arn';
 /** The API server does not accept a token with this audience. No field or annotation changes the audience. */
 const AUDIENCE = 'sts.amazonaws.com';
-/** The least that Kubernetes allows. */
+/** Kubernetes allows no shorter lifetime. */
 const TOKEN_S = 600;
 /** The region becomes part of the host of STS. With `s3` in its place, the token would go to somebody's bucket `sts`. */
 const AWS_REGION = /^[a-z]{2,4}(-[a-z]+)+-[0-9]{1,2}$/;
@@ -87,7 +87,7 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
     }
   }
 
-  /** In place of the SDK's HTTP client, so that the rules for addresses hold. The ExternalConfig's `ca` is not trusted here. */
+  /** Replaces the SDK's HTTP client, so that the rules for addresses apply. The ExternalConfig's `ca` is not trusted here. */
   async function askSts({ hostname, path, headers, body }: StsRequest, namespace: string) {
     const located = await locate(new URL(`https://${hostname}`), namespace);
     if (typeof located === 'string') throw new StsUnreachable(refused('AddressRefused', located));

@@ -1,19 +1,19 @@
-/** Of large answers, so much is read and written at once, and so much of one namespace. */
+/** The limits for the bytes of all answers that are in memory at once, in total and for one namespace. */
 const MAX_BYTES = 32 * 1024 * 1024;
 const MAX_NAMESPACE_BYTES = MAX_BYTES / 4;
-/** What each answer may have besides: most have no more. */
+/** The first bytes of each answer do not count. Most answers are smaller than this. */
 const SMALL_BYTES = 64 * 1024;
 
 export const OVER_BUDGET = 'too much is read at this moment';
 
-/** The place of one look, or of one listener. */
+/** The part of the memory budget that one poll or one listener uses. */
 export type Reservation = {
-  /** Whether an answer that has so many bytes by now may be read on. Fewer bytes than before give room back. */
+  /** Sets the reservation to the current size of the answer. Returns false if that exceeds the budget. */
   readonly fits: (bytes: number) => boolean;
   readonly leave: () => void;
 };
 
-/** A server may answer 2 MiB to each of a thousand ExternalConfigs at once, and that would end the program. */
+/** Limits the memory for answers. Without a limit, 2 MiB for each of a thousand ExternalConfigs would crash the program. */
 export function createBudget(): (namespace: string) => Reservation {
   const taken = new Map<string, number>();
   let all = 0;

@@ -4,15 +4,16 @@ import { assertMayAsk, isElsewhere, lookupOf, type MayAsk, type HttpRequest, TOO
 import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 
-/** Where a request goes: what `ask` needs beside path and headers. */
+/** The destination of a request, in the form that `ask` needs. */
 export type Located = Pick<HttpRequest, 'origin' | 'mayAsk'> & { readonly headers: { readonly host: string }; readonly servername: string };
 
-/** A sentence where the address may not be asked, or leads nowhere. */
+/** Returns an error message if the address is not allowed, or if its Service has no address. */
 export type Locate = (url: URL, namespace: string) => Promise<Located | string>;
 
 /**
- * Whoever writes an ExternalConfig asks from our pod, and may not reach more than their own pods do. So of the cluster, and of private networks, only Services of
- * the ExternalConfig's own namespace are asked, and what the chart lists. `allowed`: names, addresses and nets, such as `consul.infra.svc` and `10.20.0.0/16`.
+ * Requests come from this program's pod, so an ExternalConfig must not reach more than its author's pods can.
+ * A private address is allowed only if it is a Service of the same namespace, or is in `allowed`.
+ * `allowed` has names, addresses and networks, such as `consul.infra.svc` and `10.20.0.0/16`.
  */
 export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly string[]): Locate {
   const nets = parseNets(allowed);
@@ -36,7 +37,7 @@ export function located(url: URL, mayAsk: MayAsk, ip?: string): Located {
   };
 }
 
-/** `consul`, `consul.shop`, `consul.shop.svc`: the names that a pod of the namespace shop may use for its Service consul. `kafka-0.kafka.shop.svc` is one pod of it. */
+/** Recognizes a Service of the namespace: `consul`, `consul.shop` or `consul.shop.svc`. `kafka-0.kafka.shop.svc` names one pod of a Service. */
 function serviceIn(host: string, namespace: string): { readonly name: string; readonly pod?: string } | null {
   const ending = [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`].find((each) => host.endsWith(each)) ?? '';
   const [name = '', ...more] = host
@@ -58,7 +59,7 @@ type Slice = {
   }[];
 };
 
-/** Of the API server and not of DNS, where a Service can lead anywhere by a name. */
+/** Asks the API server and not DNS, because in DNS an ExternalName Service can point anywhere. */
 async function findServiceIp(
   kube: Pick<Kube, 'get' | 'list'>,
   namespace: string,
@@ -84,7 +85,7 @@ const PRIVATE = parseNets(
   '10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 198.18.0.0/15 240.0.0.0/4 fc00::/7 fec0::/10 64:ff9b:1::/48'.split(' '),
 );
 
-/** Names are left out. */
+/** Entries that are host names are skipped. */
 function parseNets(entries: readonly string[]): BlockList {
   const nets = new BlockList();
   for (const entry of entries) {
@@ -104,7 +105,7 @@ function isIn(nets: BlockList, address: string): boolean {
   return nets.check(bare, isIP(bare) === 6 ? 'ipv6' : 'ipv4');
 }
 
-/** For what speaks no HTTP, by the same rules for addresses. */
+/** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */
 export function toSocketAddress({ origin, servername, mayAsk = isElsewhere }: Located, tls: HttpRequest['tls']) {
   assertMayAsk(origin, mayAsk);
   const { protocol, hostname, port } = new URL(origin);
@@ -114,7 +115,7 @@ export function toSocketAddress({ origin, servername, mayAsk = isElsewhere }: Lo
 
 export type SocketAddress = ReturnType<typeof toSocketAddress>;
 
-/** It ends with the signal. */
+/** The signal destroys the socket. */
 function openSocket({ isPlain, ...where }: SocketAddress, signal: AbortSignal): Socket {
   signal.throwIfAborted();
   const socket = isPlain ? connectPlain(where) : connectTls(where);
@@ -122,7 +123,7 @@ function openSocket({ isPlain, ...where }: SocketAddress, signal: AbortSignal): 
   return socket;
 }
 
-/** Talks on a connection of its own, for at most so long. */
+/** Runs `converse` on a new connection, for at most `withinMs`. */
 export async function talk<T>(
   located: Located,
   tls: HttpRequest['tls'],

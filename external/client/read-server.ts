@@ -25,7 +25,7 @@ const ANSWER_BYTES = 2 * 1024 * 1024;
 
 export const NOT_ASKED = refused('Unreadable', 'the server answered that nothing has changed, and was not asked that');
 
-/** Where a server is, and how one logs in there: with the logins of that namespace alone. */
+/** Finds a server's address and credentials. It uses only the Secrets and ServiceAccounts of this namespace. */
 export async function reach(server: Reached, namespace: string, edge: Omit<ReadDependencies, 'ask'>) {
   const url = new URL(server.address);
   const credentials = await readCredentials(server, originOf(url), namespace, edge.kube);
@@ -36,7 +36,7 @@ export async function reach(server: Reached, namespace: string, edge: Omit<ReadD
   return 'reason' in login ? login : { url, credentials: { ...credentials, login }, located };
 }
 
-/** Asks once. `since`: as for `Server.request`. */
+/** Reads from a server once. For `since`, see `HttpServer.request`. */
 export async function readServer(
   server: Server,
   since: string | null,
@@ -132,7 +132,7 @@ function describeKey({ secret: { name, key } }: KeyIn): string {
   return `the key ${key} of Secret ${name}`;
 }
 
-/** Null where there is something to read, or nothing new. */
+/** Returns null if the answer has content, or reports no change. */
 function refuseAnswer(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders): Refused | null {
   if (answer.kind !== 'answer') return refuseUnanswered(answer, url);
   const { status } = answer;
@@ -148,17 +148,17 @@ function refuseAnswer(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders
     return refused('Redirected', `${says}: redirects are not followed, so write the new address into spec.from`);
   if (status !== 429 && status < 500) return refused('Unreadable', says);
   const restMs = retryAfterMs(headers);
-  // A Retry-After is for this ExternalConfig alone: others must not wait for so long.
+  // A Retry-After applies only to this ExternalConfig. The others must not wait that long.
   return { ...refused('Unreachable', says), restMs, ...([502, 503, 504].includes(status) && restMs === 0 && { isFailing: true }) };
 }
 
-/** Signatures and tokens are good for minutes, so a wrong clock looks like a wrong login. */
+/** Signatures and tokens expire within minutes, so a wrong clock looks like a wrong login. */
 function describeClockSkew({ date = '' }: IncomingHttpHeaders): string | null {
   const minutes = Math.round(Math.abs(Date.now() - Date.parse(date)) / 60_000);
   return minutes >= 5 ? `its clock and ours are ${minutes} min apart, so correct that first` : null;
 }
 
-/** Nobody is left alone for longer, whatever they say. */
+/** The upper limit for Retry-After. */
 const MAX_REST_MS = 60 * 60_000;
 
 /** Retry-After is a number of seconds, or a date. */
@@ -182,7 +182,7 @@ function refuseUnanswered(answer: Unanswered, { host }: URL): Refused {
   }
 }
 
-/** Other codes, such as of TLS, may come of how one ExternalConfig asks. */
+/** These codes mean that the server is down. Other codes, such as TLS errors, may come from the settings of one ExternalConfig. */
 const AWAY = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT', 'UND_ERR_CONNECT_TIMEOUT', 'ENOTFOUND', 'EAI_AGAIN'];
 
 const NEVER_ASKED =

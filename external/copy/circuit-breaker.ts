@@ -1,15 +1,16 @@
 import type { Reason, Refused } from '../presets/preset.ts';
 
 /**
- * The circuit breaker. Of the ExternalConfigs of a namespace that name a dead server, one goes on asking, and the others wait for it.
- * If the server accepts no connections, all others wait. A 503 or a timeout may concern only one path: then only those wait that failed, too, and they take turns.
+ * If several ExternalConfigs of a namespace use a dead server, only one keeps polling. The others wait for its result.
+ * If the server accepts no connections, all others wait. A 503 or a timeout may concern only one path. Then only those that also failed
+ * wait, and they take turns.
  */
 export type CircuitBreaker = {
-  /** What the one that asks was told last. Null: ask yourself. */
+  /** Returns the failure to report in place of a poll. Null: this ExternalConfig should poll. */
   readonly lastFailure: (server: string, key: string) => Refused | null;
-  /** After each request. Returns who waited, where somebody answers again. */
+  /** Records the result of a poll. If the server answers again, returns the keys that were waiting. */
   readonly record: (server: string, key: string, result: Refused | { readonly kind: 'copied' | 'again' }) => readonly string[];
-  /** That ExternalConfig is gone, or asks somebody else. Another one takes its turn. */
+  /** Forgets an ExternalConfig that was deleted or changed. If it was the one that polled, another one takes over. */
   readonly leave: (key: string) => void;
 };
 
@@ -50,5 +51,5 @@ export function createCircuitBreaker(): CircuitBreaker {
   }
 }
 
-/** These say nothing of the server. */
+/** These reasons say nothing about the server's health. */
 const LOCAL_REASONS: readonly Reason[] = ['TargetTaken', 'LoginMissing', 'AddressRefused', 'NotWritten'];

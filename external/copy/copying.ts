@@ -19,9 +19,9 @@ import { timeOf } from '../../crds/time.ts';
 
 export type Copying = {
   readonly onChange: (change: Change<ExternalConfig>) => void;
-  /** Somebody says that there is news. */
+  /** Polls the server of this ExternalConfig as soon as possible. */
   readonly pollNow: (key: string) => void;
-  /** Resolves when no look is under way. */
+  /** Resolves when all polls have ended. */
   readonly stop: () => Promise<void>;
 };
 
@@ -31,21 +31,21 @@ type Options = PollDependencies & {
   readonly log: Log;
 };
 
-/** For one ExternalConfig, its server is asked at most so often, whatever happens. */
+/** The minimum time between two polls of one ExternalConfig. */
 const PACE_MS = 1_000;
 const BACKOFF = { baseMs: 2 * PACE_MS, maxMs: 60_000, random: Math.random };
-/** All who waited for a server come back within this time. */
+/** When a server is back, the waiting ExternalConfigs poll it within this time. */
 const RETURN_MS = 5_000;
-/** A request that waits for a change needs a socket, and little else. */
+/** The maximum number of concurrent polls. A long poll needs little more than a socket. */
 export const AT_ONCE = 1_000;
 const AT_ONCE_IN_A_NAMESPACE = 100;
-/** A look that waits for a change holds its worker for a minute. Only this share of the workers may wait: the rest is for new ExternalConfigs and hints. */
+/** A long poll holds its worker for a minute. Only this share of the workers may wait: the rest is for new ExternalConfigs and hints. */
 const WAITING_SHARE = 0.8;
 
-/** At once. The API server gets no more than 8 requests at once anyway. */
+/** The limit for concurrent writes. The API server gets at most 8 requests at once anyway. */
 const WRITES_IN_A_NAMESPACE = 4;
 
-/** Looks at each ExternalConfig again and again. */
+/** Polls the server of each ExternalConfig repeatedly, and writes the status. */
 export function createCopying({ configs, log, ...edge }: Options): Copying {
   const states = new Map<string, { readonly seen: LastPoll | null; readonly failures: number; readonly quietUntil: number }>();
   const underWay = new Map<string, AbortController>();
@@ -53,20 +53,20 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
   const budget = createBudget();
   const writes = slotsByKey(WRITES_IN_A_NAMESPACE);
   const begun = new Map<string, number>();
-  /** The looks that wait for a change: the namespace of each, by its key. */
+  /** The namespace of each running long poll, by the key of its ExternalConfig. */
   const waiting = new Map<string, string>();
   const queue = createQueue({
     workers: AT_ONCE,
     groups: { of: (key) => key.slice(0, key.indexOf('/')), most: AT_ONCE_IN_A_NAMESPACE },
     restMs: (key) => (begun.get(key) ?? 0) + PACE_MS - performance.now(),
     work,
-    onError: (key, error) => log.error({ externalConfig: key, err: error }, 'the look failed: looking again'),
+    onError: (key, error) => log.error({ externalConfig: key, err: error }, 'the poll failed: retrying'),
   });
 
   return {
     onChange: (change) => {
       const { kind, key, object } = change;
-      // Our own status is no news.
+      // A change of the status alone needs no poll.
       if (kind === 'changed' && object.metadata.generation === change.before.metadata.generation) return;
       states.delete(key);
       breaker.leave(key);
@@ -84,7 +84,7 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
 
   async function work(key: string): Promise<void> {
     const config = configs(key);
-    // One that is being deleted would make the ConfigMap again that goes with it.
+    // A poll during the deletion would create the ConfigMap again.
     if (config === undefined || config.metadata.deletionTimestamp !== undefined) return;
     const { seen, failures, quietUntil } = states.get(key) ?? { seen: null, failures: 0, quietUntil: 0 };
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
@@ -119,7 +119,7 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
         states.set(key, { seen: result.seen, failures: 0, quietUntil: quiet });
         queue.addAfter(key, mayWait ? 0 : refreshMs(config));
       } else {
-        // What the server said before may be worth nothing now: the whole content is asked for.
+        // After a failure, `since` may be invalid. The next poll reads the whole content.
         states.set(key, { seen: null, failures: failures + 1, quietUntil: quiet });
         queue.addAfter(key, backoffMs(failures + 1, BACKOFF));
       }
@@ -154,14 +154,14 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
     if (status === null) return;
     const { namespace, name } = config.metadata;
     await edge.kube.patch(configAt(namespace, name, 'status'), { status }, 'merge').catch((error: unknown) => {
-      log.warn({ namespace, externalConfig: name, message: String(error) }, 'the status was not written: it follows with the next look');
+      log.warn({ namespace, externalConfig: name, message: String(error) }, 'the status was not written: the next poll writes it');
     });
   }
 }
 
 const NO_ADDRESS = refused('AddressRefused', 'the address in spec.from leads nowhere: correct its host and port');
 
-/** Null where the address is none, such as `http://consul:85000`: the API server checks its characters only. */
+/** Returns null for an invalid address, such as `http://consul:85000`. The API server checks only its characters. */
 function breakerKey({ metadata: { namespace }, spec: { from } }: ExternalConfig): string | null {
   try {
     return `${namespace} ${originOf(new URL(openServer(from).address))}`;
@@ -170,12 +170,12 @@ function breakerKey({ metadata: { namespace }, spec: { from } }: ExternalConfig)
   }
 }
 
-/** Spread by a tenth, so that not all ask at the same time for ever. */
+/** Adds 10% of jitter, so that the polls spread over time. */
 function refreshMs({ spec: { refresh } }: ExternalConfig): number {
   return millis(refresh) * (0.9 + Math.random() / 5);
 }
 
-/** What has to change in the status after a look, as a merge patch; null where nothing has. */
+/** Returns the merge patch for the status after a poll, or null if the status stays the same. */
 export function statusAfter(config: ExternalConfig, result: Copied | Refused, now: number): object | null {
   const before: Readonly<Record<string, unknown>> = config.status ?? {};
   const last = config.status?.conditions?.find(({ type }) => type === 'Ready');

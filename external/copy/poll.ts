@@ -15,7 +15,7 @@ export type PollDependencies = ReadDependencies & {
   readonly inWriteSlot?: ReturnType<typeof slots>;
 };
 
-/** What is remembered of a good look. The next one asks only for news, unless somebody changed the ConfigMap or the spec meanwhile. */
+/** The state after a successful poll. The next poll asks only for changes, unless the ConfigMap or the spec has changed. */
 export type LastPoll = {
   /** Undefined: there is no ConfigMap yet. */
   readonly resourceVersion: string | undefined;
@@ -23,20 +23,20 @@ export type LastPoll = {
   readonly since: string | null;
 };
 
-/** `content`: null where the server has no news. */
+/** `content` is null if the server has no change. */
 export type Copied = {
   readonly kind: 'copied';
   readonly seen: LastPoll;
   readonly content: Content | null;
   readonly isWritten: boolean;
-  /** The server wants to be left alone for so long. */
+  /** The server asks for this pause before the next request. */
   readonly restMs: number;
 };
 
-/** Nothing is known yet, or somebody else was faster to write: the next look follows at once. */
+/** The next poll must follow at once: the content is not read yet, or another writer changed the target first. */
 export type Again = { readonly kind: 'again'; readonly seen: LastPoll };
 
-/** Asks the server once, and writes the ConfigMap or Secret where there is news. */
+/** Asks the server once, and writes the ConfigMap or Secret if the content has changed. */
 export async function poll(
   config: ExternalConfig,
   seen: LastPoll | null,
@@ -63,13 +63,13 @@ export async function poll(
     const fault = refuseInvalidData(read.content.data);
     if (fault !== null) return fault;
     const { data, version, changedBy, isEtag = false } = read.content;
-    // Anybody who sees the status could try passwords against a digest.
+    // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords against it.
     const isShown = !isEtag || config.spec.to.secret === undefined;
     const content = { data, version: isShown ? sanitize(version) : null, changedBy: sanitize(changedBy) };
     const { inWriteSlot = slots(1) } = edge;
     const written = await inWriteSlot(async () => {
       const before = await edge.kube.get<Target>(path);
-      // Somebody wrote it while the server was asked, such as another replica with something newer.
+      // Do not write if the target changed during the request. Another replica may have written newer content.
       return before?.metadata.resourceVersion === target?.resourceVersion ? await writeTarget(edge.kube, config, before, content) : null;
     });
     if (written === null) return pollAgain(config);
@@ -77,7 +77,7 @@ export async function poll(
     return { kind: 'copied', seen: { resourceVersion, generation, since: read.since }, content, isWritten, restMs };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    // Somebody wrote or deleted it in this moment.
+    // Another client has just written or deleted the target.
     if (error.status === 409 || error.status === 404) return pollAgain(config);
     // The API server's message may repeat the object.
     if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
@@ -86,20 +86,20 @@ export async function poll(
   }
 }
 
-/** Null where there is no such object. A thousand looks may wait for a change, so they keep no more of it: its metadata alone may take megabytes. */
+/** Returns null if the target does not exist. Only two fields are kept: a thousand polls may wait, and metadata may take megabytes. */
 async function readTargetVersion(path: string, config: ExternalConfig, kube: PollDependencies['kube']) {
   const target = await kube.get<Pick<Target, 'metadata'>>(path, { metadataOnly: true });
   return target && { resourceVersion: target.metadata.resourceVersion, isOwned: isOwned(target, config) };
 }
 
-/** The next one reads all. */
+/** Without `since`, the next poll reads the whole content. */
 function pollAgain({ metadata: { generation } }: ExternalConfig): Again {
   return { kind: 'again', seen: { resourceVersion: undefined, generation, since: null } };
 }
 
 const MAX_LABEL_LENGTH = 120;
 
-/** What a server says of itself reaches terminals and logs. */
+/** Text from a server reaches terminals and logs, so only a short first line is kept. */
 function sanitize(text: string | null): string | null {
   return firstLine(text ?? '', MAX_LABEL_LENGTH) || null;
 }

@@ -22,7 +22,7 @@ export type Target = {
   readonly binaryData?: object;
 };
 
-/** `ConfigMap shop-config`, and where it is. */
+/** Describes the target. `what` is for messages, such as `ConfigMap shop-config`. `all` and `path` are API paths. */
 export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConfig) {
   const isSecret = to.secret !== undefined;
   const name = (to.secret ?? to.configMap)?.name ?? '';
@@ -42,7 +42,7 @@ export function isOwned({ metadata }: Pick<Target, 'metadata'>, { metadata: { ui
   return (metadata.ownerReferences ?? []).some((owner) => owner.uid === uid && owner.controller === true);
 }
 
-/** Makes the object, or replaces all its content. Returns its resourceVersion, and whether there was anything to write. */
+/** Creates the object, or replaces all its content. Returns its resourceVersion, and whether anything was written. */
 export async function writeTarget(
   kube: Pick<Kube, 'create' | 'replace'>,
   config: ExternalConfig,

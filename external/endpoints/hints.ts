@@ -17,9 +17,9 @@ type Options = {
   readonly clock: Clock;
 };
 
-/** Of the Secret that a webhook names. Its name is fixed, so that nobody can try guesses at other Secrets here. */
+/** The key in a webhook's Secret. The name is fixed, so that this endpoint cannot be used to guess the values of other Secrets. */
 export const HINT_KEY = 'webhookSecret';
-/** A Secret is read at most so often, however many ask. */
+/** A Secret is cached for this long. */
 const FRESH_MS = 5_000;
 const MAX_SECRETS = 1_000;
 /** The body is not kept, and the text of `contains` may come in two pieces. It has at most 256 characters, and a form writes one in up to 12 bytes. */
@@ -27,8 +27,8 @@ const OVERLAP_BYTES = 256 * 12;
 const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.webhook, or its Secret did not sign this'];
 
 /**
- * `POST /look/NAMESPACE/NAME` has the server asked at once. It must be signed as GitHub, Gitea or MLflow sign. The body is only searched for `contains`: a request
- * that is lost, repeated or forged changes nothing but when the server is asked.
+ * `POST /look/NAMESPACE/NAME` starts a poll. The request needs a signature in the format of GitHub, Gitea or MLflow.
+ * The body is only searched for `contains`. So a lost, repeated or forged request changes only the time of a poll.
  */
 export async function serveHints({ port, kube, configs, onHint, clock }: Options): Promise<Served> {
   const secrets = createExpiring<Promise<Buffer | null>>(MAX_SECRETS, clock.now);
@@ -95,7 +95,7 @@ function decodeForm(bytes: Buffer): string {
   return unescape(bytes.toString().replaceAll('+', ' '));
 }
 
-/** `before`: what is signed before the body. */
+/** `before` is the signed text that precedes the body. */
 function signatureIn(headers: IncomingHttpHeaders): { readonly mac: Buffer; readonly before: string } | null {
   const text = (name: string) => String(headers[name] ?? '');
   const [, hex] = /^sha256=([0-9a-f]{64})$/.exec(text('x-hub-signature-256')) ?? [];

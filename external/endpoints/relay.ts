@@ -12,7 +12,7 @@ import { EVENTS } from '../events/table.ts';
 import { located, toSocketAddress } from '../client/locate.ts';
 import { type Reply, serve, type Served } from './serve.ts';
 
-/** By the name of the receiver. */
+/** The publishers, by the name of the receiver. */
 export type Brokers = ReadonlyMap<string, Publisher>;
 
 type Options = {
@@ -27,7 +27,7 @@ type Options = {
 /** The operator waits 10 s for the answer. */
 const PUBLISH_MS = 8_000;
 const MAX_BYTES = 256 * 1024;
-/** A recorded request can be sent again only for so long. */
+/** A recorded request can be replayed only within this time. */
 const FRESH_MS = 5 * 60_000;
 
 /**
@@ -36,7 +36,7 @@ const FRESH_MS = 5 * 60_000;
  */
 export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isElsewhere }: Options): Promise<Served> {
   const ask = createAsk(clock, mayAsk);
-  // A thread of its own: a tenant's broker can stop the thread of the listeners.
+  // The relay has its own thread, because a tenant's broker can stop the thread of the listeners.
   const runJob = createBrokerWorker();
   return serve(port, clock, async (request) => {
     const receiver = request.url?.slice(1) ?? '';
@@ -93,7 +93,7 @@ const Broker = z
   .transform((kinds) => Object.values(kinds).filter((publisher) => publisher !== undefined))
   .refine(({ length }) => length === 1, `needs exactly one of ${Object.keys(EVENTS).join(', ')}`);
 
-/** Reads `{"bus": {"kafka": {"address": …, "topic": …}}}`. A sentence says what is wrong with the text. */
+/** Parses `{"bus": {"kafka": {"address": …, "topic": …}}}`. Returns an error message if the text is invalid. */
 export function parseBrokers(json: string): Brokers | string {
   let value: unknown;
   try {

@@ -7,10 +7,10 @@ import type { HttpServer, Read, Reached } from '../presets/preset.ts';
 import type { SocketAddress } from '../client/locate.ts';
 import type { MECHANISMS } from '../../crds/external/brokers.ts';
 
-/** Who may say that a server should be asked now, such as a topic of Kafka: a file beside this one, and a line in table.ts. */
+/** A kind of broker whose messages start a poll, such as Kafka. Each kind has a file in this folder, and an entry in table.ts. */
 export type EventKind<Schema extends z.ZodType = z.ZodType> = {
   readonly open: (spec: z.output<Schema>) => Reached & {
-    /** Ends only with the signal, or throws why nobody can be heard. */
+    /** Listens until the signal aborts. Throws if the connection fails. */
     readonly listen: (context: ListenContext) => Promise<void>;
   };
   /** Reads `messages.receivers[].broker.<kind>` of the chart. Messages about rollouts go to the same kinds of brokers. */
@@ -20,7 +20,7 @@ export type EventKind<Schema extends z.ZodType = z.ZodType> = {
 export type Publisher = {
   /** The keys of the receiver's Secret that make the login, in the order in which `publish` gets their values. */
   readonly loginKeys: readonly string[];
-  /** Resolves when the broker has confirmed the message. Throws why it has not. */
+  /** Resolves when the broker has confirmed the message. Throws otherwise. */
   readonly publish: (message: Outgoing, context: Publishing) => Promise<void>;
 };
 
@@ -40,22 +40,22 @@ export type Publishing = Pick<ListenContext, 'login' | 'findAddress' | 'runJob' 
 
 export type ListenContext = {
   readonly login: readonly string[];
-  /** Where a connection is made. Throws where that address may not be asked. */
+  /** Returns the options for a socket. Throws if the address is not allowed. */
   readonly findAddress: (address: string) => Promise<SocketAddress>;
   /** Whether the listener may keep so many bytes of unfinished messages, on all its connections together. Default: any number. */
   readonly fits?: (bytes: number) => boolean;
   readonly runJob: RunJob;
-  /** One request. */
+  /** Sends one HTTP request. */
   readonly read: (server: HttpServer, since: string | null) => Promise<Read>;
-  /** Somebody said this. Null: it is not known what, or what was said before anybody listened. */
+  /** Reports a message. Null means that its content is unknown, or that earlier messages may have been missed. */
   readonly onMessage: (message: string | null) => void;
   readonly signal: AbortSignal;
 };
 
-/** Of one message. A longer one ends the connection, and the next one has the server asked. */
+/** The limit for one message. A larger one ends the connection, and the reconnect starts a poll. */
 export const MAX_BYTES = 512 * 1024;
 
-/** Between two requests for messages: a server that answers at once, whatever it is asked, would keep us busy. */
+/** Waits between two requests for messages. Otherwise a server that always answers at once would cause a busy loop. */
 export async function pause(signal: AbortSignal): Promise<void> {
   await setTimeout(1_000, undefined, { signal }).catch(() => {});
 }
@@ -64,7 +64,7 @@ export function eventKind<Schema extends z.ZodType>(kind: EventKind<Schema>): Ev
   return kind;
 }
 
-/** What the program and its thread for brokers send to each other. */
+/** The types below are the protocol between the program and its thread for brokers. */
 
 /** A message about a rollout. `headers` has its id and its signature. */
 export type Outgoing = {
@@ -83,7 +83,7 @@ export type Job = ({ readonly kafka: Topic } | { readonly rabbitmq: Exchange }) 
 /** `unread`: the weight of the messages that the thread has reported, and the program has not read yet. */
 export type Start = { readonly job: Job; readonly login: readonly string[]; readonly port: MessagePort; readonly unread: Int32Array };
 
-/** From the thread. The program answers `locate` with an Endpoint, or ends the job. */
+/** A message from the thread. The program answers `locate` with an Endpoint, or ends the job. */
 export type Report =
   | { readonly kind: 'locate'; readonly address: string }
   | { readonly kind: 'message'; readonly text: string | null }
@@ -109,7 +109,7 @@ export type JobContext = {
   readonly signal: AbortSignal;
 };
 
-/** About the bytes that a text or a piece of a socket takes in memory: even an empty one takes some. */
+/** Estimates the memory of a text or a Buffer, in bytes. Even an empty one uses some. */
 export function weigh(data: { readonly length: number } | null): number {
   return (data?.length ?? 0) + 256;
 }

@@ -8,7 +8,7 @@ import { slots } from '../../lib/limits/limiters.ts';
 import { type JobContext, MAX_BYTES, MessageRefused, type Outgoing, pause, type Topic, weigh } from './event.ts';
 import { boundedFetch, TooLargeToUnpack } from './kafka-fetch.ts';
 
-/** Each takes a connection, and the server says how many there are. */
+/** Each broker needs a connection, and the server chooses their number. */
 const MAX_BROKERS = 50;
 /** All messages about rollouts go there, so that they stay in order. */
 const FIRST_PARTITION = 0;
@@ -32,13 +32,13 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
     const broker = await oneAtATime(() => openBroker({ ...spec, address }, context));
     while (!signal.aborted) {
       const offsets = await findEnds(broker, topic, partitions);
-      // Messages are heard from here on. Earlier ones are not known.
+      // Messages arrive from here on. Earlier ones are unknown.
       onMessage(null);
       while (await fetchOnce(broker, topic, offsets, onMessage)) await pause(signal);
       await pause(signal);
     }
   });
-  // Partitions without a leader are not heard. When one of them gets a leader, the listener has to start again.
+  // Partitions without a leader are skipped. When one of them gets a leader, the listener must start again.
   const watchLeaders = async () => {
     while ((await findLeaders(first, spec)).leaderless >= leaderless) await pause(signal);
     throw new Error(`a partition of the topic ${topic} has a leader again: connecting to it`);
@@ -150,7 +150,7 @@ async function findLeaders(broker: Broker, { address, topic }: Topic) {
   return { leaders, leaderless: partitions.length - led.length };
 }
 
-/** By partition, the offset of the next message. */
+/** Returns the offset of the next message in each partition. */
 export async function findEnds(broker: Broker, name: string, indexes: readonly number[]): Promise<Map<number, bigint>> {
   const partitions = indexes.map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch: NO_EPOCH, timestamp: LATEST }));
   const { topics } = await broker((connection) => listOffsetsV1.api.async(connection, NO_REPLICA, 0, [{ name, partitions }]));

@@ -3,7 +3,7 @@
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import { compressionsAlgorithms, createAPI, fetchV4, Reader } from '@platformatic/kafka';
 
-/** Of all compressed batches of one answer. */
+/** The limit for all compressed batches of one answer together. */
 const MAX_UNPACKED_BYTES = 1024 * 1024;
 /** LZ4 does not have to say its size, and grows at most 255 times. */
 const MAX_LZ4_BYTES = 64 * 1024;

@@ -2,7 +2,7 @@ import { type BROKERS, Topic } from '../../crds/external/brokers.ts';
 import { passwordKeys } from '../presets/preset.ts';
 import { eventKind, type Publisher } from './event.ts';
 
-/** Without a consumer group: what was said before we listened is of no use, and nobody has to be told what was read. */
+/** The listener uses no consumer group: old messages are of no use, so no offsets are committed. */
 export const kafka = eventKind<typeof BROKERS.kafka.schema>({
   open: ({ address, topic, login, mechanism, certificate: shown, ca: authority }) => ({
     address,

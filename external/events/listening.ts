@@ -14,20 +14,21 @@ export type Listening = { readonly onChange: (change: Change<ExternalConfig>) =>
 
 type Options = ReadDependencies & { readonly log: Log; readonly clock: Clock; readonly pollNow: (key: string) => void };
 
-/** Of one namespace. A listener has a connection for hours. */
+/** The limit for one namespace. A listener holds a connection for hours. */
 const MAX_LISTENERS = 50;
 const BACKOFF = { baseMs: 2_000, maxMs: 60_000, random: Math.random };
 
 type Listener = {
   readonly namespace: string;
   readonly ending: AbortController;
-  /** By ExternalConfig: the texts of which a message has to contain one. Undefined where each message counts. */
+  /** The `contains` texts of each ExternalConfig. A message must contain one of them. Undefined matches every message. */
   readonly subscribers: Map<string, readonly (string | undefined)[]>;
 };
 
 /**
- * Hears what brokers and queues say, and has servers asked. ExternalConfigs with the same queue share a listener: each message of a queue is given to one. Messages that are lost,
- * repeated, forged or out of order change nothing but when a server is asked.
+ * Listens to brokers, and starts a poll for each matching message. ExternalConfigs with the same queue share a listener, because a queue
+ * delivers each message only once.
+ * A lost, repeated or forged message changes only the time of a poll.
  */
 export function createListening({ log, clock, pollNow, ...edge }: Options): Listening {
   const listeners = new Map<string, Listener>();
@@ -77,7 +78,7 @@ export function createListening({ log, clock, pollNow, ...edge }: Options): List
       let address: string | null = null;
       const unfinished = budget(namespace);
       try {
-        // Throws where the address is none: the API server checks its characters only.
+        // `open` throws for an invalid address. The API server checks only its characters.
         const { listen: hear, ...server } = kind.open(spec);
         ({ address } = server);
         const reached = await reach(server, namespace, edge);
@@ -121,19 +122,20 @@ export function createListening({ log, clock, pollNow, ...edge }: Options): List
   }
 }
 
-/** So many characters are searched in one turn of the event loop. Each search counts for SEARCH_CHARACTERS more. */
+/** The limit for the characters searched in one turn of the event loop. Each search counts as SEARCH_CHARACTERS more. */
 const MAX_SEARCHED = 8 << 20;
 const SEARCH_CHARACTERS = 64;
 
 /**
- * Has the server of each hearer asked whose text is in a message, at most once in a turn of the event loop: one read of a socket may bring 3,000 messages.
- * If there is too much to search, all servers are asked.
+ * Returns a function that starts a poll for each subscriber whose text is in a message.
+ * Each subscriber polls at most once per turn of the event loop, because one read of a socket may bring 3,000 messages. If there is too
+ * much to search, all subscribers poll.
  */
 export function createMessageFilter(
   subscribers: Listener['subscribers'],
   pollNow: (key: string) => void,
 ): (message: string | null) => void {
-  /** The hearers whose servers were not asked in this turn. Null before the first message of a turn. */
+  /** The subscribers that have not polled in this turn. Null before the first message of a turn. */
   let unasked: Listener['subscribers'] | null = null;
   let searched = 0;
   return (message) => {
@@ -151,7 +153,7 @@ export function createMessageFilter(
 
 type Wanted = { readonly kind: EventKind; readonly spec: object; readonly texts: readonly (string | undefined)[] };
 
-/** By what tells them apart: all but the texts. */
+/** Returns the listeners that an ExternalConfig needs. Entries that differ only in `contains` share one. */
 function wantedBy({ metadata: { namespace }, spec: { refreshOn = [] } }: ExternalConfig): ReadonlyMap<string, Wanted> {
   const wanted = new Map<string, Wanted>();
   for (const entry of refreshOn) {

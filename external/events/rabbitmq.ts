@@ -3,7 +3,7 @@ import { type BROKERS, Exchange } from '../../crds/external/brokers.ts';
 import { passwordKeys } from '../presets/preset.ts';
 import { eventKind, type Publisher } from './event.ts';
 
-/** The queue is ours alone: nobody misses a message, and none piles up while we are away. */
+/** The listener has its own temporary queue. So it takes no messages from other consumers, and none pile up while it is disconnected. */
 export const rabbitmq = eventKind<typeof BROKERS.rabbitmq.schema>({
   open: ({ address, login, ca: authority, vhost, exchange, routingKey }) => ({
     address,

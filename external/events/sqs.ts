@@ -7,19 +7,19 @@ import { type HttpServer, refused } from '../presets/preset.ts';
 import { parseJson } from '../presets/parse-answer.ts';
 import { eventKind, MessageRefused, pause, type Publisher } from './event.ts';
 
-/** AWS' most. */
+/** The longest wait that AWS allows. */
 const WAIT_S = 20;
 const Answer = z.object({ Messages: z.array(z.object({ Body: z.string(), ReceiptHandle: z.string() })).nullish() });
 const Sent = z.object({ MessageId: z.string() });
 const Failure = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
-/** About one message. InvalidParameterValue is the answer to a message that is too long for the queue. */
+/** These errors concern only one message. InvalidParameterValue is the answer to a message that is too long for the queue. */
 const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Exception)?)$/;
 
 export const sqs = eventKind<typeof BROKERS.sqs.schema>({
   open: (spec) => {
     const { origin: address } = new URL(spec.queue);
     const login = awsLogin(spec);
-    /** `since`: what is to be deleted. */
+    /** `since` lists the received messages, which the next request deletes. */
     const server: HttpServer = {
       address,
       ...login,

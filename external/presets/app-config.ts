@@ -5,10 +5,10 @@ import { preset, refused } from './preset.ts';
 import { parseJson } from './parse-answer.ts';
 
 const Session = z.object({ InitialConfigurationToken: z.string().min(1) });
-/** AWS' least. It says how long it really wants. */
+/** The shortest poll interval that AWS allows. Each answer has the actual interval. */
 const LEAST_S = 15;
 
-/** A token is good for 24 hours, and each for one request. */
+/** A token is valid for 24 hours, and for one request. */
 const TOKEN_MS = 23 * 60 * 60 * 1000;
 
 /** A session begins with a token, and each answer has the token for the next request. */
@@ -53,7 +53,7 @@ export const appConfig = preset<typeof SERVERS.appConfig.schema>({
   }),
 });
 
-/** Null where a new session has to begin. `since`: when we got the token, and the token. */
+/** Returns null if a new session is needed. `since` has the time when the token arrived, and the token. */
 function tokenIn(since: string | null): string | null {
   const [, at = '0', token = ''] = /^(\d+) (.+)$/.exec(since ?? '') ?? [];
   return Date.now() - Number(at) < TOKEN_MS ? token : null;

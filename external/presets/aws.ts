@@ -2,7 +2,7 @@ import { SIGNING_KEYS } from '../../crds/access.ts';
 import type { AwsCredentials } from '../../crds/external/fields.ts';
 import type { Reached } from './preset.ts';
 
-/** Either way, `request` gets the values in the order in which `sign` takes them. */
+/** With a Secret or with a role, `request` gets the values in the order that `sign` expects. */
 export function awsLogin(spec: { readonly credentials: AwsCredentials; readonly region: string }): Pick<Reached, 'login' | 'role'> {
   const { secret, serviceAccount } = spec.credentials;
   return {

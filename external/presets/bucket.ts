@@ -45,14 +45,14 @@ export function objectServer(spec: Spec): Server {
   };
 }
 
-/** Of the object, where the bucket keeps versions. `field` asks for it in an address. */
+/** Returns the object's version, if the bucket keeps versions. `field` is the query parameter that selects it. */
 function versionIn({ headers }: Answered): { readonly field: string; readonly id: string } | null {
   const ids = { versionId: headers['x-amz-version-id'], generation: headers['x-goog-generation'] };
   const [found] = Object.entries(ids).filter(([, id]) => typeof id === 'string' && id !== 'null');
   return found === undefined ? null : { field: found[0], id: String(found[1]) };
 }
 
-/** The model's version has the day for people, and the digest: equal bytes that are uploaded twice on a day are one version. */
+/** Builds `model.json`. The version has the date and the digest, so equal bytes that are uploaded twice on one day are one version. */
 function createManifest(answer: Answered, { name, path }: z.output<typeof Model>, { href }: URL): string | Refused {
   const { headers } = answer;
   const sha256 = headers['x-amz-meta-sha256'] ?? headers['x-goog-meta-sha256'];
@@ -62,7 +62,7 @@ function createManifest(answer: Answered, { name, path }: z.output<typeof Model>
   if (Number.isNaN(changed.getTime())) return refused('Unreadable', 'the answer has no Last-Modified: is this a bucket?');
   const version = `${changed.toISOString().slice(0, 10).replaceAll('-', '')}.${sha256.slice(0, 8)}`;
   const kept = versionIn(answer);
-  // Pods that go back get the bytes of then, and not those that replaced them.
+  // The URI names the object's version, so a rollback downloads the old bytes.
   const uri = kept === null ? href : `${href}?${kept.field}=${escapeForAws(kept.id)}`;
   return `${JSON.stringify({ name, version, files: [{ path, uri, sha256, size: Number(headers['content-length']) }] })}\n`;
 }

@@ -11,7 +11,7 @@ const Range = z.object({
   kvs: z.array(z.object({ key: z.string(), value: z.string().default(''), mod_revision: Revision })).default([]),
 });
 
-/** By the JSON gateway, which every etcd has: a watch says that there is news, and the next request reads the keys. */
+/** Uses etcd's JSON gateway. A watch reports a change, and the next request reads the keys. */
 export const etcd = preset<typeof SERVERS.etcd.schema>({
   isWatched: true,
   open: (spec) => ({
@@ -43,16 +43,16 @@ export const etcd = preset<typeof SERVERS.etcd.schema>({
   }),
 });
 
-/** etcd confirms each watch at once. An answer without that is from somebody else, such as a proxy. */
+/** etcd confirms each watch at once. An answer without the confirmation comes from another server, such as a proxy. */
 function readWatch(body: string, since: string): Read {
   if (hasNews(body, since)) return { kind: 'news', since: null };
   if (/"created":\s*true/.test(body)) return { kind: 'same' };
   return refused('Unreadable', 'the answer does not confirm the watch: is this etcd, and does each proxy before it pass streams on?');
 }
 
-/** Also where etcd has forgotten the changes since then. Keys and values are in Base64, and cannot look like this. */
+/** A compacted revision also counts as a change. Keys and values are in Base64, so they cannot match these patterns. */
 function hasNews(body: string, since: string): boolean {
-  // Restored from a backup, etcd counts from an earlier revision: the watch would be silent until it comes to ours.
+  // After a restore from a backup, etcd has an earlier revision. The watch would stay silent until etcd reaches `since`.
   const [, revision = since] = /"revision":"([0-9]{1,19})"/.exec(body) ?? [];
   return BigInt(revision) < BigInt(since) || /"events":|"canceled":true|"error":/.test(body);
 }

@@ -23,7 +23,7 @@ export const http = preset<typeof SERVERS.http.schema>({
     read: (answer) => {
       const { headers, body } = answer;
       if (body.trim() === '') return refused('Empty', 'the server answered an empty file');
-      // A proxy that wants a login, or says that the server is away, often answers 200 with a page for people.
+      // A proxy often answers 200 with a login page or an error page.
       if (/^text\/html\b/i.test(headers['content-type'] ?? '') && !/\.html?$/.test(spec.file))
         return refused('Unreadable', `the server answered a web page, and ${spec.file} is none`);
       if (spec.file.endsWith('.json') && !isJson(body))
@@ -41,7 +41,7 @@ export const http = preset<typeof SERVERS.http.schema>({
 
 type Auth = z.output<ReturnType<typeof auth>>;
 
-/** The Secret's keys for a login, and the headers that they make. */
+/** Lists the Secret's keys that a login needs. */
 export function authKeys(given: Auth) {
   if (given === undefined) return [];
   const { name } = given.secret;
@@ -52,7 +52,7 @@ export function authHeaders(given: Auth, login: readonly string[]): Readonly<Rec
   return given === undefined ? {} : { authorization: authorization(given.type, login) };
 }
 
-/** The answer is the user's own document, and no schema looks at its values. */
+/** The limit is higher than the default, because no schema checks the values of the user's own document. */
 const DOCUMENT_WEIGHT = 12 << 20;
 
 function findValue({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {

@@ -3,14 +3,14 @@ import type { Tree } from '../../crds/external/fields.ts';
 import { weighJson } from '../../lib/kube/json-weight.ts';
 import { type Refused, refused } from './preset.ts';
 
-/** The values by the keys of the ConfigMap. */
+/** Converts the paths and values of a key-value store into the data of a ConfigMap. `a/b` becomes the key `a.b`. */
 export function valuesIn(
   { prefix }: Tree,
   pairs: readonly { readonly path: string; readonly base64: string }[],
 ): Refused | { readonly kind: 'values'; readonly data: Readonly<Record<string, string>> } {
   const data = new Map<string, string>();
   for (const { path, base64 } of pairs) {
-    // Consul's own page makes folders: keys that end in / and have no value.
+    // Consul's UI creates folders: keys that end in / and have no value.
     if (path.endsWith('/')) continue;
     const below = prefix === undefined ? path.slice(path.lastIndexOf('/') + 1) : path.slice(prefix.length);
     const name = below.replace(/^\/+/, '').replaceAll('/', '.');
@@ -30,14 +30,14 @@ function decoded(base64: string): string | null {
   }
 }
 
-/** The memory of the values in an answer, beside their text. 7,000 keys of Consul fit. A schema takes 1 KB for each value that it refuses. */
+/** The memory limit for the parsed values of an answer, without their text. 7,000 keys of Consul fit. Each schema error takes 1 KB. */
 const MAX_WEIGHT = 4 << 20;
 
 export class TooManyValues extends Error {}
 
 /**
- * What the schema makes of JSON; null where it is none, or of another shape. Numbers reach the schema as the text that the server wrote: a double would change
- * 1234567890123456789 and 1.10. Throws TooManyValues.
+ * Parses JSON with a schema. Returns null if it is invalid, or has another shape. Throws TooManyValues.
+ * Numbers reach the schema as their original text, because a double would change 1234567890123456789 and 1.10.
  */
 export function parseJson<Schema extends z.ZodType>(schema: Schema, body: string, maxWeight = MAX_WEIGHT): z.output<Schema> | null {
   const bytes = Buffer.from(body);

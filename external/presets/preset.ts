@@ -4,9 +4,9 @@ import type { z } from 'zod';
 import type { password } from '../../crds/external/fields.ts';
 import type { caIn } from '../../crds/http.ts';
 
-/** A kind of server that config is copied from: a file beside this one, and a line in table.ts. */
+/** A kind of server that config is copied from. Each kind has a file in this folder, and an entry in table.ts. */
 export type Preset<Schema extends z.ZodType = z.ZodType> = {
-  /** The server keeps a request until there is a change. The next one follows at once, without `spec.refresh`. */
+  /** True if the server holds a request until there is a change (a long poll). Then `spec.refresh` is not used. */
   readonly isWatched?: true;
   readonly open: (spec: z.output<Schema>) => Server;
 };
@@ -15,14 +15,14 @@ export function preset<Schema extends z.ZodType>(kind: Preset<Schema>): Preset<S
   return kind;
 }
 
-/** One server, as one ExternalConfig asks it: over HTTP, or in a protocol of its own. */
+/** The server of one ExternalConfig. It speaks HTTP, or its own protocol. */
 export type Server = HttpServer | TalkingServer;
 
 export type Reached = {
-  /** `https://consul:8501`, and a path where there is one. */
+  /** Such as `https://consul:8501`. It may have a path. */
   readonly address: string;
   readonly ca?: z.output<ReturnType<typeof caIn>> | undefined;
-  /** A Secret with tls.crt and tls.key, by which the server knows us. */
+  /** The Secret with the client certificate: tls.crt and tls.key. */
   readonly certificate?: { readonly secret: { readonly name: string } } | undefined;
   /** Keys of Secrets that are sent to the server, in the order in which `request` gets them. */
   readonly login: readonly KeyIn[];
@@ -33,65 +33,65 @@ export type Reached = {
 /** The AWS role of a ServiceAccount of the ExternalConfig's namespace. */
 export type Role = { readonly serviceAccount: string; readonly region: string };
 
-/** On a Secret or ServiceAccount: the origin that its login may be sent to. */
+/** The annotation of a Secret or ServiceAccount that lists the origins that may get its login. */
 export const SEND_TO = 'fleetreload.dev/send-to';
 
 export type HttpServer = Reached & {
-  /** `since`: what the last answer said in `since`. Null: the whole content is wanted. */
+  /** Builds a request. `since` comes from the last `Read`. Null asks for the whole content. */
   readonly request: (since: string | null, login: readonly string[]) => Request | Promise<Request>;
-  /** The content of an answer with the status 200. */
+  /** Parses an answer with the status 200 or 201. */
   readonly read: (answer: Answered, since: string | null) => Read;
 };
 
 export type TalkingServer = Reached & {
-  /** It may wait so long for a change. */
+  /** The longest time that `talk` waits for a change. */
   readonly waitMs: number;
-  /** On a connection of its own, which ends with the answer. What it throws is an answer that makes no sense, or a connection that broke. */
+  /** Reads over a new connection, which is closed afterwards. Throws if the answer is invalid, or the connection breaks. */
   readonly talk: (socket: Socket, since: string | null, login: readonly string[], signal: AbortSignal) => Promise<Read>;
 };
 
 export type KeyIn = { readonly secret: { readonly name: string; readonly key: string } };
 
 export type Request = {
-  /** With its query. It follows the path of the address. */
+  /** The path and the query. They are appended to the path of the address. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** For what the headers say alone. */
+  /** HEAD is for presets that need only the headers. */
   readonly method?: 'HEAD';
   /** With a body, the request is a POST. */
   readonly body?: string;
-  /** For an answer that goes on for ever: it is read until this holds. */
+  /** For an endless answer: reading stops when this returns true. */
   readonly isEnough?: (latest: string) => boolean;
-  /** The server may keep the request so long. */
+  /** The longest time that the server may hold the request. */
   readonly waitMs?: number;
 };
 
 export type Answered = { readonly headers: IncomingHttpHeaders; readonly body: string };
 
-/** `restMs`: the server wants to be left alone for so long. */
+/** The result of one request. `restMs` is the pause that the server asks for before the next request. */
 export type Read =
   | { readonly kind: 'content'; readonly content: Content; readonly since: string | null; readonly restMs?: number }
   /** Nothing has changed since the last answer. Without `since`, the next request asks with the same one. */
   | { readonly kind: 'same'; readonly since?: string; readonly restMs?: number }
-  /** The next request reads the content, and follows at once. */
+  /** The next request must follow at once, and reads the content. */
   | { readonly kind: 'news'; readonly since: string | null }
-  /** The last content stays. `message` has no byte of the answer: it may be secret. */
+  /** The last content stays. `message` never quotes the answer, which may be secret. */
   | Refused;
 
 export type Refused = {
   readonly kind: 'refused';
   readonly reason: Reason;
   readonly message: string;
-  /** Nobody accepts connections there, whatever is asked. */
+  /** The server accepts no connections. */
   readonly isAway?: true;
   /** The answer was 502, 503 or 504, or did not come in time. The cause may be the whole server, or only this path. */
   readonly isFailing?: true;
-  /** The server wants to be left alone for so long. */
+  /** The server asks for this pause before the next request. */
   readonly restMs?: number;
 };
 
 export type Content = {
-  /** By the keys of the ConfigMap or Secret. */
+  /** The values, by the keys of the ConfigMap or Secret. */
   readonly data: Readonly<Record<string, string>>;
   readonly version: string | null;
   readonly changedBy: string | null;
@@ -103,7 +103,7 @@ export function refused(reason: Reason, message: string): Refused {
   return { kind: 'refused', reason, message };
 }
 
-/** What a Secret names in fleetreload.dev/send-to. `URL.origin` knows only that of the web. */
+/** Returns the origin as fleetreload.dev/send-to lists it. `URL.origin` does not work for tcp:// and tls://. */
 export function originOf({ protocol, host }: URL): string {
   return `${protocol}//${host}`;
 }

@@ -21,7 +21,7 @@ export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>
       const properties = merged(environment.propertySources);
       if (properties.size === 0)
         return refused('Empty', `the server has no properties of ${spec.application} in the profile ${spec.profile}`);
-      // It then says invalid.db.password=<n/a> in place of db.password.
+      // For a value that it cannot decrypt, the server returns invalid.db.password=<n/a> in place of db.password.
       if ([...properties].some(([name, value]) => name.startsWith('invalid.') && value === '<n/a>'))
         return refused(
           'Unreadable',
@@ -67,7 +67,7 @@ function splitAtIndex(name: string): { readonly root: string; readonly index: st
   return { root: name.slice(0, found?.index), index: found?.[1] ?? null };
 }
 
-/** The text has at least so many bytes when it is escaped. To escape 2 MB would take a second. */
+/** Returns a lower bound for the escaped length. Escaping 2 MB would take a second. */
 function leastLength(text: string): number {
   let length = 0;
   for (let at = 0; at < text.length; at++) {
@@ -78,7 +78,7 @@ function leastLength(text: string): number {
   return length;
 }
 
-/** As java.util.Properties reads it, which takes other bytes than ASCII for Latin-1. */
+/** Escapes for java.util.Properties, which reads bytes outside ASCII as Latin-1. */
 function escaped(text: string, isName: boolean): string {
   return text
     .replaceAll('\\', '\\\\')

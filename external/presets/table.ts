@@ -11,7 +11,7 @@ import { s3 } from './s3.ts';
 import { springCloudConfig } from './spring-cloud-config.ts';
 import { zookeeper } from './zookeeper.ts';
 
-/** What config is copied from. To add one is a file beside this one, a line here, and its fields in crds/external/servers.ts. */
+/** The kinds of servers. A new one needs a file in this folder, an entry here, and its fields in crds/external/servers.ts. */
 export const PRESETS = {
   http,
   consul,
@@ -31,7 +31,7 @@ export function openServer(from: From): Server {
   return preset.open(from[name]);
 }
 
-/** A change is known at once: the server answers when there is one. */
+/** True if the server supports long polls. */
 export function isWatched(from: From): boolean {
   return presetIn(from)[1].isWatched === true;
 }

@@ -2,16 +2,16 @@ import type { Socket } from 'node:net';
 import type { Reason } from './preset.ts';
 
 /**
- * What is read of ZooKeeper, in its own protocol: answers come in the order of the questions. Its packages for Node have no TLS, and
- * connect wherever a name leads.
+ * A minimal read-only client for ZooKeeper. Answers come in the order of the requests.
+ * The npm packages for ZooKeeper have no TLS, and cannot follow the rules for addresses.
  */
 export type ZooKeeper = {
-  /** `login`: user:password, or null. */
+  /** Starts the session. `login` is user:password, or null. */
   readonly begin: (login: string | null) => Promise<void>;
-  /** Both leave a watch. */
+  /** `read` and `childrenOf` both set a watch. */
   readonly read: (path: string) => Promise<Node>;
   readonly childrenOf: (path: string) => Promise<readonly string[]>;
-  /** Whether a watch said something while the session lasts. */
+  /** Resolves with true if a watch fires, and with false shortly before the session would expire. */
   readonly news: (signal: AbortSignal) => Promise<boolean>;
   readonly end: () => void;
 };
@@ -20,7 +20,7 @@ export type Node = {
   readonly path: string;
   readonly data: Buffer;
   readonly hasChildren: boolean;
-  /** mzxid and pzxid: the transactions that changed the data, and which children there are. */
+  /** mzxid and pzxid: the last transactions that changed the data, and the list of children. */
   readonly changed: bigint;
   readonly childrenChanged: bigint;
 };
@@ -37,7 +37,7 @@ const GET_DATA = 4;
 const GET_CHILDREN = 8;
 const AUTH = 100;
 const END = -11;
-/** In place of a number of ours: a watch, and the answer to a login. */
+/** Special request ids: for a watch event, and for a login. */
 const WATCH = -1;
 const LOGIN = -4;
 const ERRORS: Readonly<Record<number, readonly [Reason, string]>> = {
@@ -45,12 +45,12 @@ const ERRORS: Readonly<Record<number, readonly [Reason, string]>> = {
   [-102]: ['LoginRefused', 'the login may not read this'],
   [-115]: ['LoginRefused', 'the login was refused'],
 };
-/** Of a Stat, where the numbers are that are read. */
+/** The size of a Stat, and the offsets of its fields. */
 const STAT = { bytes: 68, mzxid: 8, children: 56, pzxid: 60 };
 /** The memory that a string takes beside its characters. */
 const STRING_BYTES = 64;
 
-/** For what a server grants by default. */
+/** The longest session timeout that a server grants by default. */
 export const SESSION_MS = 40_000;
 
 export function openZooKeeper(socket: Socket): ZooKeeper {
@@ -105,7 +105,7 @@ export function openZooKeeper(socket: Socket): ZooKeeper {
       return names;
     },
     news: async (signal) => {
-      // It would end without a word from us.
+      // This client sends no pings, so the wait must end before the session expires.
       const over = AbortSignal.any([signal, AbortSignal.timeout(Math.floor(Math.max(1, sessionMs) * 0.7))]);
       over.addEventListener('abort', () => watch.resolve(false), { once: true });
       return watch.promise;
@@ -141,12 +141,12 @@ export function openZooKeeper(socket: Socket): ZooKeeper {
   }
 }
 
-/** Of one message. */
+/** The limit for one message, and for all answers of a session. */
 export const MAX_BYTES = 2 * 1024 * 1024;
 
 const HEAD_BYTES = 4;
 
-/** ZooKeeper writes the length of each message before it. What `take` throws ends the connection. `fail` is called once or more. */
+/** ZooKeeper writes the length of each message before it. If `take` throws, the connection ends. `fail` may be called more than once. */
 export function onEachMessage(socket: Socket, take: (message: Buffer) => void, fail: (error: Error) => void): void {
   // One buffer, and no list of pieces: a server may send a message byte by byte, and each piece takes some 200 bytes.
   let buffer = Buffer.alloc(0);
@@ -189,7 +189,7 @@ export function long(value: bigint): Buffer {
   return bytes;
 }
 
-/** With its length before it. */
+/** Encodes a string or bytes, with the length first. */
 export function text(value: string | Buffer): Buffer {
   const bytes = Buffer.from(value as string);
   return Buffer.concat([int(bytes.length), bytes]);

@@ -7,7 +7,7 @@ import { type Node, openZooKeeper, SESSION_MS, ZooKeeperError } from './zookeepe
 
 const MAX_NODES = 2_000;
 
-/** Each look has a session of its own: it reads the nodes, and where they are as before, their watches say when there is news. */
+/** Each poll opens a session, and reads the nodes. If they have not changed, it waits for one of their watches. */
 export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
   isWatched: true,
   open: (spec) => ({
@@ -27,7 +27,7 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, values
     await client.begin(values.length === 0 ? null : values.join(':'));
     const top = `/${(tree.key ?? tree.prefix ?? '').replace(/^\/+|\/+$/g, '')}`;
     const nodes: Node[] = [];
-    // A level at a time: the server answers in the order in which it is asked.
+    // The tree is read one level at a time. The server answers in the order of the requests.
     for (let paths: readonly string[] = [top]; paths.length > 0; ) {
       if (nodes.length + paths.length > MAX_NODES) return refused('TooLarge', `there are more than ${MAX_NODES} nodes below ${top}`);
       const level = await Promise.all(paths.map(client.read));
@@ -35,7 +35,7 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, values
       const parents = tree.prefix === undefined ? [] : level.filter(({ hasChildren }) => hasChildren);
       paths = (await Promise.all(parents.map(({ path }) => client.childrenOf(path)))).flat();
     }
-    // Of each node, and not the newest change of all: a node may change while the others are read. One that goes away changes the one above it.
+    // The digest covers every node, because a node may change while others are read. A deletion changes the parent's pzxid.
     const changes = nodes.map(({ path, changed, childrenChanged }) => `${path} ${changed} ${childrenChanged}\n`);
     const now = createHash('sha256').update(changes.join('')).digest('hex');
     if (now === since) return (await client.news(signal)) ? { kind: 'news', since } : { kind: 'same' };
@@ -44,7 +44,7 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, values
       .map(({ path, data }) => ({ path: path.slice(1), base64: data.toString('base64') }));
     const found = valuesIn({ ...(tree.prefix !== undefined && { prefix: `${top.slice(1)}/` }) }, pairs);
     if (found.kind === 'refused') return found;
-    // As zkCli.sh shows it.
+    // The version has the format of zkCli.sh.
     const version = `0x${nodes
       .map(({ changed }) => changed)
       .reduce(larger)

@@ -3,7 +3,7 @@ import type { Journal, Placed, Process, Seen, Try } from '../state/journal.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
 import { enter, type Decision, type WorkResult, stay, type SidecarState } from '../state/work.ts';
 
-/** The work of a step has ended: the next step, or the answer. */
+/** Handles the result of a step's work: enters the next step, or ends the try with an ack. */
 export function advance(pod: SidecarState, t: Try, result: WorkResult, now: number): Decision {
   if (result.kind === 'failed') {
     if (result.absent && !t.assign.appRuns) return onAppAbsent(pod, t, result.because, now);
@@ -46,7 +46,7 @@ export function advance(pod: SidecarState, t: Try, result: WorkResult, now: numb
       return startNext(endAsApplied(markDraining(pod, t.before), t, 'Confirmed', t.firedAt, t.resumed ? null : now - t.since, now), now);
     case 'back':
       if (!t.fired) return startNext(endAsRefused(pod, t, `the files are those of ${lastGood(journal)} again`, journal.unsure, now), now);
-      // What comes next is fired anyway.
+      // The next assignment reloads the app anyway.
       if (pod.next !== null) return startNext(endAsRefused(pod, t, `the files are those of ${lastGood(journal)} again`, true, now), now);
       return enter(pod, { ...t, step: 'lookBack' }, now);
     case 'lookBack':
@@ -65,7 +65,7 @@ export function advance(pod: SidecarState, t: Try, result: WorkResult, now: numb
   }
 }
 
-/** Nobody is there to be told, and the operator knows that the app does not run: it will start on whatever files are in place. */
+/** The app was not found, and the operator knows that it is not running. It will start with the files that are in place. */
 function onAppAbsent(pod: SidecarState, t: Try, because: string, now: number): Decision {
   switch (t.step) {
     case 'look':
@@ -73,7 +73,7 @@ function onAppAbsent(pod: SidecarState, t: Try, because: string, now: number): D
     case 'fire':
       return startNext(endAsApplied(pod, t, 'Booted', null, null, now), now);
     case 'verify':
-      // It was down for the whole of its time.
+      // The app was down until the timeout.
       if (isReloadedBySwap(pod.journal, t.assign)) return startNext(endAsApplied(pod, t, 'Booted', null, null, now), now);
       return failTry(pod, t, because, false, now);
     case 'stage':
@@ -97,7 +97,7 @@ export function failTry(pod: SidecarState, t: Try, because: string, appReached: 
       if (t.swapped) return goBack(pod, t, { because, firedAt: null, fired: isReloadedBySwap(pod.journal, t.assign) }, now);
       return startNext(endAsRefused(pod, { assign: t.assign, because, firedAt: null }, null, pod.journal.unsure, now), now);
     case 'swap':
-      // Of several sources, the first ones may have been swapped.
+      // With several volumes, the first ones may already be swapped.
       return goBack(pod, t, { because, firedAt: null, fired: isReloadedBySwap(pod.journal, t.assign) }, now);
     case 'fire':
       return goBack(pod, t, { because, firedAt: null, fired: appReached || isReloadedBySwap(pod.journal, t.assign) }, now);
@@ -116,13 +116,13 @@ export function failTry(pod: SidecarState, t: Try, because: string, appReached: 
   }
 }
 
-/** The app is looked for before its files are touched; one that has not started yet needs no telling. */
+/** The sidecar checks the app before it changes any file. An app that has not started needs no check and no reload. */
 function afterStaging(pod: SidecarState, assign: Assign, placed: Placed, now: number): Decision {
   if (!pod.journal.booted) return enter(pod, { step: 'swap', assign, placed, before: null }, now);
   return enter(pod, { step: 'look', assign, placed, swapped: false, since: now }, now);
 }
 
-/** To look may take long, such as for a model that is loaded: what follows has the rest of the time. */
+/** The step `look` may take long, for example to load a model. Later steps get the rest of the timeout. */
 function shortenTimeout(assign: Assign, tookMs: number): Assign {
   return tookMs < LONG_MS ? assign : { ...assign, timeoutMs: Math.max(LONG_MS, assign.timeoutMs - tookMs) };
 }
@@ -145,13 +145,13 @@ function goBack(pod: SidecarState, { assign, placed }: Swapped, refusal: Refusal
   const t = { ...refusal, assign };
   if (good === null) return startNext(endAsRefused(pod, t, 'there was nothing to go back to', refusal.fired, now), now);
   if (good.content !== assign.content) return enter(pod, { ...t, step: 'back' }, now);
-  // It was the last good itself that the app would not take: telling it once more would be ping-pong.
+  // The app refused the last good config itself. Another reload would only repeat the failure.
   if (!isReloadedBySwap(pod.journal, assign)) return enter(pod, { ...t, step: 'back', fired: false }, now);
   const journal = { ...pod.journal, good: { ...good, ...placed } };
   return startNext(endAsRefused({ ...pod, journal }, t, 'its files stay in place', true, now), now);
 }
 
-/** Superseded with its files in place: back to the last good, and on to the next. The app may have been told. */
+/** A newer assignment came after the swap. Restores the last good files, and then starts it. `fired`: the app may have reloaded. */
 export function leaveTry(pod: SidecarState, { assign }: Try, fired: boolean, now: number): Decision {
   if (pod.journal.good === null) return startNext(endLeaving(pod, fired), now);
   const next = enter(pod, { step: 'leave', assign, fired }, now);
@@ -162,7 +162,7 @@ function endLeaving(pod: SidecarState, fired: boolean): Decision {
   return stay({ ...pod, journal: { ...pod.journal, try: null, unsure: pod.journal.unsure || fired } });
 }
 
-/** A try has ended: on to the assignment that came meanwhile. */
+/** After a try has ended, starts the assignment that arrived in the meantime. */
 function startNext(ending: Decision, now: number): Decision {
   const { next } = ending.pod;
   if (next === null) return ending;
@@ -175,11 +175,11 @@ function lastGood({ good }: Journal): string {
 }
 
 /*
- * A worker that was told to quit stays until its last connection ends, which may take days. Of all masters alike only this is known: who worked before a
- * proved reload drains after it.
+ * An old worker stays until its last connection ends, which may take days.
+ * Not every server renames such workers. So the journal records the workers from before a verified reload as draining.
  */
 
-/** The process as it was found, with those apart that drain. */
+/** Moves the workers that the journal knows as draining from `workers` to `draining`. */
 export function separateDraining({ draining }: Journal, found: Seen | null): Seen | null {
   if (found === null) return null;
   const drains = (worker: Process) => draining.some(({ pid, startTime }) => pid === worker.pid && startTime === worker.startTime);
@@ -190,7 +190,7 @@ export function separateDraining({ draining }: Journal, found: Seen | null): See
   };
 }
 
-/** The reload is proved. */
+/** After a verified reload, all earlier workers count as draining. */
 export function markDraining(pod: SidecarState, before: Seen | null): SidecarState {
   if (before === null) return pod;
   return { ...pod, journal: { ...pod.journal, draining: [...before.workers, ...(before.draining ?? [])] } };

@@ -4,22 +4,24 @@ import { isUntouched, type Journal, type Placed } from '../state/journal.ts';
 import type { Assign, Epoch } from '../../lib/protocol/protocol.ts';
 import { enter, type Decision, type WorkResult, stay, type SidecarState } from '../state/work.ts';
 
-/** What happened. `now` of `step` is the machine's monotonic clock in ms. */
+/** An input of `step`. */
 export type SidecarEvent =
   | { readonly kind: 'assign'; readonly assign: Assign }
-  /** The work with that ticket ended. */
+  /** The work with this ticket has ended. */
   | { readonly kind: 'done'; readonly ticket: number; readonly result: WorkResult }
   | { readonly kind: 'linkLost' }
-  /** The startup probe passes: from here on the app may run. */
+  /** The startup probe has passed, so the app may be running from now on. */
   | { readonly kind: 'started' }
-  /** Nobody answered, so the bootstrap volume's files were put in place. */
+  /** No assignment came, so the files of the bootstrap volume were put in place. */
   | { readonly kind: 'bootstrapped'; readonly placed: Placed }
-  /** The journal could not be written, so that what should follow on `lost` was not done. */
+  /** The journal could not be written, so the effects of the event `lost` were not run. */
   | { readonly kind: 'unwritable'; readonly because: string; readonly lost: SidecarEvent };
 
 /**
- * The pod's one decision: what to do about an event. The caller writes the new journal to the disk before it does the effects.
- * stage → receive → look → swap → fire → verify → ack; a refusal after the swap goes back to the last good and tells the app once.
+ * The sidecar's state machine: returns the new state and the effects for an event. `now` is monotonic, in ms.
+ * The caller writes the new journal to the disk before it runs the effects.
+ * A try has these steps: stage → receive → look (check the app) → swap → fire (reload the app) → verify → ack.
+ * A refusal after the swap restores the last good files, and reloads the app once more.
  */
 export function step(pod: SidecarState, event: SidecarEvent, now: number): Decision {
   switch (event.kind) {
@@ -28,7 +30,7 @@ export function step(pod: SidecarState, event: SidecarEvent, now: number): Decis
     case 'done':
       return event.ticket === pod.ticket && pod.journal.try !== null ? advance(pod, pod.journal.try, event.result, now) : stay(pod);
     case 'linkLost':
-      // The operator sends the assignment again; until then there is nobody to receive from.
+      // No files can arrive without the link. The operator sends the assignment again after the reconnect.
       return pod.journal.try?.step === 'receive' ? dropTry(pod, null, now) : stay(pod);
     case 'started':
       return stay({ ...pod, journal: { ...pod.journal, booted: true } });
@@ -39,7 +41,7 @@ export function step(pod: SidecarState, event: SidecarEvent, now: number): Decis
   }
 }
 
-/** May the startup probe pass? Files are in place, and not just being swapped before an app that could not be told. */
+/** The startup probe may pass if files are in place. Before the app's first start, it also waits for a running swap. */
 export function mayStart({ good, booted, try: t }: Journal): boolean {
   return good !== null && (booted || t === null || isUntouched(t));
 }
@@ -56,7 +58,7 @@ function onAssign(pod: SidecarState, assign: Assign, now: number): Decision {
   if (t.step !== 'leave' && isSameTry(t.assign, assign)) {
     return stay({ ...seen, journal: { ...seen.journal, try: { ...t, assign: { ...t.assign, epoch: assign.epoch } } } });
   }
-  // To verify only looks: it can be left at any moment. Other steps end first.
+  // The step `verify` changes nothing, so it can stop at any time. Other steps must end first.
   if (t.step === 'verify') return leaveTry({ ...seen, next: assign }, t, true, now);
   return stay({ ...seen, next: assign });
 }
@@ -65,7 +67,7 @@ function isLower(a: Epoch, b: Epoch): boolean {
   return a[0] < b[0] || (a[0] === b[0] && a[1] < b[1]);
 }
 
-/** Leaves a try that touched nothing, and goes to the next assignment. */
+/** Drops a try that has changed nothing, and starts the next assignment. */
 function dropTry(pod: SidecarState, next: Assign | null, now: number): Decision {
   const idle: SidecarState = { ...pod, ticket: pod.ticket + 1, journal: { ...pod.journal, try: null } };
   const after = next === null ? stay(idle) : beginTry(idle, next, now);
@@ -88,13 +90,14 @@ function onUnwritable(pod: SidecarState, because: string, lost: SidecarEvent, no
 }
 
 /**
- * Takes up what the journal says was under way when the sidecar ended, without telling the app anything a second time:
- * no intent → fire; an intent without an outcome → only verify, and if that does not prove it, refuse as unknown.
+ * Continues the try that was running when the sidecar ended. It never reloads the app twice for one try.
+ * If the journal has no intent to fire, the app is reloaded. If it has an intent but no outcome, the sidecar only verifies. If that fails,
+ * the try is refused as unknown.
  */
 export function resume(journal: Journal, now: number): Decision {
   const { try: t, good } = journal;
   const pod: SidecarState = { journal, next: null, ticket: 0 };
-  // While nobody looked, the app may have started on the files that are to go.
+  // While the sidecar was down, the app may have started with the files that must be replaced.
   const unsure: SidecarState = { ...pod, journal: { ...journal, unsure: journal.unsure || journal.booted } };
   const idle: Decision = { pod: { ...pod, journal: { ...journal, try: null } }, effects: [] };
   if (t === null) return idle;
@@ -104,12 +107,12 @@ export function resume(journal: Journal, now: number): Decision {
     case 'look':
       return idle;
     case 'swap':
-      // The app may have started anew, and on either files: it is looked at again, and the swap is made whole.
+      // The app may have restarted with the old or the new files. Check it again, and complete the swap.
       if (!journal.booted) return enter(pod, t, now);
       return enter(unsure, { step: 'look', assign: t.assign, placed: t.placed, swapped: true, since: now }, now);
     case 'fire':
     case 'verify':
-      // Its swap was made, and is all that there is to know.
+      // The swap was done, and this policy has nothing to verify.
       if (t.assign.handle.verify === null && isReloadedBySwap(journal, t.assign)) return endAsApplied(pod, t, 'Delivered', null, null, now);
       return enter(pod, { ...t, step: 'verify', firedAt: null, resumed: true }, now);
     case 'back':

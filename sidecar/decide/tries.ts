@@ -3,7 +3,7 @@ import { type Effect, enter, type Decision, stay, type SidecarState } from '../s
 import type { Journal, Placed } from '../state/journal.ts';
 import { kindOf } from '../handles/index.ts';
 
-/** What an idle pod does about an assignment: repeat its answer, adopt what runs, or try. */
+/** Handles an assignment while the sidecar is idle: repeats an earlier ack, adopts the current files, or starts a try. */
 export function beginTry(pod: SidecarState, assign: Assign, now: number): Decision {
   const { journal } = pod;
   const { good, refused, unsure } = journal;
@@ -19,7 +19,7 @@ export function beginTry(pod: SidecarState, assign: Assign, now: number): Decisi
   return enter(pod, { step: 'stage', assign }, now);
 }
 
-/** The files are these already: nothing is fired. Those of the bootstrap volume get their name. */
+/** The assigned files are already in place, so the app is not reloaded. Files from the bootstrap volume get their revision name. */
 function adopt(pod: SidecarState, assign: Assign, now: number): Decision {
   const { good } = pod.journal;
   if (good === null) return stay(pod);
@@ -40,7 +40,7 @@ export function isSameTry(a: Tried, b: Tried): boolean {
 
 type Applying = { readonly assign: Assign; readonly placed: Placed };
 
-/** The try has ended well: its files are the last good from now on. */
+/** Ends a successful try. Its files become the last good files. */
 export function endAsApplied(
   pod: SidecarState,
   t: Applying,
@@ -64,7 +64,7 @@ export function endAsApplied(
 
 type Refusing = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
 
-/** The try has ended in a refusal. `after`: what became of the files and the app, null where nothing was touched. */
+/** Ends a try with a refusal. `after` describes what happened to the files and the app, or is null if nothing changed. */
 export function endAsRefused(pod: SidecarState, t: Refusing, after: string | null, unsure: boolean, now: number): Decision {
   const { assign, firedAt } = t;
   const because = after === null ? t.because : `${t.because}; ${after}`;
@@ -81,7 +81,7 @@ export function ack(
   tookMs: number | null = null,
 ): Effect {
   const { epoch, revision, content, attempt } = assign;
-  // The files may be the last good's again, and the app not: then it is to be told once more, by a new attempt.
+  // The last good files may be back while the app runs others. `running: null` makes the operator send a new attempt.
   const running = journal.unsure ? null : (journal.good?.content ?? null);
   const message: Ack = { type: 'ack', epoch, revision, content, attempt, outcome, running, firedAt, tookMs };
   return { do: 'ack', ack: message };
@@ -97,14 +97,14 @@ function toPlaced({ content, revision, files, folders }: Placed): Placed {
 }
 
 /**
- * An app that watches its files is told by the swap itself, once it may run: to swap is to it what to fire is to another.
- * So the intent is written before the swap, and whoever swaps back tells it again.
+ * True if the app has started and watches its files. Then each swap is a reload, including the swap back.
+ * So the journal must record the intent to fire before the swap.
  */
 export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
   return booted && kindOf(handle).swapTells === true;
 }
 
-/** For the journal: how an app is told that forgets it when it starts again. */
+/** The journal stores the handle only for kinds with `keep`, which need it after a restart of the app. */
 export function handleToKeep({ handle }: Assign): { readonly handle?: Handle } {
   return kindOf(handle).keep === undefined ? {} : { handle };
 }

@@ -12,8 +12,8 @@ import { swap } from './swap.ts';
 import { volumesByHand } from './read-volumes.ts';
 
 /**
- * Lays out the files of the bootstrap volume (`<source>-stable`, mounted by the kubelet below `root`): what a pod boots on when nobody answers.
- * What is missing throws, in the kubelet's words. A source that is optional may be.
+ * Puts the files of the bootstrap volume in place. A pod starts with them if the operator does not answer.
+ * The kubelet mounts each `<source>-stable` below `root`. Throws in the kubelet's words if a required source is missing.
  */
 export function bootstrap(folders: Folders, root: string, now: Date): Placed {
   const volumes = [...folders.values()];
@@ -28,7 +28,7 @@ export function bootstrap(folders: Folders, root: string, now: Date): Placed {
   }
 }
 
-/** Those of the volumes. An injected pod has those of the policy that no volume shows as well: they are part of the content. */
+/** Lists the sources of the volumes. An injected pod adds the policy's sources that no volume shows, because they count for the digest. */
 function listSources(folders: Folders, root: string): SourcePath[] {
   const volumes = [...folders.values()];
   const shown = volumes.flatMap(({ sources }) => sources.map(({ source }) => source));
@@ -44,7 +44,7 @@ type Open = ReadonlyMap<SourcePath, Folder>;
 function findMount(source: SourcePath, root: string, required: boolean): Mount[] {
   const mounted = path.join(root, source);
   const data = path.join(mounted, '..data');
-  // The kubelet may swap while we read: its folder is opened once.
+  // The kubelet may swap `..data` during the read, so the symlink is resolved only once.
   const at = fs.existsSync(data) ? fs.realpathSync(data) : mounted;
   const keys = fs.existsSync(at) ? fs.readdirSync(at).filter((key) => wrongKey(key) === null) : [];
   if (keys.length > 0) return [{ source, at, keys }];

@@ -16,7 +16,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   ELOOP: MEDDLED,
 };
 
-/** What the disk refuses is told with the volume that it is about, and what helps; the system's path below /proc/self/fd says nothing to anybody. */
+/** Runs `work`, and adds the volume's name and advice to a file system error. It drops the path below /proc/self/fd, which does not help a user. */
 export function inVolume<T>(volume: string, work: () => T): T {
   try {
     return work();
@@ -29,7 +29,7 @@ export function inVolume<T>(volume: string, work: () => T): T {
   }
 }
 
-/** It would refuse any other file, too. */
+/** True if the error would occur for any other file, too. */
 export function isDiskFailure(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT', 'EROFS', 'EIO'].some((code) => isCode(error, code));
 }

@@ -5,12 +5,12 @@ import { MAX_REVISION_BYTES } from '../../lib/protocol/protocol.ts';
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = fs.constants;
 
 /**
- * A folder that is held open. Names in it are reached through `/proc/self/fd`, so nothing that another container of the pod
- * puts in the way (a symlink in place of a folder) leads out of it.
+ * An open folder. Its entries are reached through `/proc/self/fd`.
+ * So another container cannot redirect the sidecar by replacing the folder with a symlink.
  */
 export type Folder = { readonly fd: number };
 
-/** No path of a file goes through more; what others nest deeper in a folder of ours stays there. */
+/** The maximum number of folders in a path. The sidecar does not delete anything that is nested deeper. */
 export const MAX_DEPTH = 64;
 
 export function openFolder(path: string): Folder {
@@ -21,12 +21,12 @@ export function pathIn(folder: Folder, name: string): string {
   return `/proc/self/fd/${folder.fd}/${name}`;
 }
 
-/** A folder below, which must be a real one and no symlink. */
+/** Opens a subfolder. Throws if it is a symlink. */
 export function openBelow(folder: Folder, name: string): Folder {
   return { fd: fs.openSync(pathIn(folder, name), O_RDONLY | O_DIRECTORY | O_NOFOLLOW) };
 }
 
-/** Works in a folder below. */
+/** Runs `work` in a subfolder. */
 export function within<T>(folder: Folder, name: string, work: (inner: Folder) => T): T {
   const inner = openBelow(folder, name);
   try {
@@ -36,14 +36,14 @@ export function within<T>(folder: Folder, name: string, work: (inner: Folder) =>
   }
 }
 
-/** Works where `path` ends: in its last folder, which is stepped down to one real folder at a time, with the name that is left. */
+/** Runs `work` with the parent folder and the last name of `path`. It follows no symlink on the way. */
 export function alongPath<T>(folder: Folder, path: string, work: (inner: Folder, name: string) => T): T {
   const slash = path.indexOf('/');
   if (slash < 0) return work(folder, path);
   return within(folder, path.slice(0, slash), (inner) => alongPath(inner, path.slice(slash + 1), work));
 }
 
-/** One after the other, since somebody may have put a hundred thousand beside ours. */
+/** Reads the names one by one, because the app may have created very many files. */
 export function eachName(folder: Folder, take: (name: string) => void): void {
   const dir = fs.opendirSync(pathIn(folder, '.'));
   try {
@@ -53,7 +53,7 @@ export function eachName(folder: Folder, take: (name: string) => void): void {
   }
 }
 
-/** Where a symlink points; null where there is none. */
+/** Returns the target of a symlink, or null if the name is missing or is no symlink. */
 export function linkTarget(folder: Folder, name: string): string | null {
   try {
     return fs.readlinkSync(pathIn(folder, name));
@@ -63,12 +63,12 @@ export function linkTarget(folder: Folder, name: string): string | null {
   }
 }
 
-/** A real one: a symlink to a folder is none. */
+/** A symlink to a folder does not count. */
 export function isFolder(folder: Folder, name: string): boolean {
   return fs.lstatSync(pathIn(folder, name), { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** A file or symlink; it may be gone already. */
+/** Removes a file or a symlink, if it exists. */
 export function remove(folder: Folder, name: string): void {
   try {
     fs.unlinkSync(pathIn(folder, name));
@@ -77,12 +77,12 @@ export function remove(folder: Folder, name: string): void {
   }
 }
 
-/** Whatever it is, and with all that is in it, whoever put it there. */
+/** Removes a file, a symlink, or a folder with all its content. */
 export function removeAll(folder: Folder, name: string, depth = 0): void {
   try {
     return remove(folder, name);
   } catch (error) {
-    // What unlink says of a folder, on one file system or another; EPERM it says of what nobody may remove, too.
+    // unlink fails on a folder with EISDIR or EPERM, depending on the file system. An immutable file gives EPERM, too.
     const isOfFolders = isCode(error, 'EISDIR') || isCode(error, 'EPERM');
     if (!isOfFolders || !isFolder(folder, name)) throw error;
   }
@@ -95,7 +95,7 @@ export function isCode(error: unknown, code: string): boolean {
   return error instanceof Error && 'code' in error && error.code === code;
 }
 
-/** A new file, for writing; only its owner reads it until it is whole. */
+/** Creates a file for writing. Only its owner can read it until `finishFile`. */
 export function createFile(folder: Folder, name: string): number {
   return fs.openSync(pathIn(folder, name), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600);
 }
@@ -104,13 +104,13 @@ export function writePiece(fd: number, piece: Uint8Array): void {
   for (let written = 0; written < piece.length; ) written += fs.writeSync(fd, piece, written);
 }
 
-/** Readable now that it is whole. Its owner always reads it: that is us, and we digest it again. */
+/** Sets the final mode, and syncs the file. The owner can always read it, because the sidecar checks its digest later. */
 export function finishFile(fd: number, mode: number): void {
   fs.fchmodSync(fd, (mode & 0o777) | 0o400);
   fs.fsyncSync(fd);
 }
 
-/** A new file with what `fill` writes into it. */
+/** Creates a file with the bytes that `fill` writes. */
 export function writeWhole(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
   const fd = createFile(folder, name);
   try {
@@ -121,7 +121,7 @@ export function writeWhole(folder: Folder, name: string, mode: number, fill: (wr
   }
 }
 
-/** A plain file's bytes, piece by piece. One that is longer than all files of a revision is none of ours, and may have no end that anybody would reach. */
+/** Reads a regular file in pieces. Throws if it is larger than a revision may be: the app may have put an endless file there. */
 export function eachPiece(folder: Folder, name: string, take: (piece: Buffer) => void): void {
   withFile(folder, name, (fd, size) => {
     const piece = Buffer.allocUnsafe(Math.min(size + 1, 64 * 1024));
@@ -138,7 +138,7 @@ export function sizeOf(folder: Folder, name: string): number {
   return withFile(folder, name, (_, size) => size);
 }
 
-/** For reading. Not a symlink, and neither a FIFO nor a device, which could keep us waiting. */
+/** Opens a regular file for reading. Throws for a symlink, and for a FIFO or a device, which could block. */
 function withFile<T>(folder: Folder, name: string, work: (fd: number, size: number) => T): T {
   const fd = fs.openSync(pathIn(folder, name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
@@ -156,7 +156,7 @@ export function readBytes(folder: Folder, name: string): Buffer {
   return Buffer.concat(pieces);
 }
 
-/** sha256 in hex. */
+/** Returns the sha256 in hex. */
 export function digestOf(folder: Folder, name: string): string {
   const hash = createHash('sha256');
   eachPiece(folder, name, (piece) => hash.update(piece));

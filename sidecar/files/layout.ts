@@ -1,37 +1,37 @@
 import type { FileEntry, Handle, SourcePath } from '../../lib/protocol/protocol.ts';
 import { MAX_DEPTH } from './folder.ts';
 
-/** A volume of the app that we fill. Its folder is `/fleet/volumes/<name>`. */
+/** A volume of the app that the sidecar fills. Its folder is `/fleet/volumes/<name>`. */
 export type Volume = {
   readonly name: string;
   readonly sources: readonly VolumeSource[];
-  /** Folders for what the pod mounts inside it. */
+  /** The paths in this volume where the pod mounts other volumes. */
   readonly mountPoints?: readonly string[];
-  /** Paths that a container mounts alone, by subPath. */
+  /** The paths that a container mounts by subPath. */
   readonly alone?: readonly string[];
 };
 
-/** What a volume shows of a source. */
+/** A source of a volume, and the keys of it that the volume shows. */
 export type VolumeSource = {
   readonly source: SourcePath;
   readonly optional: boolean;
-  /** Null: each file's own. */
+  /** Null: each file keeps its own mode. */
   readonly mode: number | null;
-  /** Null: every key, by its own name. */
+  /** Null: the volume shows every key under its own name. */
   readonly items: readonly Item[] | null;
 };
 
 export type Item = { readonly key: string; readonly path: string; readonly mode: number | null };
 
-/** Where a file is shown: `path` is below the volume, such as `sites/default.conf`. */
+/** The location of a file in a volume. `path` is relative to the volume, such as `sites/default.conf`. */
 export type FileLocation = { readonly volume: string; readonly path: string; readonly mode: number; readonly file: FileEntry };
 
-/** In manifests written by hand a volume is named for its one source, and shows all of it. In injected pods it has the name that the pod's spec gives it. */
+/** In a manifest written by hand, a volume has the name of its only source, such as `configmaps/web`. An injected pod uses the names in its spec. */
 export function isByHand({ name }: Volume): boolean {
   return name.includes('/');
 }
 
-/** All places of these files. Of two sources of one volume with the same path the later one wins, as the kubelet has it. */
+/** Lists all locations of these files. If two sources of a volume have the same path, the later one wins, as with the kubelet. */
 export function locateFiles(volumes: readonly Volume[], files: readonly FileEntry[]): FileLocation[] {
   const bySource = Map.groupBy(files, ({ source }) => source);
   return volumes.flatMap(({ name, sources }) => {
@@ -52,12 +52,12 @@ function locateSourceFiles({ mode, items }: VolumeSource, files: readonly FileEn
   });
 }
 
-/** The first names of the paths: what a volume's folder shows by a symlink each. */
+/** Returns the first name of each path. A volume's folder has a symlink for each of these names. */
 export function topLevelNames(paths: readonly string[]): Set<string> {
   return new Set(paths.map((path) => path.split('/', 1)[0] ?? path));
 }
 
-/** The folders that these paths go through, each after the one that it is in: `a`, `a/b`. */
+/** Lists the folders on these paths, parents first: `a`, `a/b`. */
 export function parentFolders(locations: readonly FileLocation[]): string[] {
   const folders = locations.flatMap(({ path }) => {
     const names = path.split('/').slice(0, -1);
@@ -66,17 +66,17 @@ export function parentFolders(locations: readonly FileLocation[]): string[] {
   return [...new Set(folders)];
 }
 
-/** Missing where a volume requires it: the pod may not start. */
+/** A pod cannot start while a required source is missing. */
 export function isRequired(volumes: readonly Volume[], source: SourcePath): boolean {
   return volumes.some(({ sources }) => sources.some((shown) => shown.source === source && !shown.optional));
 }
 
-/** In the kubelet's words: `configmap "web" not found`. */
+/** Uses the kubelet's words: `configmap "web" not found`. */
 export function notFound(source: SourcePath): string {
   return `${describeSource(source)} not found`;
 }
 
-/** In the kubelet's words, and of which object: `configmap "web" references non-existent config key: a.conf`. */
+/** Uses the kubelet's words, with the object's name: `configmap "web" references non-existent config key: a.conf`. */
 export function noKey(source: SourcePath, key: string): string {
   return `${describeSource(source)} references non-existent ${source.startsWith('secrets/') ? 'secret' : 'config'} key: ${key}`;
 }
@@ -86,14 +86,14 @@ function describeSource(source: SourcePath): string {
   return `${kind === 'secrets' ? 'secret' : 'configmap'} "${name}"`;
 }
 
-/** A revision's files, and how the app proves that it runs them. */
+/** A revision's files and sources. `handle` is needed to check its `verify`. */
 export type RevisionFiles = {
   readonly files: readonly FileEntry[];
   readonly sources: readonly SourcePath[];
   readonly handle?: Handle;
 };
 
-/** What keeps this pod's volumes from showing these files, in the kubelet's words where it has some. `concerned`: those that are to change. Null: nothing. */
+/** Explains why the pod's volumes cannot hold these files, or returns null. `concerned` are the volumes that will change. */
 export function findMismatch(volumes: readonly Volume[], concerned: readonly Volume[], wanted: RevisionFiles): string | null {
   const locations = locateFiles(volumes, wanted.files);
   return (
@@ -107,7 +107,7 @@ function wrongFile(volumes: readonly Volume[], { files, sources }: RevisionFiles
     const wrong = wrongKey(key);
     if (wrong !== null) return `${source}: ${wrong}`;
     if (!sources.includes(source)) return `${source} has files, but is not among the sources`;
-    // A pod that was injected shows what its volumes named; by hand, a source without a folder is one that was forgotten.
+    // In a manifest written by hand, a source without a folder is a mistake. An injected pod may leave a source out.
     if (volumes.every(isByHand) && !volumes.some(({ name }) => name === source))
       return `${source} has no folder in this pod: mount a volume at volumes/${source} in the sidecar, and with subPath files in the app`;
     if (seen.has(`${source}/${key}`)) return `${source}: key ${JSON.stringify(key)} is there twice`;
@@ -138,7 +138,7 @@ function findPathConflict(locations: readonly FileLocation[]): string | null {
     : `volume ${JSON.stringify(both.volume)}: ${JSON.stringify(both.path)} is a file, and a folder of another one`;
 }
 
-/** What no volume shows is not kept, and the app cannot know it. */
+/** The app cannot report a key that no volume shows. */
 function findUnmountedProof(locations: readonly FileLocation[], { files, handle }: RevisionFiles): string | null {
   const verify = handle?.verify;
   if (verify?.kind !== 'http' || verify.equals === 'Revision' || verify.equals === null) return null;
@@ -148,7 +148,7 @@ function findUnmountedProof(locations: readonly FileLocation[], { files, handle 
   return `verify compares with ${source}/${key}, which no volume of this pod shows: name the key in a volume's items`;
 }
 
-/** The kubelet's rules for a key that becomes a file's name. Null if it is fine, else what is wrong. */
+/** Checks a key by the kubelet's rules for file names. Returns an error message, or null. */
 export function wrongKey(key: string): string | null {
   const quoted = JSON.stringify(key.slice(0, 80));
   if (key.length === 0 || key.length > 253) return `key ${quoted} must have 1 to 253 characters`;
@@ -157,7 +157,7 @@ export function wrongKey(key: string): string | null {
   return null;
 }
 
-/** The kubelet's rules for an item's path below its volume. Null if it is fine, else what is wrong. */
+/** Checks an item's path by the kubelet's rules. Returns an error message, or null. */
 export function wrongPath(path: string): string | null {
   const quoted = JSON.stringify(path.slice(0, 80));
   const names = splitPath(path);
@@ -181,7 +181,7 @@ function splitPath(path: string): string[] {
   return path.split('/').filter((name) => name !== '' && name !== '.');
 }
 
-/** A source's name is an object's name (RFC 1123 subdomain), so that its path stays in its folder. */
+/** The name must be an RFC 1123 subdomain, so the path cannot leave its folder. */
 export function isSourcePath(path: string): path is SourcePath {
   return (
     path.length <= 253 + 'configmaps/'.length &&

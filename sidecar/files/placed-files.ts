@@ -4,12 +4,12 @@ import type { Placed } from '../state/journal.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
 import type { FileLocation } from './layout.ts';
 
-/** Does any volume show files, whoever put them there? */
+/** True if any volume has a `..data` symlink. */
 export function hasFiles(folders: Folders): boolean {
   return [...asAppSees(folders).values()].some((folder) => linkTarget(folder, DATA) !== null);
 }
 
-/** Removes timestamped folders of ours that are neither kept nor in place, and what a swap that was cut off left. */
+/** Removes the timestamped folders that are neither in `keep` nor in use, and the leftovers of an interrupted swap. */
 export function collectGarbage(folders: Folders, keep: readonly Placed[]): void {
   for (const [volume, folder] of folders) {
     const kept = keep.flatMap((placed) => placed.folders).filter((each) => each.volume === volume);
@@ -19,7 +19,7 @@ export function collectGarbage(folders: Folders, keep: readonly Placed[]): void 
   }
 }
 
-/** What the app saw before the last swap: now those hear of it who watch a file itself. */
+/** Deletes the files that the app saw before the last swap. This sends the event to apps that watch a single file. */
 export function deleteOld(folders: Folders): void {
   for (const folder of folders.values()) {
     const shown = linkTarget(folder.app, DATA);
@@ -37,7 +37,7 @@ function clear(folder: Folder, isGarbage: (name: string) => boolean): void {
     try {
       if (isGarbage(name)) removeAll(folder, name);
     } catch {
-      // Somebody else put something there. It costs space, and harms nobody.
+      // Another container may have put something there. It only uses space.
     }
   });
 }
@@ -48,7 +48,7 @@ export function readText(folders: Folders, placed: Placed, source: SourcePath, k
   return atLocation(folders, placed, location, readBytes).toString('utf8');
 }
 
-/** What became of these files on the disk: the first that is not what it was. Null: all are there, with the bytes that they had. */
+/** Describes the first file of a revision that is missing or changed on the disk. Returns null if all are intact. */
 export function findDamage(folders: Folders, placed: Placed): string | null {
   const lost = placed.folders.find(({ volume }) => !folders.has(volume));
   if (lost !== undefined) return `volume ${JSON.stringify(lost.volume)} is not in this pod any more`;

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { cleanPath, isSourcePath, type Item, type VolumeSource, type Volume, wrongKey, wrongPath } from './layout.ts';
 
-/** Of a manifest written by hand: each folder `configmaps/NAME` and `secrets/NAME` below `root` is a volume that shows the whole source. */
+/** Finds the volumes of a manifest written by hand: one for each folder `configmaps/NAME` or `secrets/NAME` below `root`. */
 export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {
   const names = ['configmaps', 'secrets'].flatMap((kind) => namesIn(path.join(root, kind)).map((name) => `${kind}/${name}`));
   return names
@@ -14,7 +14,7 @@ function namesIn(folder: string): string[] {
   return fs.existsSync(folder) ? fs.readdirSync(folder) : [];
 }
 
-/** FLEETRELOAD_VOLUMES, which injection writes. What is wrong with it throws: a pod with half of its files must not start. */
+/** Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not start with only some of its files. */
 export function volumesFrom(text: string): Volume[] {
   const volumes = list(parsed(text), 'volumes').map(volumeFrom);
   const names = volumes.map(({ name }) => name);
@@ -59,7 +59,7 @@ function sourceFrom(value: unknown, volume: string): VolumeSource {
   if (typeof source !== 'string' || !isSourcePath(source)) throw wrong(`${at} is no configmaps/NAME or secrets/NAME`);
   if (typeof optional !== 'boolean') throw wrong(`${at} has optional ${shown(optional)}`);
   const every = items === undefined || items === null ? null : list(items, `${at}: its items`);
-  // No items are all keys, as in a volume of the kubelet.
+  // An empty list of items means all keys, as it does for the kubelet.
   return {
     source,
     optional,

@@ -9,16 +9,16 @@ import type { FileEntry } from '../../lib/protocol/protocol.ts';
 import { syncFolders, reuseFile } from './staging.ts';
 
 export type Receiver = {
-  /** The next bytes, of one file only. True once all files are whole, checked and on the disk. What is wrong with them throws. */
+  /** Writes the next bytes of one file. Returns true once all files are complete, checked and synced. Throws on wrong bytes. */
   write(piece: Uint8Array): boolean;
-  /** The same, with bytes of one file after the other. */
+  /** Like `write`, but a piece may contain bytes of several files. */
   writeShared(piece: Uint8Array): boolean;
   close(): void;
 };
 
 type Open = { readonly file: FileEntry; readonly location: FileLocation; readonly fd: number; readonly hash: Hash; rest: number };
 
-/** Writes pieces straight to the disk, in the order of `lacking`, and digests them on the way. What several places show is copied there. */
+/** Writes incoming bytes to the disk in the order of `lacking`, and checks their digests. A file with several locations is copied to each. */
 export function receive(folders: Folders, placed: Placed, lacking: readonly FileEntry[]): Receiver {
   const waiting = [...lacking];
   const locations = Map.groupBy(locatePlaced(folders, placed), ({ file }) => nameOf(file));

@@ -7,12 +7,16 @@ import type { Placed } from '../state/journal.ts';
 import type { FileEntry } from '../../lib/protocol/protocol.ts';
 
 export type RevisionFiles = Omit<Placed, 'folders'> & Fitting;
-export type Staged = { readonly placed: Placed /** What no folder on the disk has. */; readonly lacking: readonly FileEntry[] };
+/** `lacking`: the files that must be fetched from the operator. */
+export type Staged = { readonly placed: Placed; readonly lacking: readonly FileEntry[] };
 
-/** Beside the data, for apps that report which revision they run. */
+/** This file contains the revision's name, for apps that report which revision they run. */
 export const REVISION_FILE = '..revision';
 
-/** Makes timestamped folders that nothing points to yet, with those files that `reuse` has on the disk. What cannot be done throws, and leaves nothing behind. */
+/**
+ * Creates a timestamped folder in each volume, and fills it with the files that `reuse` already has. The app cannot see these folders yet.
+ * On an error it removes the folders, and throws.
+ */
 export function stage(folders: Folders, wanted: RevisionFiles, reuse: readonly Placed[], now: Date): Staged {
   const volumes = [...folders.values()].filter((volume) => isAffected(volume, wanted));
   const because = findMismatch([...folders.values()], volumes, wanted);
@@ -32,7 +36,7 @@ export function stage(folders: Folders, wanted: RevisionFiles, reuse: readonly P
   }
 }
 
-/** A volume whose sources the policy has no longer stays as it is. One that never had files is not left so in silence. */
+/** A volume stays unchanged if the policy no longer has its sources. If it never had files, it counts, so that the missing source is reported. */
 function isAffected(volume: OpenVolume, { sources }: RevisionFiles): boolean {
   if (volume.sources.some(({ source }) => sources.includes(source))) return true;
   return !isByHand(volume) && linkTarget(volume.app, DATA) === null;
@@ -43,10 +47,10 @@ function makeFolder(folder: Volume & Folder, now: Date): string {
   return inVolume(folder.name, () => fs.mkdtempSync(pathIn(folder, `..${timestamp}.`))).slice(pathIn(folder, '').length);
 }
 
-/** The folders that its files are in, and the revision's name. */
+/** Creates the subfolders and the revision file. */
 function prepareFolder(folders: Folders, placed: Placed, volume: Volume & Folder): void {
   const { revision } = placed;
-  // A pod's fsGroup reaches all below by the setgid bit, as in a volume of the kubelet.
+  // The setgid bit passes the pod's fsGroup on to all files, as in a volume of the kubelet.
   const mode = 0o755 | (fs.fstatSync(volume.fd).mode & 0o2000);
   inFolder(folders, placed, volume.name, (inner) => {
     fs.fchmodSync(inner.fd, mode);
@@ -60,7 +64,7 @@ function prepareFolder(folders: Folders, placed: Placed, volume: Volume & Folder
   });
 }
 
-/** The folders' entries are on the disk, too. */
+/** Syncs the folders, so that their entries survive a power loss. */
 export function syncFolders(folders: Folders, placed: Placed): void {
   for (const { volume } of placed.folders) {
     inFolder(folders, placed, volume, (inner) => {
@@ -72,13 +76,13 @@ export function syncFolders(folders: Folders, placed: Placed): void {
   }
 }
 
-/** Removes what was staged. */
+/** Removes the staged folders. */
 export function discard(folders: Folders, placed: Placed): void {
   for (const { volume, name } of placed.folders) {
     try {
       removeAll(getVolume(folders, volume), name);
     } catch {
-      // Gone, or kept by what somebody else put into it: `collect` looks again.
+      // The folder is gone, or another container put something into it. `collectGarbage` tries again later.
     }
   }
 }
@@ -86,7 +90,7 @@ export function discard(folders: Folders, placed: Placed): void {
 /** A file that is on the disk. */
 export type StoredFile = { readonly placed: Placed; readonly location: FileLocation };
 
-/** Puts into each place the bytes that are on the disk already. The rest, each file once, must be fetched. */
+/** Fills each location from equal files that are already on the disk. Returns the files that must be fetched, each one once. */
 export function reuseFiles(folders: Folders, placed: Placed, reuse: readonly Placed[]): FileEntry[] {
   const twins = Map.groupBy(
     reuse.flatMap((from) => locatePlaced(folders, from).map((location) => ({ placed: from, location }))),
@@ -102,13 +106,13 @@ export function reuseFiles(folders: Folders, placed: Placed, reuse: readonly Pla
     const known = twins.get(file.sha256) ?? [];
     if (at.every((location) => known.toSorted(linksFirst(location)).some((twin) => reuseFile(folders, twin, { placed, location }))))
       return [];
-    // Whole or not at all: what is fetched comes into every place of it.
+    // A fetched file is written to all its locations, so none may exist yet.
     for (const location of at) atLocation(folders, placed, location, remove);
     return [file];
   });
 }
 
-/** Links the same bytes, or copies them into another volume or mode. False: they are not these bytes any more. */
+/** Hard-links a file, or copies it if the volume or the mode differs. Returns false if the stored file is damaged. */
 export function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean {
   try {
     atLocation(folders, from.placed, from.location, (inner, twin) =>
@@ -125,7 +129,7 @@ export function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): b
   return false;
 }
 
-/** One volume is one file system, and a mode belongs to the bytes. */
+/** Hard links must be on one file system, and they share their mode. */
 function isLinkable(from: FileLocation, to: FileLocation): boolean {
   return from.volume === to.volume && from.mode === to.mode;
 }

@@ -6,14 +6,15 @@ import type { Placed } from '../state/journal.ts';
 import type { FileLocation } from './layout.ts';
 
 /*
- * A container that mounts one path of a volume by subPath holds the file itself, whatever takes its name later. So these files have a folder of their
- * own in the volume, and are written in place. Nobody promises that who reads meanwhile sees a file whole: they are written just before the app is told.
+ * A subPath mount holds the file's inode, so the container does not see a rename. These files therefore have their own folder, and are
+ * overwritten in place.
+ * A reader may see a partial file during the write. The write happens just before the reload.
  */
 
-/** In the volume, beside the app's folder. */
+/** The folder for these files. It is in the volume, beside the app's folder. */
 const ALONE = 'alone';
 
-/** Writes what differs. A file that is no more stays as it was: it cannot be taken out of a container that runs. */
+/** Writes the files that differ. The file of a removed key stays, because it cannot be unmounted from a running container. */
 export function writeSubPathFiles(folders: Folders, placed: Placed): void {
   for (const location of subPathLocations(folders, placed)) {
     const volume = getVolume(folders, location.volume);
@@ -65,9 +66,9 @@ function digestAt(folder: Folder, name: string): string | null {
   }
 }
 
-/** Cut last, and only where it gets shorter: a program that maps the file would be ended by the kernel for reading beyond its end. */
+/** Truncates only after the write. A program that maps the file gets SIGBUS if it reads beyond the end. */
 function writeInPlace(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
-  // Its owner may write to it again.
+  // The sidecar must be able to write the file again.
   const writable = mode | 0o200;
   let fd: number;
   try {

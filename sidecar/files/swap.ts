@@ -8,13 +8,13 @@ import type { Placed } from '../state/journal.ts';
 import { topLevelNames, type Volume } from './layout.ts';
 import { REVISION_FILE } from './staging.ts';
 
-/** A link that is about to take its name. */
+/** A symlink that is created as `temporary`, and then renamed to `name`. */
 type Link = { readonly folder: Volume & Folder; readonly temporary: string; readonly name: string; readonly target: string };
 
 /**
- * Points every volume at these files, one right after the other. The kubelet's layout, so an app cannot tell the difference:
- * `..data` → the timestamped folder, `key` → `..data/key`. A key that is no more really goes. A volume that shows these files already
- * is left alone: whoever watches it would be told a second time.
+ * Points every volume at these files, one volume after the other. The links of removed keys are deleted.
+ * The layout is the kubelet's: `..data` → the timestamped folder, and `key` → `..data/key`.
+ * A volume that already shows these files is not touched, because an app that watches it would reload twice.
  */
 export function swap(folders: Folders, placed: Placed): void {
   const seen = asAppSees(folders);
@@ -30,11 +30,11 @@ export function swap(folders: Folders, placed: Placed): void {
     .filter(({ folder, name }) => linkTarget(folder, DATA) !== name)
     .map(({ folder, name }) => ({ folder, temporary: DATA_TMP, name: DATA, target: name }));
   const keys = volumes.flatMap(({ folder, tops }) => inVolume(folder.name, () => keyLinks(folder, tops)));
-  // All that may fail for want of space comes before the first rename.
+  // Everything that can fail on a full disk happens before the first rename.
   for (const { kept, name } of copied) inVolume(kept.name, () => copyForApp(kept, name));
   createLinks([...data, ...keys]);
   for (const { kept, name } of copied) inVolume(kept.name, () => moveCopyToApp(kept, name));
-  // Keys come last, so that none is seen before what it points at.
+  // The keys come last, so that no key points at a missing file.
   for (const link of [...data, ...keys]) inVolume(link.folder.name, () => renameLink(link));
   for (const { folder, tops } of volumes) {
     inVolume(folder.name, () => {
@@ -45,7 +45,7 @@ export function swap(folders: Folders, placed: Placed): void {
   writeSubPathFiles(folders, placed);
 }
 
-/** Is it these files that every volume shows? */
+/** True if every volume shows these files, undamaged. */
 export function areInPlace(folders: Folders, placed: Placed): boolean {
   const seen = asAppSees(folders);
   return placed.folders.every((each) => isShown(seen, placed, each)) && areSubPathFilesCurrent(folders, placed);
@@ -59,7 +59,7 @@ function isShown(seen: Folders, placed: Placed, each: Placed['folders'][number])
 
 function namesToLink(folders: Folders, placed: Placed, volume: string): ReadonlySet<string> {
   const shown = topLevelNames(locatePlaced(folders, placed, volume).map(({ path }) => path));
-  // What is mounted at such a name hides what is shown there, as with the kubelet.
+  // A mount point hides the file of the same name, as with the kubelet.
   const tops = shown.difference(topLevelNames(getVolume(folders, volume).mountPoints ?? []));
   return placed.revision === null ? tops : tops.add(REVISION_FILE);
 }
@@ -103,7 +103,7 @@ function renameLink({ folder, temporary, name }: Link): void {
   fs.renameSync(pathIn(folder, temporary), pathIn(folder, name));
 }
 
-/** A link takes the place of anything but a folder. One at a name that no key may have is nobody's; another one may be somebody's. */
+/** A rename cannot replace a folder. A folder named `..something` is removed, because no key has such a name. Any other folder may hold the app's data. */
 function clearFolder({ folder, name }: Link): void {
   if (!isFolder(folder, name)) return;
   if (name.startsWith('..')) return removeAll(folder, name);
@@ -119,13 +119,13 @@ function removeOld(folder: Folder, tops: ReadonlySet<string>): void {
 }
 
 /*
- * The app's folder has one revision and nothing else; what is kept to go back to lies beside it, where the app sees nothing of it. So a program
- * that walks the folder finds each file once, and one that watches a file hears that it was deleted, as with the kubelet.
+ * The app's folder holds only one revision. Older revisions are kept outside it, where the app cannot see them.
+ * So a program that walks the folder finds each file once. A program that watches a file gets a delete event, as with the kubelet.
  */
 
 const COPY = '_copy';
 
-/** A copy, and no links: of a file that has another name left, a watcher does not hear that it was deleted. */
+/** Copies the files, and makes no hard links: a watcher gets no delete event for a file that still has another link. */
 export function copyForApp(volume: OpenVolume, name: string): void {
   const copy = name + COPY;
   removeAll(volume, copy);
@@ -149,7 +149,7 @@ function copyAll(from: Folder, to: Folder): void {
   fs.fsyncSync(to.fd);
 }
 
-/** The copy gets into the app's folder, where nothing points at it yet, unless it takes the place of one that was harmed. */
+/** Moves the copy into the app's folder. No symlink points at it yet, unless it replaces a damaged copy. */
 export function moveCopyToApp(volume: OpenVolume, name: string): void {
   removeAll(volume.app, name);
   fs.renameSync(pathIn(volume, name + COPY), pathIn(volume.app, name));

@@ -9,17 +9,17 @@ import { errorSummary } from '../../lib/text/one-line.ts';
 /** The folders of this pod's volumes, by the volume's name. */
 export type Folders = ReadonlyMap<string, OpenVolume>;
 
-/** A volume, open where the sidecar keeps its revisions. */
+/** A volume. Its `fd` is the root folder, where the sidecar keeps the revisions. */
 export type OpenVolume = Volume &
   Folder & {
-    /** What the app mounts. */
+    /** The folder that the app mounts. */
     readonly app: Folder;
   };
 
-/** Of a volume, the folder that the app mounts by subPath. The root of a tmpfs is sticky, and the kernel lets only a symlink's own user follow it there. */
+/** The app mounts this subfolder by subPath. The root of a tmpfs is sticky, so only a symlink's owner could follow it there. */
 const APP = 'files';
 
-/** In each volume's folder, the symlink to the timestamped folder that is in place. */
+/** The symlink to the current timestamped folder. */
 export const DATA = '..data';
 export const DATA_TMP = '..data_tmp';
 
@@ -28,7 +28,7 @@ export function isTimestamped(name: string): boolean {
   return /^\.\.\d{4}(_\d\d){5}\./.test(name);
 }
 
-/** Holds the folder of each volume open. The sidecar mounts it at `volumes/NAME` below `root`. */
+/** Opens the folder of each volume, at `volumes/NAME` below `root`. The folders stay open. */
 export function createFolders(root: string, volumes: readonly Volume[]): Folders {
   return new Map(volumes.map((volume) => [volume.name, { ...volume, ...openVolume(volume.name, root) }]));
 }
@@ -44,7 +44,7 @@ function openVolume(name: string, root: string): Folder & { readonly app: Folder
   }
 }
 
-/** It must be there before the app's container is: else the kubelet makes one that is root's. */
+/** The folder must exist before the app's container starts. Otherwise the kubelet creates it, with root as its owner. */
 function appFolder(volume: Folder): Folder {
   fs.mkdirSync(pathIn(volume, APP), { recursive: true });
   const app = openBelow(volume, APP);
@@ -53,7 +53,7 @@ function appFolder(volume: Folder): Folder {
   return app;
 }
 
-/** The same volumes as the app sees them. */
+/** Returns the same volumes, with `fd` set to the folder that the app mounts. */
 export function asAppSees(folders: Folders): Folders {
   return new Map([...folders].map(([name, folder]) => [name, { ...folder, fd: folder.app.fd }]));
 }
@@ -64,7 +64,7 @@ export function getVolume(folders: Folders, volume: string): OpenVolume {
   return folder;
 }
 
-/** Where the volumes that were laid out, or one of them, show these files. */
+/** Lists the locations of a revision's files, in all its volumes or in one. */
 export function locatePlaced(folders: Folders, placed: Placed, volume?: string): FileLocation[] {
   const names = new Set(volume === undefined ? placed.folders.map((each) => each.volume) : [volume]);
   return locateFiles(
@@ -73,14 +73,14 @@ export function locatePlaced(folders: Folders, placed: Placed, volume?: string):
   );
 }
 
-/** Works in the timestamped folder that these files have in that volume. */
+/** Runs `work` in the revision's timestamped folder in this volume. */
 export function inFolder<T>(folders: Folders, placed: Placed, volume: string, work: (inner: Folder) => T): T {
   const name = placed.folders.find((each) => each.volume === volume)?.name;
   if (name === undefined) throw new Error(`${volume} has no folder for ${placed.revision ?? 'these files'}`);
   return inVolume(volume, () => within(getVolume(folders, volume), name, work));
 }
 
-/** Works where a file is shown: with the folder that it is in, and its name there. */
+/** Runs `work` with the parent folder and the name of a file. */
 export function atLocation<T>(
   folders: Folders,
   placed: Placed,
@@ -91,8 +91,8 @@ export function atLocation<T>(
 }
 
 /**
- * Makes the folders for what the pod mounts inside its volumes, as the kubelet does in its own: read-only as they are there, nobody else can.
- * What cannot be made is said, and is no reason to hold the pod: a container that mounts it says the rest.
+ * Creates the folders where the pod mounts other volumes. The container runtime cannot create them, because the app's mount is read-only.
+ * A failure only calls `warn`. The container that needs the folder then reports its own error.
  */
 export function makeMountPoints(folders: Folders, warn: (because: string) => void): void {
   for (const folder of asAppSees(folders).values()) {

@@ -1,4 +1,4 @@
-/** Readers of a frame's fields: what is malformed throws a sentence that names the field, and never quotes it. */
+/** Validators for the fields of a frame from the operator. Each one throws an error that names the invalid field, and never shows its value. */
 
 import { isSourcePath } from '../files/layout.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';

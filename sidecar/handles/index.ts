@@ -17,11 +17,11 @@ const RUNNERS = {
   model,
 } as const satisfies Record<HandleName, unknown>;
 
-/** The compiler cannot follow a kind and its handle through a frame: `readHandle` has paired them. */
+/** The compiler cannot match a runner to the fields of a parsed frame. `readHandle` guarantees that they match. */
 type AnyKind = HandleRunner<object>;
 type Acting = Pick<AnyKind, 'name' | 'look' | 'fire' | 'swapTells' | 'keep'>;
 
-/** What comes of a frame's `handle`. A kind that this sidecar does not know is kept by its name: `kindOf` answers for it. */
+/** Parses the `handle` of a frame. An unknown kind keeps only its name, and `kindOf` returns a runner that refuses it. */
 export function readHandle(frame: Fields, verify: Verify | null): Handle {
   const kind = String(frame['kind']).slice(0, 64);
   return { ...known(kind)?.read(frame), kind, verify };
@@ -35,7 +35,7 @@ function known(kind: string): AnyKind | null {
   return Object.hasOwn(RUNNERS, kind) ? (RUNNERS[kind as HandleName] as unknown as AnyKind) : null;
 }
 
-/** The operator is newer than this sidecar. The pod's next one is as new as the operator. */
+/** The runner for a kind that only a newer operator knows. A new pod gets a newer sidecar. */
 const UNKNOWN: Acting = {
   name: () => 'nothing',
   look: tooOld,

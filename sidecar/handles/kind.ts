@@ -4,44 +4,44 @@ import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
 import type { Quote } from '../log/json-log.ts';
 import type { WorkResult } from '../state/work.ts';
 
-/** What handles and proofs need of the machine. */
+/** Everything that handles and `verify` need from the pod. */
 export type HandleContext = {
   /** `/proc` of the pod. */
   readonly proc: string;
   /** The sidecar's own pid. */
   readonly self: number;
-  /** Monotonic ms. */
+  /** A monotonic clock, in ms. */
   readonly now: () => number;
-  /** ms since 1970. */
+  /** The time in ms since 1970. */
   readonly wallClock: () => number;
   readonly kill: (pid: number, signal: string) => void;
-  /** The files that the app is to run. */
+  /** The files that the app should run. */
   readonly placed: Placed;
-  /** It ran them before: nothing may hold the way back but the app itself. */
+  /** True if the app ran these files before. A rollback must not be blocked by optional checks. */
   readonly isBack: boolean;
-  /** The files that the app has or had and that are on the disk still, the newest first. */
+  /** The current and the previous revision on the disk, newest first. */
   readonly known: () => readonly Placed[];
-  /** A file's text, as it was placed. */
+  /** Reads the text of one file of a revision. */
   readonly read: (placed: Placed, source: SourcePath, key: string) => string;
   readonly quote: Quote;
-  /** Where logins and certificates are mounted. */
+  /** The folder where logins and certificates are mounted. */
   readonly logins: string;
-  /** Where the volume is mounted that a handle `writes`. */
+  /** The folder where the volume for downloaded models is mounted. */
   readonly models: string;
 };
 
 export type Found = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
 export type Fired = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
 
-/** What the sidecar does for a kind of handle: a way to tell an app of new files. The kind's fields are in crds/handles/. */
+/** One way to make an app reload its files. The policy's fields for each kind are in crds/handles/. */
 export type HandleRunner<Spec extends object> = {
-  /** The swap of the files is what tells the app. */
+  /** True if the app watches its files, so that the swap itself starts the reload. */
   readonly swapTells?: true;
-  /** Reads from a frame what the kind's `tell` returned. */
+  /** Parses the fields that the kind's `tell` put into the frame. Throws if one is invalid. */
   readonly read: (fields: Fields) => Spec;
-  /** In words, such as `SIGHUP`. */
+  /** Names the reload in messages, such as `SIGHUP`. */
   readonly name: (handle: Spec) => string;
-  /** Is there somebody to tell? Before any file is touched. */
+  /** Checks that the app can be reloaded. It runs before any of the app's files change. */
   readonly look: (
     handle: WithVerify<Spec>,
     containerId: string | null,
@@ -57,20 +57,21 @@ export type HandleRunner<Spec extends object> = {
     context: HandleContext,
   ) => Fired | Promise<Fired>;
   /**
-   * For an app that forgets what it was told when it starts again. Asked every few seconds while nothing else is under way: brings the app to what its files
-   * say, and answers with what it did, if anything. `sinceMs`: how long these files have been in place.
+   * For an app that loses its state when it restarts. The sidecar calls `keep` every few seconds while it is idle.
+   * `keep` brings the app in line with its files. It returns a log message, or null if it did nothing. `sinceMs` is the time since these
+   * files were applied.
    */
   readonly keep?: (handle: Spec, sinceMs: number, context: HandleContext, signal: AbortSignal) => Promise<string | null>;
 };
 
 export type WithVerify<Spec> = Spec & { readonly verify: Verify | null };
 
-/** Lets the compiler infer `Told` from `read`. */
+/** Lets the compiler infer `Spec` from `read`. */
 export function handleRunner<Spec extends object>(runner: HandleRunner<Spec>): HandleRunner<Spec> {
   return runner;
 }
 
-/** The text of a key in the files that the app is to run. Throws a sentence unless exactly one source has the key. */
+/** Reads a key from the files that the app should run. Throws unless exactly one source has the key. */
 export function readKeyText(key: string, { placed, read }: Pick<HandleContext, 'placed' | 'read'>, field: string): string {
   const [file, other] = placed.files.filter((each) => each.key === key);
   if (file === undefined) throw new Error(`no source has the key ${key}, which ${field} names`);

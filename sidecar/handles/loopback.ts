@@ -9,7 +9,7 @@ import { authorization, tlsFor } from '../../lib/http/auth-headers.ts';
 import { PLAIN_HTTP, readMountedKeys } from './access.ts';
 import { type JudgeOptions, matchExpression, wrongWith } from '../../lib/http/expect.ts';
 
-/** An answer is read up to here; one that is larger is none that we ask for. */
+/** A larger answer counts as a failure. */
 const MAX_BODY_BYTES = 64 * 1024;
 
 export type AppRequest = {
@@ -20,21 +20,21 @@ export type AppRequest = {
   readonly body?: string | undefined;
   readonly access?: Access | undefined;
 };
-/** What a question needs of the pod. */
+/** What a request needs from the pod. */
 export type AskContext = {
   readonly quote: Quote;
-  /** Where logins and certificates are mounted. */
+  /** The folder where logins and certificates are mounted. */
   readonly logins: string;
 };
 export type AppAnswer =
-  /** `asked`: such as `GET 127.0.0.1:8080/version`. */
+  /** `asked` describes the request, such as `GET 127.0.0.1:8080/version`. */
   | { readonly kind: 'answer'; readonly asked: string; readonly body: Buffer; readonly encoding: string | undefined }
-  /** `told`: the app may have read the request. `absent`: nobody listens. `late`: the time was over before it answered. */
+  /** `appReached`: the app may have read the request. `absent`: the port is closed. `late`: the request timed out. */
   | { readonly kind: 'failed'; readonly because: string; readonly appReached: boolean; readonly absent?: boolean; readonly late?: boolean };
 
 /**
- * Asks the pod's own loopback, and nobody else: no proxy, no redirect, a connection of its own, an answer that is bounded in size and time. What is not
- * expected is a failure, with the app's words where `quote` lets them.
+ * Sends an HTTP request to the app on the pod's loopback. It uses no proxy, follows no redirect, and opens a new connection.
+ * An unexpected answer is returned as a failure. The message includes the app's text only if `quote` allows it.
  */
 export async function ask(request: AppRequest, timeoutMs: number, signal: AbortSignal, { quote, logins }: AskContext): Promise<AppAnswer> {
   const since = performance.now();
@@ -50,20 +50,20 @@ export async function ask(request: AppRequest, timeoutMs: number, signal: AbortS
   };
   const answer = await askAt('127.0.0.1', request, timeoutMs, signal, dial, judge);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
-  // Nobody was told. It may be one that listens on IPv6 alone.
+  // The app got nothing. It may listen only on IPv6.
   const overIpv6 = await askAt('::1', request, timeoutMs - (performance.now() - since), signal, dial, judge);
   return overIpv6.kind === 'failed' && !overIpv6.appReached ? answer : overIpv6;
 }
 
-/** Nothing is repeated of an app that is sent a login. */
+/** An app may repeat the login in its answer. So the answers to a request with a login are never quoted. */
 export function quotingFor({ auth }: Access = PLAIN_HTTP, quote: Quote): Quote {
   return auth === null ? quote : () => null;
 }
 
-/** How to connect, and the header that logs in. */
+/** The TLS options (null for HTTP), and the name and value of the Authorization header. */
 type Dial = { readonly tls: https.RequestOptions | null; readonly login: readonly string[] };
 
-/** A sentence where the login or the certificate is not there. */
+/** Returns an error message if the login or the CA certificate is missing. */
 function dialFor({ scheme, ca, auth }: Access, logins: string): Dial | string {
   const certificates = ca === null ? null : readMountedKeys(logins, [ca]);
   if (typeof certificates === 'string') return certificates;
@@ -75,7 +75,7 @@ function dialFor({ scheme, ca, auth }: Access, logins: string): Dial | string {
   };
 }
 
-/** RE2 takes memory: it is loaded only where a policy has an expression. */
+/** RE2 needs much memory, so it is loaded only if the policy has a regular expression. */
 function createMatcher(matches: string | null): JudgeOptions['match'] {
   return async (value) => {
     const { RE2JS } = await import('re2js');
@@ -134,7 +134,7 @@ function askAt(
       return fail(`cannot be asked: ${errorSummary(error)}`, false);
     }
     signal.addEventListener('abort', abort);
-    // Before TLS is agreed on, the app has read nothing of the request.
+    // The app reads nothing of the request before the TLS handshake ends.
     sent.on('socket', (socket) => socket.on(tls === null ? 'connect' : 'secureConnect', () => (connected = true)));
     sent.on('error', (error) =>
       connected
@@ -170,27 +170,27 @@ function askAt(
   });
 }
 
-/** Headers given as a list are sent as they are, so what node would add is said here. */
+/** Node adds no headers of its own if the headers are given as a list. */
 function standardHeaders(method: string, authority: string, body: string): string[] {
   return ['Host', authority, 'Connection', 'close', ...(method === 'GET' ? [] : ['Content-Length', String(Buffer.byteLength(body))])];
 }
 
-/** Of TLS, a person mends most: what is said names the field. */
+/** A TLS error usually comes from a mistake in the policy, so the message names the field. */
 function explainConnectError(error: Error): string {
   if (isCode(error, 'EPROTO')) return 'the port speaks no TLS, see scheme';
   const isCertificate = 'code' in error && /^(UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO|CERT_|ERR_TLS|INVALID_CA)/.test(String(error.code));
   return isCertificate ? `ca did not sign the certificate (${errorSummary(error)})` : errorSummary(error);
 }
 
-/** Node's parser says what it did not expect; TLS and other protocols on the port end here, too. */
+/** Errors of Node's HTTP parser (`HPE_…`) mean that the port speaks TLS or another protocol. */
 function explainResponseError(error: Error): string {
   const isParsing = 'code' in error && String(error.code).startsWith('HPE_');
   return isParsing ? `answered no HTTP: ${errorSummary(error)}` : `broke off: ${errorSummary(error)}`;
 }
 
 /**
- * A gRPC call with one message to the pod's own loopback. Its answer is not read: what went wrong is in the status, and throws a sentence. HTTP/2 takes memory, so it is loaded only
- * here.
+ * Makes a unary gRPC call to the pod's loopback. It ignores the response body, and throws unless the status is OK.
+ * HTTP/2 needs much memory, so it is loaded on first use.
  */
 export async function callGrpc(port: number, path: string, message: Buffer, timeoutMs: number, signal: AbortSignal): Promise<void> {
   const http2 = await import('node:http2');
@@ -205,7 +205,7 @@ export async function callGrpc(port: number, path: string, message: Buffer, time
       over.addEventListener('abort', late, { once: true });
       let isConnected = false;
       session.on('connect', () => (isConnected = true));
-      // The call hears of it, too, and says why.
+      // The call gets the same error, and reports it.
       session.on('error', () => {});
       const call = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
       let status: unknown;

@@ -12,14 +12,14 @@ import { type AppAnswer, ask, type AskContext, quotingFor } from './loopback.ts'
 type Verifying = Extract<Work, { kind: 'verify' }>;
 type NotYet = Extract<Check, { kind: 'not yet' }>;
 
-/** The first look comes at once, so that a quick reload is proved quickly; later ones cost little. */
+/** The first checks come quickly, so that a fast reload is confirmed early. Later checks are less frequent. */
 const FIRST_PAUSE_MS = 5;
 const LAST_PAUSE_MS = 50;
-/** An app that was given less than this to answer, or than this part of its time, has not shown that it hangs. */
+/** A request near the deadline may time out although the app does not hang. "Near" is the smaller of this time and this share. */
 const MOMENT_MS = 1000;
 const MOMENT_PART = 1 / 5;
 
-/** Looks until the app has proved that it runs the files, or the time is over. */
+/** Polls until the app proves that it runs the new files, or until the timeout. */
 export async function verify(work: Verifying, context: HandleContext, signal: AbortSignal): Promise<WorkResult> {
   const { handle } = work.assign;
   if (handle.verify === null) return failed('the policy has no `verify` that could tell whether the app took it');
@@ -28,11 +28,11 @@ export async function verify(work: Verifying, context: HandleContext, signal: Ab
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, LAST_PAUSE_MS)) {
     await sleep(Math.min(pause, work.timeoutMs - (context.now() - start)), signal);
     const tookMs = context.now() - start;
-    // A busy machine looks late for the last time; what was allowed is what is said.
+    // On a busy machine the last check is late. The message still shows the policy's timeout.
     const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context, signal);
     if (check.kind === 'proved') return check;
     if (check.kind === 'never') return failed(check.because);
-    // The last look may end before a busy app answers: then what it said before is what is known.
+    // The last request may time out on a busy app. Then the previous answer is the better message.
     const known: NotYet = check.late && isNearDeadline(work, tookMs) && said !== null && !said.absent ? said : check;
     if (signal.aborted || tookMs >= work.timeoutMs) return failed(known.because, known.absent);
     said = known;
@@ -50,14 +50,14 @@ async function checkOnce(kind: Verify, work: Verifying, tookMs: number, context:
       const expected = expectedValue(kind.equals, placed, context);
       if (expected === null && kind.equals !== null)
         return { kind: 'never', because: 'the files it booted on have no name that it could answer with' };
-      // What it says in the last moment is what it said for all of its time, should it be too busy to say it once more.
+      // Near the deadline this may be the last answer, so its message shows the full timeout.
       const reportedMs = isNearDeadline(work, tookMs) ? work.timeoutMs : tookMs;
       return checkOverHttp(kind, expected, reportedMs, Math.max(LAST_PAUSE_MS, work.timeoutMs - tookMs), signal, context);
     }
   }
 }
 
-/** What the app should answer; null where nothing is compared, or where its files have no name. */
+/** Returns the expected answer. Null if nothing is compared, or if the files have no revision name. */
 function expectedValue(equals: Extract<Verify, { kind: 'http' }>['equals'], placed: Placed, { read }: HandleContext): string | null {
   if (equals === null) return null;
   return equals === 'Revision' ? placed.revision : read(placed, equals.source, equals.key).trim();
@@ -85,17 +85,18 @@ function sleep(ms: number, signal: AbortSignal): Promise<void> {
 
 export type Check =
   | { readonly kind: 'proved' }
-  /** `absent`: nobody listens. `late`: the time was over before it answered. */
+  /** `absent`: the port is closed. `late`: the request timed out. */
   | { readonly kind: 'not yet'; readonly because: string; readonly absent?: boolean; readonly late?: boolean }
   | { readonly kind: 'never'; readonly because: string };
 
-/** A master starts its new workers together: who has fewer of them after this time wants fewer. */
+/** A master starts all new workers together. If it has fewer workers after this time, the new config has fewer. */
 const START_MS = 1000;
 
 /**
- * A master that took its new config has new workers: as many as it had; or fewer, but then more in all, since one that died is followed by one. Old
- * ones may drain for long, but one that says that it still serves may take one more connection on the old config. A master that did not take it
- * keeps them; one that died will show none.
+ * Checks whether a master has replaced its workers, which proves that it accepted the config.
+ * The master needs as many new workers as it had before, or no old ones. Fewer new workers count if the total has grown: replacing a
+ * crashed worker does not raise the total.
+ * Old workers may drain for a long time. But no old worker may still serve, because it could accept a connection with the old config.
  */
 export function checkWorkers(before: Seen, what: string, tookMs: number, proc: string): Check {
   const { name, pid } = before;
@@ -115,7 +116,7 @@ export function checkWorkers(before: Seen, what: string, tookMs: number, proc: s
   return { kind: 'not yet', because: `${name} master ${pid} ${shown(old, renewed)} for ${seconds(tookMs)} after ${what}` };
 }
 
-/** nginx and its kin rename a worker that was told to quit: `nginx: worker process is shutting down`. Who names itself otherwise is not asked. */
+/** nginx renames a worker that is shutting down, so a worker with this title still serves. Other programs' titles never match. */
 function serves(title: string): boolean {
   return title.endsWith(': worker process');
 }
@@ -129,7 +130,10 @@ function pids(processes: readonly Process[]): string {
   return processes.map(({ pid }) => pid).join(', ');
 }
 
-/** Asks the app what it runs. `expected` is trimmed; where it comes from a Secret neither it nor the answer is told. Null: its answer is not compared. */
+/**
+ * Asks the app which config it runs. `expected` is trimmed, or null if any successful answer counts.
+ * If `expected` comes from a Secret, the message shows neither it nor the answer.
+ */
 export async function checkOverHttp(
   verify: Extract<Verify, { kind: 'http' }>,
   expected: string | null,
@@ -153,13 +157,13 @@ export async function checkOverHttp(
   };
 }
 
-/** Null: no value that could be compared. */
+/** `value` is null if the answer has nothing to compare. `shown` describes the answer for messages. */
 type Reported = { readonly value: string | null; readonly shown: string };
 
 function valueIn({ body, encoding }: Extract<AppAnswer, { kind: 'answer' }>, jsonPath: string | null, quote: Quote): Reported {
   if (encoding !== undefined && encoding !== 'identity')
     return { value: null, shown: `a body in ${quoteOr(encoding, quote, 'an encoding')} (the sidecar does not decode it)` };
-  // Decoded, other bytes might look like those expected.
+  // Invalid bytes could decode to the expected text.
   if (!isUtf8(body)) return { value: null, shown: 'bytes that are no UTF-8' };
   const text = body.toString('utf8');
   if (jsonPath === null) return plain(text, quote);
@@ -168,7 +172,7 @@ function valueIn({ body, encoding }: Extract<AppAnswer, { kind: 'answer' }>, jso
     value = JSON.parse(text);
   } catch {
     const said = quote(text);
-    // The parser's own words have a piece of the body in them, cut anywhere.
+    // The parser's message is not used, because it quotes a part of the body.
     return { value: null, shown: said === null ? 'no JSON' : `no JSON (${quoted(said)})` };
   }
   const found = atPath(value, jsonPath);
@@ -176,7 +180,7 @@ function valueIn({ body, encoding }: Extract<AppAnswer, { kind: 'answer' }>, jso
   return plain(typeof found === 'string' ? found : written(found), quote);
 }
 
-/** What is nested too deeply to be written is not what anybody expects. */
+/** JSON.stringify throws on very deep nesting. Such a value is never the expected one. */
 function written(value: unknown): string {
   try {
     return JSON.stringify(value);

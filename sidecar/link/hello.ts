@@ -3,7 +3,7 @@ import { type Hello, PROTOCOL_VERSION } from '../../lib/protocol/protocol.ts';
 
 const VERSION = '0.1.0';
 
-/** What a new leader must know of this pod. A last good that the app may not be back on is not said to run. `trusts`: see `keptCa`. */
+/** Builds the first frame of a stream. `running` is null if the app may not run the last good files. `trusts`: see `keptCa`. */
 export function hello({ epoch, good, unsure, refused, booted, try: t }: Journal, now: number, trusts: string | null): Hello {
   const ago = (at: number) => Math.max(0, now - at);
   return {

@@ -19,8 +19,8 @@ import {
 import type { Journal } from '../state/journal.ts';
 
 /**
- * A text frame of the operator. Null for a kind that this version does not know; what is malformed throws a sentence for the close frame.
- * Keys are judged where files are made, so that a bad one is a refusal.
+ * Parses a text frame of the operator. Returns null for an unknown type. Throws if it is malformed: the message goes into the close frame.
+ * Keys are validated later, when files are staged. So an invalid key causes a refusal, and does not close the stream.
  */
 export function fromOperator(text: string): FromOperator | null {
   if (text.length > MAX_TEXT_BYTES) throw new Error(`a text frame of more than ${MAX_TEXT_BYTES} bytes`);
@@ -36,7 +36,7 @@ export function fromOperator(text: string): FromOperator | null {
   return null;
 }
 
-/** Node's own words would quote the frame. */
+/** Node's own error message would quote the frame. */
 function json(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -65,7 +65,7 @@ function assign(frame: Fields): Assign {
   };
 }
 
-/** The list that an assignment named, as it came. */
+/** Parses a list of files that came separately from its assignment. */
 export function filesIn(text: string, content: string): readonly FileEntry[] {
   return readFiles(json(text), content);
 }
@@ -108,12 +108,12 @@ function file(value: unknown): FileEntry {
   };
 }
 
-/** Whether they are the bytes that they should be is found out where they are written. */
+/** The digests are checked later, when the files are written. */
 function enclosed(fields: Fields): Assign['enclosed'] {
   return Object.fromEntries(Object.entries(fields).map(([sha256, bytes]) => [sha256, string(bytes, 'enclosed', MAX_TEXT_BYTES)]));
 }
 
-/** One that this version does not know is no malformed frame: the stream stays, and the assignment is refused with what to do. */
+/** An unknown kind of `verify` does not close the stream. The assignment is refused with advice. */
 function handle(fields: Fields): Handle {
   const verify = fields['verify'] === null ? null : readVerify(object(fields['verify'], 'verify'));
   return verify === 'unknown' ? { kind: verify, verify: null } : readHandle(fields, verify);
@@ -144,14 +144,14 @@ function epoch(value: unknown): Epoch {
   return [integer(transitions, 'epoch', 0, Number.MAX_SAFE_INTEGER), integer(sequence, 'epoch', 0, Number.MAX_SAFE_INTEGER)];
 }
 
-/** Gives assignments their files, where a frame had no room for them. */
+/** Completes assignments whose list of files is too long for one frame. */
 export type FileLists = {
-  /** With its files, where they are known here. Null: their list is wanted, and will come by `take`. */
+  /** Returns the assignment with its files if they are known. Otherwise it requests the list, and returns null. */
   readonly complete: (assign: Assign) => Assign | null;
   readonly isWaiting: () => boolean;
-  /** The next piece of the list. Null until it is whole; throws where it is not the one that was announced. */
+  /** Adds a piece of the list. Returns null until the list is complete. Throws if its digest is wrong. */
   readonly take: (piece: Uint8Array) => Assign | null;
-  /** The link was lost: the operator states the assignment again. */
+  /** Forgets a partial list after the link was lost. The operator sends the assignment again. */
   readonly drop: () => void;
 };
 
@@ -188,7 +188,7 @@ export function fileLists(journal: () => Journal, want: (assign: Assign) => void
   };
 }
 
-/** Of the content that is in place, was there before, or is on its way. */
+/** Searches the current revision, the previous one, and the running try. */
 function knownFiles({ good, previous, try: t }: Journal, content: string): readonly FileEntry[] | null {
   return [good, previous, t?.assign].find((it) => it?.content === content)?.files ?? null;
 }

@@ -17,7 +17,7 @@ import {
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 
 export type Session = {
-  /** False where nobody is connected. */
+  /** Returns false if the stream is not connected. */
   send(frame: FromSidecar): boolean;
   close(): void;
 };
@@ -25,9 +25,9 @@ export type Session = {
 export type Link = {
   /** HOST:PORT */
   readonly operator: string;
-  /** Which of the pod's sidecars this is; null where it has one. */
+  /** The name of this sidecar's container. Null if the pod has only one sidecar. */
   readonly container: string | null;
-  /** As `ca`, read at each dial: the kubelet renews them. */
+  /** `token` and `ca` are read for each connection, because the kubelet renews them. */
   readonly token: () => string;
   readonly ca: () => readonly string[];
   readonly hello: () => Hello;
@@ -40,19 +40,19 @@ export type Link = {
   readonly connectMs?: number;
 };
 
-/** An operator that came back lets its fleet in one by one, which takes 10,000 pods half a minute: who dials again waits anew. */
+/** A restarted operator admits sidecars one by one, which takes 30 s for 10,000 pods. A sidecar that reconnects loses its turn. */
 const HANDSHAKE_MS = 30_000;
-/** Before that, the kernel of its node answers at once. To the address of a pod that has just gone, each repetition of the first packet is lost as well. */
+/** A live node accepts a TCP connection at once. The address of a deleted pod never answers, so a longer wait does not help. */
 const CONNECT_MS = 4_000;
 /**
- * The operator pings. When one is so late, the stream is given up: not sooner than another leader could have taken the Lease, or the next dial
- * would be answered by nobody.
+ * The sidecar closes the stream if no ping arrives for this long.
+ * The time is long enough for another leader to take the Lease. An earlier reconnect would reach no leader.
  */
 const SILENCE_MS = PING_MS + 20_000;
-/** A stream that ended sooner was a try in vain. */
+/** A stream that ends sooner counts as a failed try. */
 const LASTED_MS = 15_000;
 
-/** One stream to the operator, dialled again for as long as the sidecar runs. */
+/** Keeps one stream to the operator open, and reconnects until `close` is called. */
 export function session(link: Link): Session {
   let socket: WebSocket | null = null;
   let waiting: NodeJS.Timeout | null = null;
@@ -117,7 +117,7 @@ export function session(link: Link): Session {
   };
   const redialAfter = (because: string, ms: number): void => {
     if (closed) return;
-    // Once for each reason, not once for each try.
+    // Log each reason once, and not for each try.
     if (because !== lastLogged)
       link.log('warn', `not connected to the operator: ${because}`, { event: 'Disconnected', operator: link.operator });
     lastLogged = because;
@@ -150,12 +150,12 @@ function connect({ operator, container, token, ca, connectMs = CONNECT_MS }: Lin
     perMessageDeflate: false,
     handshakeTimeout: HANDSHAKE_MS,
     minVersion: 'TLSv1.2',
-    // Of the ways to call it that node has, ws uses this one.
+    // ws always calls this function with an options object.
     createConnection: ((options: ConnectionOptions) => connectWithin(connectMs, options)) as NonNullable<ClientOptions['createConnection']>,
   });
 }
 
-/** The time begins when the name has its address: a name server may be slow. */
+/** The timeout starts after the DNS lookup, because a name server may be slow. */
 function connectWithin(ms: number, options: ConnectionOptions): TLSSocket {
   const { host = '' } = options;
   const socket = connectByTls({ ...options, path: undefined, servername: isIP(host) ? '' : host });
@@ -180,20 +180,20 @@ function receive({ onFrame, onBytes, log }: Link, socket: WebSocket, data: Buffe
   if (frame !== null) onFrame(frame);
 }
 
-/** An operator that goes is lost to the whole fleet at once: 10,000 pods are spread over two seconds before anybody dials, and not over a blink. */
+/** All sidecars lose the operator at the same moment. Their first reconnects are spread over this time. */
 const FIRST_MS = 2_000;
 const LAST_MS = 10_000;
-/** Another replica leads a second or two after the leader has ended, and the Service points at it a moment later: the first dials may well be too early. */
+/** A new leader needs a second or two, and the Service a little longer. So the backoff does not grow during the first tries. */
 const EARLY_TRIES = 4;
-/** A replica that does not lead says so; the Service points at the leader in a moment. */
+/** The pause after a replica answered that it is not the leader. The Service will soon point at the leader. */
 const SOON_MS = 400;
 
-/** Full jitter: anywhere up to a bound that doubles with each later try in vain, so that a fleet does not come back as one. `random` is in [0, 1). */
+/** Exponential backoff with full jitter, in ms, so that the sidecars do not reconnect together. `random` is in [0, 1). */
 export function pauseBefore(failedTries: number, random: number): number {
   return random * Math.min(LAST_MS, FIRST_MS * 2 ** Math.max(0, failedTries - EARLY_TRIES));
 }
 
-/** The dial reached a replica that does not lead. */
+/** The pause in ms after a connection to a replica that is not the leader. */
 export function pauseForLeader(random: number): number {
   return SOON_MS / 4 + random * SOON_MS;
 }

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { writeAtomically } from '../state/journal-file.ts';
 
-/** Whose certificates the operator may show: the mounted CA, which may be absent, and what came over an earlier stream. */
+/** Returns the CAs that may sign the operator's certificate: the mounted one, and the one from an earlier stream. Either may be missing. */
 export function trusted(mounted: string, state: string): string[] {
   return [mounted, path.join(state, KEPT)].flatMap((file) => {
     const pem = read(file);
@@ -11,12 +11,12 @@ export function trusted(mounted: string, state: string): string[] {
   });
 }
 
-/** Keeps the CA that signs the operator's next certificate: the kubelet may bring it later than it is used. */
+/** Stores the CA of the operator's next certificate. The kubelet may update the mounted CA too late. */
 export function keepCa(state: string, pem: string): void {
   writeAtomically(path.join(state, KEPT), pem);
 }
 
-/** The sha256 in hex of what is kept, as a hello says it; null where there is nothing. */
+/** Returns the sha256 of the stored CA in hex, or null if there is none. */
 export function keptCa(state: string): string | null {
   const pem = read(path.join(state, KEPT));
   return pem === null ? null : hash('sha256', pem);

@@ -6,10 +6,10 @@ export type Log = (
   fields?: Readonly<Record<string, unknown>> & { readonly event?: LogEvent },
 ) => void;
 
-/** In a line's field `event`: what programs read, such as `kubectl reload get`. The message is for people. */
+/** The values of the log field `event`. Programs such as `kubectl reload get` read this field, and not the message. */
 export type LogEvent = 'Connected' | 'Disconnected' | 'Assigned' | 'Applied' | 'Refused' | 'Held';
 
-/** One JSON object a line. Whatever a message holds, it cannot begin a new line or speak to a terminal. */
+/** Writes one JSON object per line. Control characters are escaped, so a message cannot add lines or control a terminal. */
 export function jsonLog(write: (line: string) => void): Log {
   return (level, msg, fields = {}) => {
     const line = JSON.stringify({ ts: new Date().toISOString(), level, msg, ...fields });
@@ -17,12 +17,12 @@ export function jsonLog(write: (line: string) => void): Log {
   };
 }
 
-/** What an app said, as far as it may be repeated: null where nothing of it may. */
+/** Filters text from the app before it goes into a message. Returns null if the text must not be shown. */
 export type Quote = (text: string) => string | null;
 
 /**
- * An app that refuses may repeat what it was given: a password out of a line of JSON, half of it, or in words of its own. Nobody can find all of that in a
- * text. So nothing is repeated of an app that has a Secret.
+ * An app's error may contain a part of a Secret in any form, and no filter can find every form.
+ * So the sidecar never quotes an app that has a Secret among its sources.
  */
 export function quoting(sources: Iterable<SourcePath>): Quote {
   const hasSecret = [...sources].some((source) => source.startsWith('secrets/'));

@@ -8,16 +8,19 @@ import { errorSummary } from '../../lib/text/one-line.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import type { SidecarState } from '../state/work.ts';
 
-/** An assignment is waited for this long, before the bootstrap volume is taken. */
+/** The sidecar waits this long for an assignment. Then it uses the bootstrap volume. */
 export const TIMEOUT_MS = 3000;
 const RETRY_MS = 1000;
 const LOG_EVERY_MS = 60_000;
 
-/** What of the journal agrees with the disk. The last good is put in place where nothing was under way; `say` hears why it is none any more. */
+/**
+ * Compares the journal with the disk at the start, and returns the corrected journal.
+ * It puts the last good files in place if no try was running. If they are damaged, it calls `warn` and forgets them.
+ */
 export function recover(read: Journal | null, folders: Folders, warn: (because: string) => void): Journal {
-  // Files without a journal: something ran here before, so the app may run, too.
+  // Files without a journal mean that a sidecar ran here before. So the app may be running.
   if (read === null) return { ...EMPTY_JOURNAL, booted: hasFiles(folders) };
-  // A journal without files: they were in memory, and ended with the pod's sandbox, and so did the app.
+  // A journal without files means that the pod's sandbox was recreated. That emptied the in-memory volumes, and stopped the app.
   if (!hasFiles(folders)) return { ...EMPTY_JOURNAL, epoch: read.epoch, fired: read.fired };
   if (read.good === null) return read;
   const damage = findDamage(folders, read.good);
@@ -38,7 +41,10 @@ export type Waiting = {
   readonly log: Log;
 };
 
-/** Without a last good: an assignment within 3 s, else the bootstrap volume, else the pod is held until one of them comes. `because` says what for. */
+/**
+ * Waits for the pod's first files: an assignment, or after TIMEOUT_MS the bootstrap volume.
+ * The pod cannot start until one of them provides files. `because` returns the reason for the wait.
+ */
 export function awaitFiles({ folders, bootstrapRoot, pod, post, log }: Waiting): { because(): string } {
   let because = 'waiting for an assignment';
   let loggedAt = Number.NEGATIVE_INFINITY;

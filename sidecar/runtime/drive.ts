@@ -7,14 +7,14 @@ import type { Effect, SidecarState, Decision } from '../state/work.ts';
 export type Driver = { post(event: SidecarEvent): void; pod(): SidecarState };
 
 export type Machine = {
-  /** Monotonic ms. */
+  /** A monotonic clock, in ms. */
   now(): number;
-  /** On the disk when it returns. */
+  /** Returns after the journal is synced to the disk. */
   write(journal: Journal): void;
   run(effect: Effect): void;
 };
 
-/** Feeds events to the pod one at a time: decide, record, and only then act. */
+/** Runs the state machine, one event at a time. It writes the journal before it runs the effects. */
 export function drive(start: Decision, machine: Machine): Driver {
   let pod = start.pod;
   let written = '';
@@ -37,12 +37,12 @@ export function drive(start: Decision, machine: Machine): Driver {
     try {
       record(next.pod);
     } catch (error) {
-      // What should have been recorded did not happen: the answer to that only takes back, so it goes on without a record.
+      // The step is dropped, because it was not recorded. The replacement only undoes changes, so it may run without a record.
       const instead = step(pod, { kind: 'unwritable', because: errorSummary(error), lost: event }, machine.now());
       try {
         record(instead.pod);
       } catch {
-        // It was said in the answer.
+        // The ack already reports the write error.
       }
       return act(instead);
     }

@@ -13,15 +13,15 @@ import { areInPlace, swap } from '../files/swap.ts';
 import type { Effect, WorkResult, Work } from '../state/work.ts';
 import { isSameTry } from '../decide/tries.ts';
 
-/** Whoever has just opened a file of the revision before reads it to its end. */
+/** Old files are deleted after this delay, so that a reader that is just opening one can finish. */
 const LAST_READ_MS = 50;
-/** A transfer that brings nothing for so long is given up. */
+/** A transfer fails if no bytes arrive for this long. */
 const SILENCE_MS = 30_000;
 
 export type EffectDependencies = {
   readonly folders: Folders;
   readonly context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'>;
-  /** False where nobody is connected: the next hello says it. */
+  /** Returns false if the stream is not connected. The next hello then reports the state. */
   readonly send: (frame: Want | Ack) => boolean;
   readonly ended: (ticket: number, result: WorkResult) => void;
 };
@@ -31,13 +31,13 @@ type Enclosed = NonNullable<Assign['enclosed']>;
 
 export type Effects = {
   run(effect: Effect): void;
-  /** Files that came with the newest assignment: their bytes in base64, by their sha256. */
+  /** Stores the files that came inside the newest assignment: base64 by sha256. */
   enclose(files: Enclosed): void;
-  /** A binary frame of the link. */
+  /** Takes a binary frame from the operator. */
   take(piece: Uint8Array): void;
 };
 
-/** Does what the pod decided. What goes wrong with a file or the app is a result, never an exception. */
+/** Runs the effects of the state machine. An error of a file or of the app becomes a failed result, and is never thrown. */
 export function effects(edge: EffectDependencies): Effects {
   const { folders, context } = edge;
   let staged: Placed | null = null;
@@ -47,7 +47,7 @@ export function effects(edge: EffectDependencies): Effects {
   let aborter = new AbortController();
 
   const shown = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
-  /** What its app has, or had before. */
+  /** `quote` considers the sources of the volumes and of the assignment, because the app may know both. */
   const contextFor = ({ assign, placed, isBack = false }: ContextInput): HandleContext => ({
     ...context,
     placed,
@@ -152,7 +152,7 @@ export function effects(edge: EffectDependencies): Effects {
       enclosed = files;
     },
     take(piece) {
-      // Pieces of an assignment that was left meanwhile.
+      // The piece belongs to an abandoned assignment.
       if (receiving === null) return;
       const { receiver, isShared, ticket } = receiving;
       try {
@@ -172,12 +172,12 @@ function wanted({ list, files }: Assign, lacking: readonly FileEntry[]): Want['f
   return lacking.flatMap((file) => indexes.get(file) ?? []);
 }
 
-/** Folders that stay a while longer cost space, and harm nobody. */
+/** Errors are ignored: leftover folders only use space. */
 function tidy(folders: Folders, keep: readonly Placed[]): void {
   try {
     collectGarbage(folders, keep);
   } catch {
-    // It is done again after the next try.
+    // The cleanup runs again after the next try.
   }
 }
 
@@ -185,7 +185,7 @@ function failed(because: string, appReached = false): WorkResult {
   return { kind: 'failed', because: summaryLine(because, 400), appReached };
 }
 
-/** `ENOSPC: no space left on device, write` without what follows: a path below /proc/self/fd says nothing to anybody. */
+/** Returns `ENOSPC: no space left on device` without the rest of the message. A path below /proc/self/fd does not help a user. */
 function fileReason(error: unknown): string {
   const reason = errorSummary(error);
   return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;
@@ -194,8 +194,8 @@ function fileReason(error: unknown): string {
 type Timed = { readonly assign: Assign; readonly step: AttemptStep; readonly since: number; readonly ended: StepsMs };
 
 /**
- * Adds to the ack of a try how long its steps took, for traces. It is handed every effect, in order. Nothing of it is on the disk: a try that is taken up after a
- * restart of the sidecar has no steps. `now`: monotonic ms.
+ * Adds the duration of each step to the ack of a try, for traces. The returned function must get every effect, in order.
+ * The times are only in memory, so a try that resumes after a restart has none. `now` is monotonic, in ms.
  */
 export function createStopwatch(now: () => number): (effect: Effect) => Effect {
   let timed: Timed | null = null;
@@ -211,7 +211,7 @@ export function createStopwatch(now: () => number): (effect: Effect) => Effect {
     if (effect.do === 'abandon') timed = null;
     if (effect.do !== 'ack' || timed === null) return effect;
     const { ack } = effect;
-    // An answer to an earlier leader does not end the try.
+    // An ack for a former leader does not end the try.
     if (!isSameTry(timed.assign, ack) || (ack.outcome.kind === 'refused' && ack.outcome.seen !== undefined)) return effect;
     const stepsMs = stepsUntil(now(), timed);
     timed = null;
@@ -226,7 +226,7 @@ function tracedStep(work: Work): AttemptStep {
     case 'look':
       return 'assign';
     case 'swap':
-      // Only a swap to the last good has files that were not checked just now.
+      // Only a swap back to the last good files has `checked: false`.
       return work.checked ? 'swap' : 'back';
     case 'fire':
     case 'verify':

@@ -2,9 +2,10 @@ import { type Driver, drive, type Machine } from './drive.ts';
 import type { Effect, Decision } from '../state/work.ts';
 
 /**
- * For tests, and in no release (hack/images/bundle.ts leaves it out): a sidecar that dies as of a kill -9 at a place such as `before swap of 2.1`,
- * `in verify of 2.1`, `after fireBack of 2.1` or `before ack of 2.1`: a step of an attempt, and where in it. `after`: it was done, and nobody
- * wrote it down.
+ * For tests only: hack/images/bundle.ts removes it from releases. Kills the sidecar with SIGKILL at a failpoint.
+ * A failpoint names a moment, a step and an attempt: `before swap of 2.1`, `in verify of 2.1`, `after fireBack of 2.1`, `before ack of
+ * 2.1`.
+ * `after` means that the work is done, but not yet in the journal.
  */
 export function dyingAt(failpoint: string): typeof drive {
   const die = (here: string): void => {

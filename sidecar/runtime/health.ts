@@ -2,18 +2,15 @@ import http from 'node:http';
 import type { Socket } from 'node:net';
 import type { Startup } from './startup-probe.ts';
 
-/**
- * Nobody needs longer, or more at once, than the kubelet, which asks within a few ms: whoever else reaches the pod shall neither fill the sidecar's
- * small memory nor keep the kubelet out.
- */
+/** These limits are enough for the kubelet. They stop other clients from filling the sidecar's memory, or blocking the probe. */
 const REQUEST_MS = 2000;
 const CONNECTIONS = 32;
 const LISTEN_AGAIN_MS = 1000;
 
 /**
- * For pods whose probe asks a port: those of a manifest by hand.
- * GET /startup: 200 once files are in place and the app may start, else 503 with what is waited for. GET /healthz: 200.
- * A port that is taken is said by `failed` and tried again each second: the app is not to suffer from it.
+ * Serves HTTP probes, for pods that were not injected. GET /healthz returns 200.
+ * GET /startup returns 200 once the app may start. Until then it returns 503 with the reason.
+ * If the port is in use, the server calls `failed` and retries each second, so that the sidecar keeps running.
  */
 export function health(port: number, startup: Startup, listening: (port: number) => void, failed: (error: Error) => void): http.Server {
   const limits = { headersTimeout: REQUEST_MS, requestTimeout: REQUEST_MS, connectionsCheckingInterval: REQUEST_MS / 2 };

@@ -12,8 +12,8 @@ export type Keeping = {
 };
 
 /**
- * Keeps an app at what its files say, where its kind of handle has `keep`: a model server that starts again has no model. It looks while nothing else is under
- * way, and `stop` leaves what it does: whoever looks next does the rest. `start` is for each new last good; other kinds cost no timer.
+ * Calls the handle's `keep` regularly while no try is running. For example, a restarted model server must load its model again.
+ * Call `start` after each ack: it sets a timer only if the handle has `keep`. `stop` cancels the current call.
  */
 export function createKeeper({ pod, context, log }: Keeping): { start(): void; stop(): void } {
   let timer: NodeJS.Timeout | undefined;
@@ -30,7 +30,7 @@ export function createKeeper({ pod, context, log }: Keeping): { start(): void; s
       if (did) log('info', did, { revision: good.revision });
       lastLogged = '';
     } catch (error) {
-      // A server that starts is asked again and again: the same sentence is said once.
+      // A starting server fails many polls in the same way. Log each message once.
       const because = errorSummary(error);
       if (because !== lastLogged && !signal.aborted) log('warn', because, { revision: good.revision });
       lastLogged = because;
@@ -46,12 +46,12 @@ export function createKeeper({ pod, context, log }: Keeping): { start(): void; s
   };
 }
 
-/** Longer than the pieces of a reload are apart. */
+/** This is longer than the pauses within one reload. */
 const QUIET_MS = 5_000;
 
 /**
- * To be called when something ended. When it has been quiet for a while, what that took is given back: V8 would keep some megabytes until
- * its heap grows again, in every pod of the fleet. Does nothing where node was not started with `--expose-gc`.
+ * Returns a function to call after each reload. It runs the garbage collector once the sidecar has been idle for `quietMs`.
+ * Otherwise V8 keeps several megabytes in every pod. It does nothing unless node runs with `--expose-gc`.
  */
 export function freeMemoryWhenIdle(collect: (() => unknown) | undefined = collector(), quietMs = QUIET_MS): () => void {
   let timer: NodeJS.Timeout | undefined;
@@ -62,7 +62,7 @@ export function freeMemoryWhenIdle(collect: (() => unknown) | undefined = collec
   };
 }
 
-/** The last resort is what compacts: a plain collection leaves the pages half empty. */
+/** Only `last-resort` compacts the heap. A normal collection leaves the pages half empty. */
 function collector(): (() => unknown) | undefined {
   const { gc } = globalThis;
   return gc && (() => gc({ type: 'major', execution: 'sync', flavor: 'last-resort' }));

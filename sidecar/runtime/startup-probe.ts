@@ -5,15 +5,15 @@ export type Startup = () => { readonly ready: boolean; readonly because: string 
 
 const READY = 'ready';
 const POLL_MS = 50;
-/** The kubelet waits a little longer, and shows what the probe said. Then it asks again. */
+/** The kubelet's timeout is a little longer, so it shows the probe's message before it retries. */
 const WAIT_MS = 10_000;
 
 /**
- * Answers the startup probe at a socket in the sidecar's own volume, as soon as the app may start: no other pod reaches it, and pods on the host's
- * network share no port.
+ * Answers the startup probe on a Unix socket, as soon as the app may start.
+ * Other pods cannot reach a Unix socket, and pods on the host's network cannot conflict over a port.
  */
 export function answerStartup(path: string, startup: Startup, listening: () => void, waitMs = WAIT_MS): net.Server {
-  // Of the process before, which has ended.
+  // The previous process may have left its socket.
   fs.rmSync(path, { force: true });
   const server = net.createServer((socket) => {
     const end = performance.now() + waitMs;
@@ -30,7 +30,7 @@ export function answerStartup(path: string, startup: Startup, listening: () => v
   return server.listen(path, listening);
 }
 
-/** The probe's side: what it prints, and whether the app may start. */
+/** The probe's side: prints the sidecar's answer, and exits with 0 if the app may start. */
 export function askStartup(path: string, print: (text: string) => void, exit: (code: 0 | 1) => void): void {
   let text = '';
   const socket = net.connect(path);

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { EMPTY_JOURNAL, type Journal, type Placed } from './journal.ts';
 
-/** Null where there is none, or none that can be read: then nothing is known. */
+/** Returns null if the journal is missing, unreadable, or of another version. */
 export function readJournal(folder: string): Journal | null {
   try {
     const { version, journal, lists } = JSON.parse(fs.readFileSync(path.join(folder, FILE), 'utf8'));
@@ -15,7 +15,7 @@ export function readJournal(folder: string): Journal | null {
   }
 }
 
-/** All of a journal but its lists of files, which `content` stands for: they may be long, and most are there several times. */
+/** Serializes a journal without its lists of files. The lists may be long and repeated, and `content` identifies each one. */
 export function withoutLists(journal: Journal): string {
   return JSON.stringify(journal, (key, value) => (key === 'files' ? [] : value));
 }
@@ -24,7 +24,7 @@ function contentsIn({ good, previous, try: t }: Journal): readonly Pick<Placed, 
   return [good, previous, t?.assign, t !== null && 'placed' in t ? t.placed : null].filter((it) => it != null);
 }
 
-/** Whole or not at all, and on the disk when it returns. */
+/** Writes atomically, and returns after the file is synced to the disk. */
 export function writeJournal(folder: string, journal: Journal): void {
   const lists = JSON.stringify(Object.fromEntries(contentsIn(journal).map(({ content, files }) => [content, files])));
   writeAtomically(path.join(folder, FILE), `{"version":${VERSION},"journal":${withoutLists(journal)},"lists":${lists}}`);

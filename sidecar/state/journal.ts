@@ -1,23 +1,23 @@
 import type { Assign, Attempt, Epoch, FileEntry, Handle, Proof } from '../../lib/protocol/protocol.ts';
 
-/** All that a sidecar remembers. It is on the disk before anything that depends on it is done. */
+/** The sidecar's persistent state. It is written to the disk before any effect that depends on it. */
 export type Journal = {
-  /** Highest ever seen; a lower one is refused. */
+  /** The highest epoch seen. An assignment with a lower one is refused. */
   readonly epoch: Epoch | null;
-  /** The startup probe has passed once: from here on the app may run, and must be told of new files. */
+  /** True once the startup probe has passed. From then on the app may be running, and new files need a reload. */
   readonly booted: boolean;
-  /** The last good: what the app runs as far as it was proved, and what a refusal goes back to. Null while the pod is held. */
+  /** The last good files: the last revision that was applied. A refusal restores them. Null until the pod has files. */
   readonly good: Good | null;
-  /** What was good before: its files stay on the disk, so that going back needs no payload. */
+  /** The good files before `good`. They stay on the disk, so a rollback needs no transfer. */
   readonly previous: Placed | null;
-  /** A refusal was not followed by proof that the app is back on the last good, so an assignment of it fires. */
+  /** True if the app may not run the last good files. Then an assignment of these files reloads the app. */
   readonly unsure: boolean;
   readonly try: Try | null;
-  /** Workers that a proved reload replaced: they may drain for long. */
+  /** The workers that a verified reload replaced. They may drain for a long time. */
   readonly draining: readonly Process[];
   /** The last try, if it was refused. */
   readonly refused: Refused | null;
-  /** `CONTENT ATTEMPT` of the last tries for which the app was told something: none of them is ever made again. */
+  /** `CONTENT ATTEMPT` of the latest tries that reloaded the app. These tries are never repeated. */
   readonly fired: readonly string[];
 };
 
@@ -30,14 +30,14 @@ export type Placed = {
   readonly folders: readonly { readonly volume: string; readonly name: string }[];
 };
 
-/** `at` and other times are milliseconds of the machine's monotonic clock, which goes on through a restart of the sidecar. */
+/** `at` is in ms of the monotonic clock, which keeps running while the sidecar restarts. `firedAt` is wall-clock time. */
 export type Good = Placed & {
   readonly proof: Proof;
   readonly at: number;
   readonly attempt: Attempt | null;
   readonly firedAt: number | null;
   readonly tookMs: number | null;
-  /** Of a kind that has `keep`: how the app is told once more, should it start again. */
+  /** Only for kinds with `keep`, which need the handle after a restart of the app. */
   readonly handle?: Handle;
 };
 
@@ -50,31 +50,31 @@ export type Refused = {
   readonly firedAt: number | null;
 };
 
-/** One try at an assignment, by the step that is under way. Only one effect is in flight at a time. */
+/** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
   | { readonly step: 'stage'; readonly assign: Assign }
   | { readonly step: 'receive'; readonly assign: Assign; readonly placed: Placed; readonly lacking: readonly FileEntry[] }
-  /** `swapped`: taken up after a restart, so that its files may be in place already. */
+  /** Checks that the app can be reloaded. `swapped`: the try resumed after a restart, so its files may already be in place. */
   | { readonly step: 'look'; readonly assign: Assign; readonly placed: Placed; readonly swapped: boolean; readonly since: number }
-  /** Written before the first swap: the files may be either. Nothing was fired. */
+  /** Recorded before the swap, so the old or the new files may be in place. */
   | {
       readonly step: 'swap';
       readonly assign: Assign;
       readonly placed: Placed;
       readonly before: Seen | null;
-      /** Nobody was there to be told, and the app does not run: it starts on these files. */
+      /** The app is not running, and will start with these files. */
       readonly absent?: boolean;
     }
-  /** The intent to fire, written before firing. */
+  /** The intent to reload the app. It is recorded before the reload. */
   | { readonly step: 'fire'; readonly assign: Assign; readonly placed: Placed; readonly before: Seen | null; readonly since: number }
   | Verifying
-  /** Refused: the files go back to the last good; `fired`: and the app must be told. */
+  /** After a refusal, restores the last good files. `fired`: the app must also be reloaded. */
   | (Returning & { readonly step: 'back'; readonly fired: boolean })
   | (Returning & { readonly step: 'lookBack' })
-  /** The intent to fire for the last good. */
+  /** The intent to reload the app with the last good files. */
   | (Returning & { readonly step: 'fireBack'; readonly before: Seen | null; readonly since: number })
   | (Returning & { readonly step: 'verifyBack'; readonly before: Seen | null; readonly since: number })
-  /** Superseded after its files were in place: they go back to the last good, without an ack. */
+  /** A newer assignment came after the swap. Restores the last good files, and sends no ack. */
   | { readonly step: 'leave'; readonly assign: Assign; readonly fired: boolean };
 
 export type Verifying = {
@@ -84,19 +84,19 @@ export type Verifying = {
   readonly before: Seen | null;
   readonly since: number;
   readonly firedAt: number | null;
-  /** Taken up after a restart of the sidecar: whether the app was told is not known. */
+  /** True if the try resumed after a restart of the sidecar. Then it is unknown whether the app was reloaded. */
   readonly resumed: boolean;
 };
 
 type Returning = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
 
-/** The process that a signal goes to, and its children before it: each by pid and start time, since pids are used again. */
+/** The process that gets a signal, and its children before the signal. Pids are reused, so each has its start time too. */
 export type Seen = Process & {
   readonly name: string;
   readonly workers: readonly Process[];
-  /** Its children that an earlier reload told to quit: they stay until their last connection ends, which may take days, and say nothing of the next reload. */
+  /** The children that an earlier reload replaced. They may stay for days, and prove nothing about the next reload. */
   readonly draining: readonly Process[];
-  /** A master whose workers have its own name may also run short-lived helpers: then only those of its name count. */
+  /** True if only children with the master's name count as workers. Other children may be short-lived helpers. */
   readonly sameName: boolean;
 };
 export type Process = { readonly pid: number; readonly startTime: string };
@@ -113,12 +113,15 @@ export const EMPTY_JOURNAL: Journal = {
   fired: [],
 };
 
-/** What must be on the disk of it. Steps that touched nothing are left out (the assignment comes again), and those that only look say what they follow. */
+/**
+ * Returns the part of the journal that must be on the disk. Steps before the swap are dropped, because the assignment comes again.
+ * A step that changes nothing is stored as the step before it.
+ */
 export function durable(journal: Journal): Journal {
   return { ...journal, try: journal.try === null ? null : durableTry(journal.try) };
 }
 
-/** Nothing on the disk that the app reads, and nothing in the app, was changed. */
+/** True if the try has changed neither the app nor the files that it reads. */
 export function isUntouched(t: Try): boolean {
   return t.step === 'stage' || t.step === 'receive' || (t.step === 'look' && !t.swapped);
 }

@@ -3,9 +3,9 @@ import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
 export type SidecarState = {
   readonly journal: Journal;
-  /** The newest assignment that came while a step was under way that must end first. */
+  /** The newest assignment that waits for the current step to end. */
   readonly next: Assign | null;
-  /** Of the work in flight; what ends with another ticket was abandoned. */
+  /** Identifies the running work. A result with another ticket belongs to abandoned work. */
   readonly ticket: number;
 };
 
@@ -13,18 +13,18 @@ export type Decision = { readonly pod: SidecarState; readonly effects: readonly 
 
 export type Effect =
   | { readonly do: 'work'; readonly ticket: number; readonly work: Work }
-  /** Stop what is in flight, and remove what was staged. */
+  /** Stops the running work, and removes the staged files. */
   | { readonly do: 'abandon' }
   | { readonly do: 'ack'; readonly ack: Ack }
-  /** Remove timestamped folders that neither these nor `..data` name. */
+  /** Removes the timestamped folders that are neither in `keep` nor the target of `..data`. */
   | { readonly do: 'collect'; readonly keep: readonly Placed[] };
 
-/** Each ends with exactly one Result, within its time. */
+/** Each piece of work ends with exactly one WorkResult, within its timeout. */
 export type Work =
   | { readonly kind: 'stage'; readonly assign: Assign; readonly reuse: readonly Placed[] }
   | { readonly kind: 'receive'; readonly assign: Assign; readonly lacking: readonly FileEntry[] }
   | { readonly kind: 'look'; readonly assign: Assign; readonly placed: Placed; readonly isBack: boolean; readonly timeoutMs: number }
-  /** `checked`: the digests of its files were checked while they were staged. */
+  /** `checked`: the digests of the files were just checked, during staging. */
   | { readonly kind: 'swap'; readonly to: Placed; readonly checked: boolean }
   | {
       readonly kind: 'fire';
@@ -39,7 +39,7 @@ export type Work =
       readonly placed: Placed;
       readonly before: Seen | null;
       readonly timeoutMs: number;
-      /** After a restart of the sidecar: it must be these files that are in place. */
+      /** True after a restart of the sidecar. Then the sidecar first checks that these files are in place. */
       readonly resumed: boolean;
     };
 
@@ -48,26 +48,25 @@ export type WorkResult =
   | { readonly kind: 'received' }
   | { readonly kind: 'seen'; readonly before: Seen | null }
   | { readonly kind: 'swapped' }
-  /** `at`: wall clock, for reports only. `proved`: the app has shown that it took them, and needs no `verify` for it. */
+  /** `at` is wall-clock time, for reports only. `proved`: the handle has confirmed the reload, so no `verify` is needed. */
   | { readonly kind: 'fired'; readonly at: number; readonly proved?: true }
   | { readonly kind: 'proved' }
-  /** `told`: the app may have been reached. */
+  /** `appReached`: the app may have got the signal or the request. `absent`: the app's process or port was not found. */
   | {
       readonly kind: 'failed';
       readonly because: string;
-      readonly appReached: boolean /** Nobody was there to be told. */;
+      readonly appReached: boolean;
       readonly absent?: boolean;
     };
 
-/** For firing and verifying the way back: the operator waits for two seconds beyond the timeout. */
+/** The timeout to reload and verify after a refusal. The operator waits two seconds longer than the policy's timeout. */
 const BACK_MS = 1500;
 
-/** Nothing to do. */
 export function stay(pod: SidecarState): Decision {
   return { pod, effects: [] };
 }
 
-/** The next step of a try. The work follows from the step alone, so that it can be taken up again from the journal. */
+/** Enters a step of a try. The work depends only on the step, so it can resume from the journal. */
 export function enter(pod: SidecarState, t: Try, now: number): Decision {
   const ticket = pod.ticket + 1;
   const journal = { ...pod.journal, try: t };
@@ -110,5 +109,5 @@ function workForStep(t: Try, journal: Journal, now: number): Work {
   }
 }
 
-/** Steps back are taken only where there is a last good; to swap to nothing would change nothing. */
+/** A placeholder: the steps that go back run only if there are last good files. */
 const NOTHING: Placed = { content: '', revision: null, files: [], folders: [] };

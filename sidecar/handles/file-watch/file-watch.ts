@@ -4,7 +4,7 @@ export const fileWatch = handleRunner({
   swapTells: true,
   read: () => ({}),
   name: () => 'the swap of its files',
-  /** There is nobody to look for. */
+  /** The app watches its own files, so there is nothing to check or to send. */
   look: () => ({ kind: 'seen', before: null }),
   fire: (_handle, _before, _timeoutMs, _signal, { wallClock }) => ({ kind: 'fired', at: wallClock() }),
 });

@@ -24,7 +24,7 @@ export const http = handleRunner({
     const body = readBody(bodyKey, context);
     return typeof body === 'string' ? { kind: 'seen', before: null } : body;
   },
-  /** A refusal is its status and the first line of its body. */
+  /** If the app refuses, the message has the HTTP status and the first line of the body. */
   fire: async (handle, _before, timeoutMs, signal, context) => {
     const at = context.wallClock();
     const body = readBody(handle.bodyKey, context);

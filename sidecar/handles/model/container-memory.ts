@@ -1,10 +1,12 @@
 import fs from 'node:fs';
 
-/** What a container may use, and how much of that is free, in bytes. */
+/** A container's memory limit, and the free part of it, in bytes. */
 export type Memory = { readonly limit: number; readonly free: number };
 
 /**
- * Of the container whose process listens on the port. Null where nobody knows: the pod does not share its processes, the app is another user or has more rights, or there is no limit.
+ * Reads the memory of the container whose process listens on the port.
+ * Returns null if the container has no limit, or if the sidecar cannot see the process: the pod does not share its processes, or the app
+ * has another user or more rights.
  */
 export function readContainerMemory(port: number, proc: string): Memory | null {
   const sockets = [...listening(`${proc}/net/tcp`, port), ...listening(`${proc}/net/tcp6`, port)];
@@ -15,7 +17,7 @@ export function readContainerMemory(port: number, proc: string): Memory | null {
   return null;
 }
 
-/** As the kubelet counts it: files that were read once are given back. The second folder is that of cgroup v1. */
+/** The inactive file cache counts as free, as it does for the kubelet. The second entry is for cgroup v1. */
 function readCgroupMemory(cgroup: string): Memory | null {
   const files = [
     { folder: cgroup, limit: 'memory.max', use: 'memory.current', idle: 'inactive_file' },
@@ -29,10 +31,10 @@ function readCgroupMemory(cgroup: string): Memory | null {
   return null;
 }
 
-/** What cgroup v1 says where there is none. */
+/** cgroup v1 reports a larger number than this if there is no limit. */
 const NO_LIMIT = 2 ** 60;
 
-/** Such as `socket:[4711]`. */
+/** Returns the sockets that listen on the port, such as `socket:[4711]`. */
 function listening(table: string, port: number): readonly string[] {
   const own = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   return textAt(table)
@@ -57,7 +59,7 @@ function linkAt(file: string): string {
   return tried(() => fs.readlinkSync(file), '');
 }
 
-/** What is gone, or not ours to see, is not there. */
+/** A process may have ended, or may be hidden from the sidecar. */
 function tried<T>(read: () => T, otherwise: T): T {
   try {
     return read();

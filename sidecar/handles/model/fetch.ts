@@ -12,42 +12,45 @@ import { authorization, signAwsRequest } from '../../../lib/http/auth-headers.ts
 import { readMountedKeys } from '../access.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
 
-/** `handle.model.fetch`, as the sidecar is told. */
+/** `handle.model.fetch`, as it arrives in a frame. */
 export type Fetching = {
-  /** Of the pod, for people. */
+  /** The name of the pod's volume, for messages. */
   readonly volume: string;
-  /** Where files may come from, also by a redirect. */
+  /** The hosts that files may come from, including the targets of redirects. */
   readonly hosts: readonly string[];
-  /** Of one version, in bytes. */
+  /** The maximum size of one version, in bytes. */
   readonly most: number;
   readonly ca: Access['ca'];
   readonly auth: Access['auth'];
-  /** A bucket whose requests are signed by this Secret. */
+  /** If set, requests are signed for an S3 bucket with the keys in this Secret. */
   readonly bucket: { readonly region: string; readonly secret: string } | null;
 };
 
 export type FetchContext = {
-  /** Where the volume is mounted. */
+  /** The folder where the volume is mounted. */
   readonly models: string;
   readonly logins: string;
   readonly signal: AbortSignal;
-  /** Throws where the time is over. */
+  /** Throws after the timeout, or if the work was cancelled. */
   readonly check: () => void;
 };
 
-/** Our own folder in the volume: each file by its sha256, and what was not whole yet. A version has links to them, so that versions share what is equal. */
+/**
+ * The sidecar's folder in the volume. It has partial downloads, and each complete file under its sha256.
+ * The folder of a version has hard links to these files, so versions share equal files.
+ */
 const STORE = '.fleet-reload';
 const MAX_REDIRECTS = 5;
 const PAUSE_MS = 500;
 const SILENCE_MS = 30_000;
-/** Tries in a row that brought nothing. */
+/** A download fails after this many tries in a row that received no bytes. */
 const MAX_FAILURES = 3;
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
 
 /**
- * Has the files of a version on the volume, and answers with their bytes. What was fetched before, also in part, is not fetched again. Nothing is written but below the volume, whatever
- * symlinks the app has put there.
+ * Downloads the files of a version into the volume, and returns their size in bytes. Earlier downloads are reused or resumed.
+ * Nothing is written outside the volume, even if the app has created symlinks in it.
  */
 export async function fetchModel(model: Model, fetching: Fetching, context: FetchContext): Promise<number> {
   const { volume, most } = fetching;
@@ -69,7 +72,7 @@ export async function fetchModel(model: Model, fetching: Fetching, context: Fetc
   }
 }
 
-/** Takes away the versions that were fetched and are none of these. Folders that somebody else made stay. */
+/** Deletes the downloaded versions that are not in `keep`. Folders that the sidecar did not create stay. */
 export function forgetModels(name: string, keep: readonly string[], { models }: Pick<FetchContext, 'models'>): void {
   const root = openFolder(models);
   try {
@@ -81,7 +84,7 @@ export function forgetModels(name: string, keep: readonly string[], { models }: 
         removeAll(root, id);
         remove(store, id);
       }
-      // A file that no version has any more has one link left.
+      // A file that no version uses has only one link left.
       for (const sha256 of names.filter((each) => /^[0-9a-f]{64}$/.test(each)))
         if (fs.lstatSync(pathIn(store, sha256)).nlink === 1) remove(store, sha256);
     });
@@ -90,11 +93,11 @@ export function forgetModels(name: string, keep: readonly string[], { models }: 
   }
 }
 
-/** The file of that sha256, under the path. */
+/** Creates a hard link at `path` to the stored file with this sha256. */
 function link(root: Folder, store: Folder, path: string, sha256: string): void {
   const parts = path.split('/');
   const [id = ''] = parts;
-  // It says that the version's folder is ours to take away.
+  // This marker file records that the sidecar created the version's folder, and may delete it.
   if (!isFolder(root, id)) fs.closeSync(fs.openSync(pathIn(store, id), O_RDWR | O_CREAT | O_NOFOLLOW, 0o600));
   const enter = (folder: Folder, [part = '', ...rest]: readonly string[]): void => {
     if (rest.length > 0) {
@@ -122,7 +125,7 @@ function ensureFolder(folder: Folder, name: string): Folder {
   return openBelow(folder, name);
 }
 
-/** The file is in the store under its sha256 only when it is whole. A connection that breaks off is made again, from where it ended. */
+/** Only a complete file gets its sha256 as its name. After a broken connection, the download resumes at the last byte. */
 async function download(file: ModelFile, store: Folder, fetching: Fetching, context: FetchContext): Promise<number> {
   const part = `${file.sha256}.part`;
   const fd = onDisk(fetching.volume, () => fs.openSync(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644));
@@ -148,7 +151,7 @@ async function download(file: ModelFile, store: Folder, fetching: Fetching, cont
   }
 }
 
-/** What is on the disk of a file, and its digest so far. */
+/** A partial file and its digest so far. `hasCome`: the last try received bytes. `because`: the error of the last try. */
 type Download = { readonly fd: number; hash: Hash; bytes: number; hasCome: boolean; because: string };
 
 async function resumeDownload(fd: number): Promise<Download> {
@@ -157,7 +160,7 @@ async function resumeDownload(fd: number): Promise<Download> {
   for (let length = read(); length > 0; length = read()) {
     target.hash.update(piece.subarray(0, length));
     target.bytes += length;
-    // Gigabytes take a while, and the link has to be answered meanwhile.
+    // Hashing gigabytes takes time. Yield, so that the sidecar can answer the operator.
     if (target.bytes % (16 * 1024 * 1024) === 0) await sleep(0);
   }
   return target;
@@ -173,7 +176,7 @@ function startAgain(target: Download): void {
   target.bytes = 0;
 }
 
-/** True when all of it has come. False where the connection could not be made, or broke off. */
+/** Returns true if the file is complete, and false if the connection failed. Throws Refused if a retry cannot help. */
 async function receive(file: ModelFile, target: Download, fetching: Fetching, context: FetchContext): Promise<boolean> {
   target.hasCome = false;
   try {
@@ -181,7 +184,7 @@ async function receive(file: ModelFile, target: Download, fetching: Fetching, co
     const { statusCode = 0, headers } = response;
     if (statusCode === 416 && target.bytes > 0) {
       response.destroy();
-      // All of it was there, or it is another file by now: its digest tells.
+      // The file was already complete, or it has changed on the server. The digest shows which.
       return true;
     }
     if (statusCode !== 200 && statusCode !== 206) {
@@ -216,12 +219,12 @@ async function receive(file: ModelFile, target: Download, fetching: Fetching, co
   }
 }
 
-/** It says nothing of the file: the host has too much to do, or is unhealthy. */
+/** These codes mean that the host is overloaded or unhealthy, so a retry may help. */
 function isBusy(statusCode: number): boolean {
   return statusCode >= 500 || statusCode === 408 || statusCode === 429;
 }
 
-/** Another try would be answered alike. */
+/** An error that a retry cannot fix. */
 class Refused extends Error {}
 
 function onDisk<T>(volume: string, work: () => T): T {
@@ -232,7 +235,7 @@ function onDisk<T>(volume: string, work: () => T): T {
   }
 }
 
-/** Follows redirects, to HTTPS and to the policy's hosts alone. The login goes to the first host, and no further. */
+/** Follows redirects only to HTTPS, and only to the policy's hosts. Only the first host gets the login. */
 async function open(
   first: URL,
   from: number,
@@ -246,7 +249,7 @@ async function open(
   };
   const certificates = ca === null ? {} : { ca: readValues([ca]) as string[] };
   const login = auth === null ? {} : { Authorization: authorization(auth.type, readValues(loginKeys(auth))) };
-  // Signed anew for each request: a link that was signed earlier would end before a long download does.
+  // Each request gets a new signature: a presigned URL could expire during a long download.
   const signature =
     bucket === null
       ? {}
@@ -273,7 +276,7 @@ async function open(
   throw new Refused(`${hostOf(first.href)} redirects more than ${MAX_REDIRECTS} times`);
 }
 
-/** A query may have a signature in it, and is not repeated. */
+/** Messages show only the host, because the query may contain a signature. */
 function hostOf(uri: string): string {
   return new URL(uri).host;
 }

@@ -1,6 +1,6 @@
 import { boolean, type Fields, integer, list, object, oneOf, path, string } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
-import { PLAIN_HTTP, readAccess } from '../access.ts';
+import { readAuth, readCa } from '../access.ts';
 import { handleRunner, type HandleContext } from '../kind.ts';
 import type { Fetching } from './fetch.ts';
 import { Failed, createRun, type ModelHandle } from './run.ts';
@@ -22,7 +22,7 @@ export const model = handleRunner({
     unloadFirst: boolean(fields['unloadFirst'], 'unloadFirst'),
   }),
   name: () => 'the swap of its model',
-  /** The new version is proved before any file is touched: what is refused here changed nothing for clients. */
+  /** The new version is tested before any file changes. So clients do not notice a version that is refused here. */
   look: async (handle, _containerId, context, timeoutMs, signal) => {
     try {
       await prove(handle, timeoutMs, signal, context);
@@ -45,7 +45,7 @@ export const model = handleRunner({
       return { kind: 'failed', because: errorSummary(error), appReached: true };
     }
   },
-  /** A server that starts has no model yet, and one that swapped has two. */
+  /** A restarted server has no model loaded. After a swap, a server has two versions loaded. */
   keep: async (handle, sinceMs, context, signal) => {
     const run = createRun(handle, KEEP_MS, signal, context);
     const state = await run.state();
@@ -61,12 +61,12 @@ export const model = handleRunner({
   },
 });
 
-/** As long as the longest `timeout` of a policy. */
+/** This equals the longest `timeout` that a policy may have. */
 const KEEP_MS = 600_000;
 
 /**
- * What failed goes again: it has time of its own for that, since it may have failed for being late. Less than the operator waits beyond `timeout`, or the
- * reason would come too late.
+ * Unloading a failed version has its own timeout, because the load may have used all the time.
+ * It must be shorter than the operator's extra wait after `timeout`, or the refusal would arrive too late.
  */
 const UNLOAD_MS = 1_000;
 
@@ -78,12 +78,12 @@ async function prove(handle: ModelHandle, timeoutMs: number, signal: AbortSignal
   } catch (error) {
     const others = before.loaded.filter((id) => id !== run.id);
     if (others.length === 0 || signal.aborted) throw error;
-    // What stays is unloaded later, by `keep`.
+    // If this unload fails, `keep` unloads the version later.
     if (!before.loaded.includes(run.id))
       await createRun(handle, UNLOAD_MS, signal, context)
         .take([{ do: 'unload', id: run.id }])
         .catch(() => {});
-    // First, since a server's own words may be long, and are cut.
+    // The server's error comes last, because a long message is cut at its end.
     throw new Failed(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`);
   }
 }
@@ -99,14 +99,12 @@ function readSteps(fields: Fields): HttpSteps {
 }
 
 function readFetch(fields: Fields): Fetching {
-  const access = { scheme: 'HTTPS', ca: fields['ca'], auth: fields['auth'], expect: PLAIN_HTTP.expect };
-  const { ca = null, auth = null } = readAccess({ access }).access ?? {};
   return {
     volume: string(fields['volume'], 'volume', 63),
     hosts: list(fields['hosts'], 'hosts', 64).map((host) => string(host, 'host', 253)),
     most: integer(fields['most'], 'most', 1, Number.MAX_SAFE_INTEGER),
-    ca,
-    auth,
+    ca: readCa(fields['ca']),
+    auth: readAuth(fields['auth']),
     bucket: fields['bucket'] == null ? null : readBucket(object(fields['bucket'], 'bucket')),
   };
 }

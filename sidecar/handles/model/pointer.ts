@@ -1,17 +1,17 @@
-/** What `model.json` says: which version of which model a pod is to serve. */
+/** The content of `model.json`: the model and the version that a pod should serve. */
 export type Model = {
   readonly name: string;
   readonly version: string;
-  /** Where its files are, for servers that are told. */
+  /** The location of the files, for servers that load them from a URI. */
   readonly uri: string | null;
-  /** What the sidecar fetches before the server loads it. */
+  /** The files that the sidecar downloads before the server loads the version. */
   readonly files: readonly ModelFile[];
-  /** How much memory it takes, in bytes; null where nobody says it. */
+  /** The memory that the version needs, in bytes. Null if it is unknown. */
   readonly memory: number | null;
 };
 
 export type ModelFile = {
-  /** Below the folder of the version, such as `1/model.onnx`. */
+  /** Relative to the folder of the version, such as `1/model.onnx`. */
   readonly path: string;
   /** `https://…` */
   readonly uri: string;
@@ -19,10 +19,10 @@ export type ModelFile = {
 };
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,127}$/;
-/** It begins with a digit and has no `-`, so that `fraud-2` is a version of `fraud`, and `fraud-eu` is another model. */
+/** A version begins with a digit and has no `-`. So `fraud-2` is a version of `fraud`, and `fraud-eu` is another model. */
 const VERSION = /^v?[0-9][\w.]{0,62}$/;
 
-/** The name of one version in the server's repository: versions are models of their own there, so that two of them can be loaded at once. */
+/** The name of a version on the server, such as `fraud-2`. Each version is a separate model there, so two can be loaded at once. */
 export function idOf({ name, version }: Pick<Model, 'name' | 'version'>): string {
   return `${name}-${version}`;
 }
@@ -31,7 +31,7 @@ export function isVersionOf(name: string, id: string): boolean {
   return id.startsWith(`${name}-`) && VERSION.test(id.slice(name.length + 1));
 }
 
-/** Throws a sentence that names the field. */
+/** Parses `model.json`. Throws an error that names the invalid field. */
 export function readPointer(text: string, key: string): Model {
   const { name, version, uri = null, files = [], memory = null } = parseObject(text, key);
   const value = typeof version === 'number' ? String(version) : version;
@@ -86,7 +86,7 @@ function parseObject(text: string, key: string): Readonly<Record<string, unknown
     const value: unknown = JSON.parse(text);
     if (typeof value === 'object' && value !== null) return { ...value };
   } catch {
-    // Said below: the parser's own words have a piece of the file in them.
+    // The parser's message is not used, because it quotes a part of the file.
   }
   throw new Error(`${key} must be a JSON object such as {"name": "fraud", "version": "2"}`);
 }

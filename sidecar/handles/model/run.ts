@@ -11,7 +11,7 @@ import { SERVERS } from './servers/index.ts';
 import type { Call, HttpSteps, Connection, Send } from './servers/server.ts';
 import type { ServerState, ModelStep } from './steps.ts';
 
-/** `handle.model`, as the sidecar is told. */
+/** `handle.model`, as it arrives in a frame. */
 export type ModelHandle = {
   readonly server: ServerName;
   readonly port: number;
@@ -22,15 +22,15 @@ export type ModelHandle = {
   readonly drainMs: number;
   readonly unloadFirst: boolean;
   readonly grpcPort: number;
-  /** Null: the server has its files. */
+  /** Null: the server already has the files. */
   readonly fetch: Fetching | null;
-  /** Of a server that has no protocol of ours. */
+  /** The requests for a server of the kind `HTTP`. */
   readonly steps: HttpSteps | null;
 };
 
-/** A step that did not succeed, in a sentence. */
+/** The error of a failed step. */
 export class Failed extends Error {
-  /** Nobody listens. */
+  /** True if the server's port is closed. */
   readonly absent: boolean;
   constructor(because: string, absent = false) {
     super(because);
@@ -38,20 +38,20 @@ export class Failed extends Error {
   }
 }
 
-/** Between two questions to a server that loads. */
+/** The pause between two polls of a server that is loading. */
 const PAUSE_MS = 200;
 
-/** A model server, and the version that the pod's files want of it. */
+/** Runs steps on a model server, for the version that the pod's files name. */
 export type Run = {
   readonly id: string;
   readonly hasFiles: boolean;
   readonly state: () => Promise<ServerState>;
   readonly take: (steps: readonly ModelStep[]) => Promise<void>;
-  /** Takes away fetched files of versions that the pod has no more. */
+  /** Deletes the downloaded files of versions that the pod no longer uses. */
   readonly forget: () => void;
 };
 
-/** Its requests share `timeoutMs`. */
+/** All requests of one run share `timeoutMs`. */
 export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortSignal, context: HandleContext): Run {
   const server = SERVERS[handle.server];
   const model = pointerIn(handle.key, context);
@@ -68,7 +68,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
     if (call.isQuestion && answer.appReached && !answer.late) return undefined;
     throw new Failed(answer.because, answer.absent);
   };
-  const line: Connection = {
+  const connection: Connection = {
     send,
     grpc: (path, message) => callGrpc(handle.grpcPort, path, message, until - context.now(), signal),
     pause: async () => {
@@ -85,30 +85,30 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
       case 'measure':
         return checkMemory();
       case 'load':
-        return server.load(step.id, model, line);
+        return server.load(step.id, model, connection);
       case 'warm up':
-        for (const sample of handle.samples) await send(server.infer(step.id, sample, line));
+        for (const sample of handle.samples) await send(server.infer(step.id, sample, connection));
         return;
       case 'compare':
         return compare(step.id, step.to);
       case 'swap':
-        return server.swap?.(step.id, model, line);
+        return server.swap?.(step.id, model, connection);
       case 'unload':
-        return server.unload(step.id, model, line);
+        return server.unload(step.id, model, connection);
     }
   };
-  /** The same questions to both versions. One that served before has been looked at before: it must not be held on the way back. */
+  /** Sends the same samples to both versions. A rollback skips the comparison, because that version has served before. */
   const compare = async (now: string, before: string): Promise<void> => {
     const { samples, tolerance } = handle;
     if (tolerance === null || context.isBack) return;
     for (const [i, sample] of samples.entries()) {
-      const old = server.answer(await send(server.infer(before, sample, line)));
-      const fresh = server.answer(await send(server.infer(now, sample, line)));
+      const old = server.answer(await send(server.infer(before, sample, connection)));
+      const fresh = server.answer(await send(server.infer(now, sample, connection)));
       const where = findDifference(old, fresh, tolerance);
       if (where !== null) throw new Failed(`sample ${i + 1}: ${context.quote(where) ?? 'the answers differ'}, which ${before} answers`);
     }
   };
-  /** Without a limit, or where nobody says what it takes, the server itself finds out. */
+  /** Skips the check if the container has no limit, or if the size of the version is unknown. */
   const checkMemory = (): void => {
     const takes = model.memory ?? fetched;
     const memory = takes === null ? null : readContainerMemory(handle.port, context.proc);
@@ -118,8 +118,8 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
       `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
     );
   };
-  const forget = () => forgetModels(model.name, [id, ...line.known.map(idOf)], context);
-  /** The bytes of its files. */
+  const forget = () => forgetModels(model.name, [id, ...connection.known.map(idOf)], context);
+  /** The size of the downloaded files, in bytes. */
   let fetched: number | null = null;
   const fetchFiles = async (): Promise<void> => {
     if (handle.fetch === null) throw new Failed(`${handle.key} has files, and the policy has no handle.model.fetch`);
@@ -130,7 +130,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
     id,
     hasFiles: model.files.length > 0,
     forget,
-    state: () => server.state(model, line),
+    state: () => server.state(model, connection),
     take: async (steps) => {
       for (const step of steps) {
         try {
@@ -147,7 +147,7 @@ function pointerIn(key: string, context: Pick<HandleContext, 'placed' | 'read'>)
   return readPointer(readKeyText(key, context, 'handle.model.key'), key);
 }
 
-/** The newest first. One that nobody can read any more is none. */
+/** Returns the models of the revisions on the disk, newest first. An unreadable file is skipped. */
 function knownIn(key: string, context: HandleContext): readonly Model[] {
   return [context.placed, ...context.known()].flatMap((placed) => {
     try {
@@ -173,7 +173,8 @@ function parseJson(body: Buffer): unknown {
 }
 
 /**
- * Where two answers differ, such as `outputs[0].data[3] is 5 in place of 1`; null where nowhere. Numbers may be `tolerance` apart; all else has to be equal.
+ * Describes the first difference, such as `outputs[0].data[3] is 5 in place of 1`, or returns null.
+ * Numbers may differ by `tolerance`. All other values must be equal.
  */
 export function findDifference(before: unknown, now: unknown, tolerance: number, at = 'the answer'): string | null {
   if (typeof before === 'number' && typeof now === 'number' && Math.abs(before - now) <= tolerance) return null;

@@ -1,29 +1,29 @@
-/** What is left to do until a server serves a version, decided from what it has. Pure: whoever stops half way looks again, and does the rest. */
+/** Computes the remaining steps from the state of a model server. It is pure, so interrupted work resumes from the server's state. */
 
-/** What a server has of one model. Each version by its name on the server, such as `fraud-2`. */
+/** The versions of one model on a server. Each has its name on the server, such as `fraud-2`. */
 export type ServerState = {
   readonly loaded: readonly string[];
-  /** Which version the model's own name stands for: null for none. Undefined where the server has no such names, and clients ask for a version. */
+  /** The version that the model's name points at, or null. Undefined if the server has no aliases, and clients name a version. */
   readonly serving: string | null | undefined;
-  /** Nobody can ask the server which version serves: it is told each time. */
+  /** True if the server cannot report which version is serving. Then each reload sends the swap. */
   readonly isSwapSilent?: boolean;
-  /** It changes from one version to the other by itself. */
+  /** True if the server holds one version, and replaces it in a single step. */
   readonly isOneAtATime?: boolean;
 };
 
 export type ModelStep =
   | { readonly do: 'fetch' | 'measure' | 'load' | 'warm up' | 'swap' | 'unload'; readonly id: string }
-  /** `to`: the version that serves. */
+  /** `to` is the version that is serving. */
   | { readonly do: 'compare'; readonly id: string; readonly to: string };
 
 type Ways = {
-  /** There is no room for two versions. */
+  /** True if two versions do not fit into memory. */
   readonly unloadFirst: boolean;
-  /** Its files are not in the server's repository yet. */
+  /** True if the version has files that the sidecar must download. */
   readonly hasFiles: boolean;
 };
 
-/** Until the version is proved. The others serve on, unless there is no room for two. */
+/** The steps that load and test a version. Other versions keep serving, unless `unloadFirst` is set. */
 export function stepsToProve(
   id: string,
   { loaded, serving, isOneAtATime }: ServerState,
@@ -42,12 +42,12 @@ export function stepsToProve(
   return [...fetched, { do: 'measure', id }, ...proved];
 }
 
-/** Until clients are answered by it. */
+/** The steps that send the clients to this version. */
 export function stepsToSwap(id: string, { serving }: ServerState): readonly ModelStep[] {
   return serving === undefined || serving === id ? [] : [{ do: 'swap', id }];
 }
 
-/** Until it is the only one. */
+/** The steps that unload all other versions. */
 export function stepsToTidy(id: string, { loaded }: Pick<ServerState, 'loaded'>): readonly ModelStep[] {
   return loaded.filter((each) => each !== id).map((each) => ({ do: 'unload', id: each }));
 }

@@ -21,15 +21,15 @@ export const signal = handleRunner({
 
 export type Signal = {
   readonly signal: (typeof SIGNALS)[number];
-  /** The oldest process of that name (`comm`) whose parent has another name. */
+  /** The signal goes to the oldest process with this name (`comm`) whose parent has another name. */
   readonly process: string;
   /** The container's name, for messages. */
   readonly container: string | null;
 };
 
-/** Finds the process that the signal is for, and its children. Without a container's name the process' name alone decides. */
+/** Finds the process that gets the signal, and its children. Without a container name, only the process name counts. */
 export function findTarget({ process: wanted, container }: Signal, containerId: string | null, proc: string, self: number): Found {
-  // A process of that name in another container is somebody else's.
+  // A process with the same name in another container must not get the signal.
   if (container !== null && containerId === null) return { ...refuse(`container ${container} does not run`), absent: true };
   const name = wanted.slice(0, COMM_LENGTH);
   const all = listProcesses(proc);
@@ -56,7 +56,7 @@ export function findTarget({ process: wanted, container }: Signal, containerId: 
   return { kind: 'seen', before: { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName } };
 }
 
-/** Sends it, if the process is still the one that was found. `kill` is process.kill. */
+/** Sends the signal, if the process is still the one that `findTarget` found. `kill` is process.kill. */
 export function sendSignal(
   { signal, container }: Signal,
   seen: Seen,
@@ -88,7 +88,7 @@ function byAge(a: Running, b: Running): number {
   return Number(a.startTime) - Number(b.startTime) || a.pid - b.pid;
 }
 
-/** A sidecar that is process 1 sees nothing but itself. */
+/** If the sidecar is process 1, the pod does not share its processes. */
 function missing(name: string, where: string, self: number): string {
   return `no process named ${name} runs${where}${self === 1 ? `: ${SHARE_ADVICE}` : ''}`;
 }

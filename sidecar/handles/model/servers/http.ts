@@ -1,27 +1,28 @@
 import { idOf, isVersionOf, type Model } from '../pointer.ts';
 import type { Call, HttpStep, Connection, ModelServer } from './server.ts';
 
-/** A server of one's own: each step is a request that the policy says, with `{{name}}`, `{{version}}` and `{{uri}}` in it. */
+/** A custom server. The policy defines a request for each step, with the placeholders `{{name}}`, `{{version}}` and `{{uri}}`. */
 export const Http: ModelServer = {
-  state: async (model, line) => {
-    const versions = [model, ...line.known.filter(({ name }) => name === model.name)];
+  state: async (model, connection) => {
+    const versions = [model, ...connection.known.filter(({ name }) => name === model.name)];
     const loaded = new Set<string>();
-    for (const version of versions) if (!loaded.has(idOf(version)) && (await isReady(version, line))) loaded.add(idOf(version));
-    // Which one clients are answered by, nobody can ask.
-    return { loaded: [...loaded], ...(line.steps?.swap ? { serving: null, isSwapSilent: true } : { serving: undefined }) };
+    for (const version of versions) if (!loaded.has(idOf(version)) && (await isReady(version, connection))) loaded.add(idOf(version));
+    // There is no request that tells which version is serving.
+    return { loaded: [...loaded], ...(connection.steps?.swap ? { serving: null, isSwapSilent: true } : { serving: undefined }) };
   },
-  load: async (_id, model, line) => {
-    await line.send(createCall('load', model, line));
-    while (!(await isReady(model, line))) await line.pause();
+  load: async (_id, model, connection) => {
+    await connection.send(createCall('load', model, connection));
+    while (!(await isReady(model, connection))) await connection.pause();
   },
-  swap: async (_id, model, line) => line.send(createCall('swap', model, line)),
-  infer: (id, sample, line) => ({ ...createCall('infer', modelIn(id, line), line), body: sample }),
+  swap: async (_id, model, connection) => connection.send(createCall('swap', model, connection)),
+  infer: (id, sample, connection) => ({ ...createCall('infer', modelIn(id, connection), connection), body: sample }),
   answer: (body) => body,
-  unload: async (id, _model, line) => (line.steps?.unload ? await line.send(createCall('unload', modelIn(id, line), line)) : null),
+  unload: async (id, _model, connection) =>
+    connection.steps?.unload ? await connection.send(createCall('unload', modelIn(id, connection), connection)) : null,
 };
 
-async function isReady(model: Model, line: Connection): Promise<boolean> {
-  return (await line.send({ ...createCall('ready', model, line), isQuestion: true })) !== undefined;
+async function isReady(model: Model, connection: Connection): Promise<boolean> {
+  return (await connection.send({ ...createCall('ready', model, connection), isQuestion: true })) !== undefined;
 }
 
 function modelIn(id: string, { known }: Pick<Connection, 'known'>): Model {
@@ -38,7 +39,7 @@ function createCall(step: 'ready' | 'load' | 'swap' | 'unload' | 'infer', model:
   return filled(template, model);
 }
 
-/** In a path the values are escaped as one part of it, and in a body as the inside of a JSON text. */
+/** Fills the placeholders. Values are URL-encoded in the path, and JSON-escaped in the body. */
 export function filled({ method, path, body }: HttpStep, { name, version, uri }: Model): Call {
   const values: Readonly<Record<string, string>> = { name, version, uri: uri ?? '' };
   const withValues = (template: string, escape: (value: string) => string) =>

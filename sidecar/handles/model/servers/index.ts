@@ -5,5 +5,5 @@ import { TensorFlow } from './tensorflow.ts';
 import { Triton, V2 } from './v2.ts';
 import { Vllm } from './vllm.ts';
 
-/** The protocols of model servers. To add one is a file beside these, a line here, and its name in crds/handles/enums.ts. */
+/** The protocols of model servers. A new one needs a file in this folder, an entry here, and its name in crds/handles/enums.ts. */
 export const SERVERS = { Triton, V2, vLLM: Vllm, TensorFlow, RayServe, HTTP: Http } as const satisfies Record<ServerName, unknown>;

@@ -5,27 +5,28 @@ import { type Connection, record, records, type ModelServer, textIn } from './se
 const APPLICATIONS = '/api/serve/applications/';
 
 /**
- * Ray Serve: the deployment that is called like the model gets `version` and `uri` in its `user_config`, and its replicas `reconfigure` themselves one after the other.
- * It has one version at a time, so that nothing is loaded beside it. Applications that were not deployed from a config cannot be told.
+ * Ray Serve. The deployment with the model's name gets `version` and `uri` in its `user_config`, and its replicas `reconfigure` one after
+ * the other. So only one version is loaded at a time.
+ * All applications must have been deployed from a config.
  */
 export const RayServe: ModelServer = {
-  state: async (model, line) => {
-    const { deployment } = await deploymentIn(model, line);
+  state: async (model, connection) => {
+    const { deployment } = await deploymentIn(model, connection);
     const { version } = record(record(deployment['deployment_config'])['user_config']);
     const serving = version === undefined ? null : idOf({ name: model.name, version: textIn(version) });
     return { loaded: serving === null ? [] : [serving], serving, isOneAtATime: true };
   },
   load: async () => {},
-  swap: async (id, model, line) => {
-    const { details } = await deploymentIn(model, line);
-    await line.send({ method: 'PUT', path: APPLICATIONS, body: withVersion(details, model) });
+  swap: async (id, model, connection) => {
+    const { details } = await deploymentIn(model, connection);
+    await connection.send({ method: 'PUT', path: APPLICATIONS, body: withVersion(details, model) });
     for (;;) {
-      const { application, deployment } = await deploymentIn(model, line);
+      const { application, deployment } = await deploymentIn(model, connection);
       const { version } = record(record(deployment['deployment_config'])['user_config']);
       const failed = [application, deployment].find(({ status }) => status === 'DEPLOY_FAILED' || status === 'UNHEALTHY');
       if (failed !== undefined) throw new Error(`Ray Serve says ${textIn(failed['status'])} of ${id}: ${textIn(failed['message'])}`);
       if (application['status'] === 'RUNNING' && deployment['status'] === 'HEALTHY' && textIn(version) === model.version) return;
-      await line.pause();
+      await connection.pause();
     }
   },
   infer: () => ({ method: 'GET', path: '/' }),
@@ -44,7 +45,7 @@ async function deploymentIn({ name }: Model, { send }: Connection): Promise<{ de
   throw new Error(`Ray Serve has no deployment ${name}`);
 }
 
-/** The whole config, as it has to be said: what is left out is taken away. */
+/** Builds the complete config, because Ray Serve deletes whatever a PUT leaves out. */
 function withVersion(details: Fields, { name, version, uri }: Model): Fields {
   const applications = Object.values(record(details['applications'])).map((each) => {
     const application = record(each);

@@ -6,22 +6,22 @@ export type Call = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
   readonly body?: object | string | undefined;
-  /** The answers that are expected; without it any 2xx. */
+  /** The expected status codes. Default: any 2xx. */
   readonly status?: readonly number[];
-  /** Any other answer says no: it is `undefined`. */
+  /** If true, an unexpected status returns `undefined` and does not throw. */
   readonly isQuestion?: true;
 };
-/** Sends it, and answers with the JSON of the body. What is not expected throws a sentence. */
+/** Sends a request, and returns the parsed JSON body. Throws on an unexpected answer. */
 export type Send = (call: Call) => Promise<unknown>;
 
-/** How the server of a pod is spoken to. */
+/** The access to the model server in this pod. */
 export type Connection = {
   readonly send: Send;
-  /** A gRPC call with one message, whose answer says nothing but whether it went well. */
+  /** Makes a unary gRPC call. Throws unless the status is OK. */
   readonly grpc: (path: string, message: Buffer) => Promise<void>;
-  /** Before it is asked once more. Throws where the time is over. */
+  /** Waits before the next poll. Throws after the timeout. */
   readonly pause: () => Promise<void>;
-  /** Versions of the model that the pod has or had, the newest first. */
+  /** The versions that the pod has or had, newest first. */
   readonly known: readonly Model[];
   /** `handle.model.steps`. */
   readonly steps: HttpSteps | null;
@@ -31,16 +31,16 @@ export type HttpStep = { readonly method: Call['method']; readonly path: string;
 export const STEP_NAMES = ['ready', 'load', 'swap', 'unload', 'infer'] as const;
 export type HttpSteps = { readonly [Name in (typeof STEP_NAMES)[number]]: HttpStep | null };
 
-/** How one kind of server is asked for each step. */
+/** The requests that one kind of server needs for each step. */
 export type ModelServer = {
-  readonly state: (model: Model, line: Connection) => Promise<ServerState>;
-  readonly load: (id: string, model: Model, line: Connection) => Promise<unknown>;
-  /** Lets the model's own name stand for that version, without a gap. Absent: clients ask for a version. */
-  readonly swap?: (id: string, model: Model, line: Connection) => Promise<unknown>;
-  readonly infer: (id: string, sample: string, line: Pick<Connection, 'steps' | 'known'>) => Call;
-  /** What two versions are compared by. */
+  readonly state: (model: Model, connection: Connection) => Promise<ServerState>;
+  readonly load: (id: string, model: Model, connection: Connection) => Promise<unknown>;
+  /** Points the model's name at this version, without downtime. It is absent if clients name a version in each request. */
+  readonly swap?: (id: string, model: Model, connection: Connection) => Promise<unknown>;
+  readonly infer: (id: string, sample: string, connection: Pick<Connection, 'steps' | 'known'>) => Call;
+  /** Picks the part of a response that is compared between two versions. */
   readonly answer: (body: unknown) => unknown;
-  readonly unload: (id: string, model: Model, line: Connection) => Promise<unknown>;
+  readonly unload: (id: string, model: Model, connection: Connection) => Promise<unknown>;
 };
 
 export function record(value: unknown): Readonly<Record<string, unknown>> {
@@ -51,7 +51,7 @@ export function records(value: unknown): readonly Readonly<Record<string, unknow
   return Array.isArray(value) ? value.map(record) : [];
 }
 
-/** What stands in a field that is to be a text or a number. */
+/** Returns a string or a number as text, and '' for any other value. */
 export function textIn(value: unknown): string {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
 }

@@ -1,13 +1,13 @@
 import { idOf, type Model } from '../pointer.ts';
 import { type Connection, record, records, type ModelServer, textIn } from './server.ts';
 
-/** Clients ask for it: `/v1/models/fraud/labels/stable:predict`. */
+/** Clients use this label: `/v1/models/fraud/labels/stable:predict`. */
 const LABEL = 'stable';
 const RELOAD = '/tensorflow.serving.ModelService/HandleReloadConfigRequest';
 
 /**
- * TensorFlow Serving: it is told its whole config by gRPC, with the versions that it has to have, and the label by which clients ask. The label goes to a version only once that is
- * available. `uri` is the folder with a folder for each version.
+ * TensorFlow Serving. It gets its complete config by gRPC: the versions to load, and the label that clients use.
+ * The label moves to a version only after that version is available. `uri` is the parent of the versions' folders.
  */
 export const TensorFlow: ModelServer = {
   state: async ({ name }, { send }) => {
@@ -19,32 +19,32 @@ export const TensorFlow: ModelServer = {
         .map(({ version }) => idOf({ name, version: textIn(version) }));
     return { loaded: available(all), serving: available(labelled)[0] ?? null };
   },
-  load: async (id, model, line) => {
-    const { loaded, serving } = await TensorFlow.state(model, line);
-    await reload(model, [...loaded, id], serving ?? null, line);
+  load: async (id, model, connection) => {
+    const { loaded, serving } = await TensorFlow.state(model, connection);
+    await reload(model, [...loaded, id], serving ?? null, connection);
     for (;;) {
-      const body = await line.send({ method: 'GET', path: `/v1/models/${model.name}/versions/${model.version}`, status: [200, 404] });
+      const body = await connection.send({ method: 'GET', path: `/v1/models/${model.name}/versions/${model.version}`, status: [200, 404] });
       const [now] = records(record(body)['model_version_status']);
       if (now?.['state'] === 'AVAILABLE') return;
       const { error_code, error_message } = record(now?.['status']);
       if (error_code !== undefined && error_code !== 'OK')
         throw new Error(`TensorFlow Serving says ${textIn(error_code)}: ${textIn(error_message)}`);
-      await line.pause();
+      await connection.pause();
     }
   },
-  swap: async (id, model, line) => {
-    const { loaded } = await TensorFlow.state(model, line);
-    await reload(model, loaded, id, line);
+  swap: async (id, model, connection) => {
+    const { loaded } = await TensorFlow.state(model, connection);
+    await reload(model, loaded, id, connection);
   },
   infer: (id, sample) => {
     const at = id.lastIndexOf('-');
     return { method: 'POST', path: `/v1/models/${id.slice(0, at)}/versions/${id.slice(at + 1)}:predict`, body: sample };
   },
   answer: (body) => record(body)['predictions'] ?? record(body)['outputs'],
-  unload: async (id, model, line) => {
-    const { loaded, serving } = await TensorFlow.state(model, line);
+  unload: async (id, model, connection) => {
+    const { loaded, serving } = await TensorFlow.state(model, connection);
     const others = loaded.filter((each) => each !== id);
-    await reload(model, others, serving === id ? null : (serving ?? null), line);
+    await reload(model, others, serving === id ? null : (serving ?? null), connection);
   },
 };
 
@@ -58,7 +58,7 @@ function reload({ name, version, uri }: Model, ids: readonly string[], labelled:
 
 type Config = { readonly name: string; readonly uri: string; readonly versions: readonly bigint[]; readonly labelled: bigint | null };
 
-/** A ReloadConfigRequest. The numbers are those of the fields in TensorFlow Serving's protocol buffers. */
+/** Encodes a ReloadConfigRequest. The numbers are the field numbers in TensorFlow Serving's protocol buffers. */
 export function reloadRequest({ name, uri, versions, labelled }: Config): Buffer {
   const specific = field(102, field(1, Buffer.concat(versions.map(varint))));
   const labels = labelled === null ? [] : [field(8, Buffer.concat([field(1, LABEL), varint(2n << 3n), varint(labelled)]))];
@@ -66,7 +66,7 @@ export function reloadRequest({ name, uri, versions, labelled }: Config): Buffer
   return field(1, field(1, field(1, model)));
 }
 
-/** Of a text, of bytes, or of another message. */
+/** Encodes a length-delimited field: a string, bytes, or a nested message. */
 function field(number: number, value: string | Buffer): Buffer {
   const bytes = Buffer.from(value as string);
   return Buffer.concat([varint((BigInt(number) << 3n) | 2n), varint(BigInt(bytes.length)), bytes]);

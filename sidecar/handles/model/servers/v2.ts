@@ -16,28 +16,28 @@ export const V2: ModelServer = {
 };
 
 /**
- * V2, and names that stay the same for clients. Triton has no aliases, but an ensemble of one step is one: it is made by a load call that brings its config, and
- * another such call replaces it while requests go on.
+ * V2, plus a stable model name for clients. Triton has no aliases, but an ensemble with one step works as an alias.
+ * A load request with a config creates the ensemble. A later load request replaces it without downtime.
  */
 export const Triton: ModelServer = {
   ...V2,
-  state: async (model, line) => {
+  state: async (model, connection) => {
     const { name } = model;
-    const { loaded } = await V2.state(model, line);
-    const config = record(await line.send({ method: 'GET', path: `/v2/models/${name}/config`, status: [200, 400, 404] }));
+    const { loaded } = await V2.state(model, connection);
+    const config = record(await connection.send({ method: 'GET', path: `/v2/models/${name}/config`, status: [200, 400, 404] }));
     const [step] = records(record(config['ensemble_scheduling'])['step']);
     return { loaded, serving: step === undefined ? null : String(step['model_name']) };
   },
   swap: async (id, { name }, { send }) => {
     const config = record(await send({ method: 'GET', path: `/v2/models/${id}/config` }));
     const alias = aliasOf(id, name, config);
-    // A file makes Triton take the config alone, and look for no folder of that name.
+    // With a file in the request, Triton uses only this config, and does not search for a folder of that name.
     const parameters = { config: JSON.stringify(alias), 'file:1/alias': '' };
     return send({ method: 'POST', path: `/v2/repository/models/${name}/load`, body: { parameters } });
   },
 };
 
-/** The config of an ensemble that hands each request to that version, and its answer back. */
+/** Builds the config of an ensemble that forwards each request to the version `id`. */
 export function aliasOf(id: string, name: string, config: Readonly<Record<string, unknown>>) {
   const tensors = (kind: 'input' | 'output') =>
     records(config[kind]).map((each) => ({ name: String(each['name']), data_type: each['data_type'], dims: each['dims'] }));
