@@ -31,14 +31,14 @@ after(() => fs.rmSync(path.dirname(program), { recursive: true }));
 describe('killed on the way to a good revision, the sidecar ends on it or says why not, and the app was told of it once at most', {
   concurrency: 2,
 }, () => {
-  for (const place of ['in verify', ...aroundEach('stage', 'receive', 'look', 'swap', 'fire', 'verify', 'ack')])
+  for (const place of ['in verify', ...aroundEach('stage', 'receive', 'precheck', 'swap', 'fire', 'verify', 'ack')])
     for (const kind of KINDS) test(`${kind}, ${place}`, (t) => killed(t, kind, 'two', place, onTheWay(kind, place)));
 });
 
 describe('killed on the way back from a bad one, it ends on the last good, and the app was told of that once at most', {
   concurrency: 2,
 }, () => {
-  for (const place of ['in verifyBack', ...aroundEach('back', 'lookBack', 'fireBack', 'verifyBack', 'ack')])
+  for (const place of ['in verifyBack', ...aroundEach('back', 'precheckBack', 'fireBack', 'verifyBack', 'ack')])
     for (const kind of KINDS) test(`${kind}, ${place}`, (t) => killed(t, kind, 'bad', place, onTheWayBack(kind, place)));
 });
 

@@ -27,7 +27,7 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
   const { leaders, leaderless } = await findLeaders(first, spec);
   if (leaders.length === 0) throw new Error(`the topic ${topic} has no leader`);
   if (leaders.length > MAX_BROKERS)
-    throw new Error(`the topic ${topic} is led by ${leaders.length} brokers, and at most ${MAX_BROKERS} are heard`);
+    throw new Error(`the topic ${topic} is led by ${leaders.length} brokers, and the limit is ${MAX_BROKERS}`);
   const listening = leaders.map(async ({ address, partitions }) => {
     const broker = await oneAtATime(() => openBroker({ ...spec, address }, context));
     while (!signal.aborted) {

@@ -30,7 +30,7 @@ test('a server that names very many brokers does not have all of them asked', as
   const { address } = await aKafka(t, [], { brokers: 1_000 });
   await assert.rejects(
     listen(address, new AbortController().signal),
-    /^Error: the topic config is led by 1000 brokers, and at most 50 are heard$/,
+    /^Error: the topic config is led by 1000 brokers, and the limit is 50$/,
   );
 });
 

@@ -59,7 +59,7 @@ test('where nobody speaks, the log says it once, and the server is asked as ever
     namespace: 'shop',
     server: 'tcp://127.0.0.1:1',
     message: 'ECONNREFUSED',
-    says: 'messages are not heard: until they are, changes wait for refresh',
+    says: 'cannot listen to the broker: changes wait for the next refresh',
   });
   await until('the content is there', () => statuses.at(-1)?.conditions?.[0]?.reason === 'Copied');
 });

@@ -58,7 +58,7 @@ export function createListening({ log, clock, pollNow, ...edge }: Options): List
     if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX_LISTENERS) {
       log.warn(
         { namespace, most: MAX_LISTENERS },
-        'there are too many different entries of refreshOn in this namespace: this one is not heard',
+        'there are too many different entries of refreshOn in this namespace: this one is ignored',
       );
       return null;
     }
@@ -105,7 +105,7 @@ export function createListening({ log, clock, pollNow, ...edge }: Options): List
         if (signal.aborted) return;
         if (clock.now() - since > BACKOFF.maxMs) failures = 0;
         const fields = { namespace, server: address, message: reasonOf(error) };
-        if (failures === 0) log.warn(fields, 'messages are not heard: until they are, changes wait for refresh');
+        if (failures === 0) log.warn(fields, 'cannot listen to the broker: changes wait for the next refresh');
       } finally {
         unfinished.leave();
       }

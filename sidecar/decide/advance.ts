@@ -17,7 +17,7 @@ export function advance(pod: SidecarState, t: Try, result: WorkResult, now: numb
       return afterStaging(pod, t.assign, result.placed, now);
     case 'receive':
       return afterStaging(pod, t.assign, t.placed, now);
-    case 'look':
+    case 'precheck':
       if (pod.next !== null) return leaveTry(pod, t, false, now);
       return enter(
         isReloadedBySwap(journal, t.assign) ? withFired(pod, t.assign) : pod,
@@ -48,8 +48,8 @@ export function advance(pod: SidecarState, t: Try, result: WorkResult, now: numb
       if (!t.fired) return startNext(endAsRefused(pod, t, `the files are those of ${lastGood(journal)} again`, journal.unsure, now), now);
       // The next assignment reloads the app anyway.
       if (pod.next !== null) return startNext(endAsRefused(pod, t, `the files are those of ${lastGood(journal)} again`, true, now), now);
-      return enter(pod, { ...t, step: 'lookBack' }, now);
-    case 'lookBack':
+      return enter(pod, { ...t, step: 'precheckBack' }, now);
+    case 'precheckBack':
       return enter(
         pod,
         { ...t, step: 'fireBack', before: result.kind === 'seen' ? separateDraining(journal, result.before) : null, since: now },
@@ -68,7 +68,7 @@ export function advance(pod: SidecarState, t: Try, result: WorkResult, now: numb
 /** The app was not found, and the operator knows that it is not running. It will start with the files that are in place. */
 function onAppAbsent(pod: SidecarState, t: Try, because: string, now: number): Decision {
   switch (t.step) {
-    case 'look':
+    case 'precheck':
       return enter(pod, { step: 'swap', assign: t.assign, placed: t.placed, before: null, absent: true }, now);
     case 'fire':
       return startNext(endAsApplied(pod, t, 'Booted', null, null, now), now);
@@ -80,7 +80,7 @@ function onAppAbsent(pod: SidecarState, t: Try, because: string, now: number): D
     case 'receive':
     case 'swap':
     case 'back':
-    case 'lookBack':
+    case 'precheckBack':
     case 'fireBack':
     case 'verifyBack':
     case 'leave':
@@ -93,7 +93,7 @@ export function failTry(pod: SidecarState, t: Try, because: string, appReached: 
     case 'stage':
     case 'receive':
       return startNext(endAsRefused(pod, { assign: t.assign, because, firedAt: null }, null, pod.journal.unsure, now), now);
-    case 'look':
+    case 'precheck':
       if (t.swapped) return goBack(pod, t, { because, firedAt: null, fired: isReloadedBySwap(pod.journal, t.assign) }, now);
       return startNext(endAsRefused(pod, { assign: t.assign, because, firedAt: null }, null, pod.journal.unsure, now), now);
     case 'swap':
@@ -107,7 +107,7 @@ export function failTry(pod: SidecarState, t: Try, because: string, appReached: 
       return goBack(pod, t, { because: isUnknown ? unknown : because, firedAt: t.firedAt, fired: true }, now);
     }
     case 'back':
-    case 'lookBack':
+    case 'precheckBack':
     case 'fireBack':
     case 'verifyBack':
       return startNext(endAsRefused(pod, t, `going back to ${lastGood(pod.journal)} failed: ${because}`, true, now), now);
@@ -119,10 +119,10 @@ export function failTry(pod: SidecarState, t: Try, because: string, appReached: 
 /** The sidecar checks the app before it changes any file. An app that has not started needs no check and no reload. */
 function afterStaging(pod: SidecarState, assign: Assign, placed: Placed, now: number): Decision {
   if (!pod.journal.booted) return enter(pod, { step: 'swap', assign, placed, before: null }, now);
-  return enter(pod, { step: 'look', assign, placed, swapped: false, since: now }, now);
+  return enter(pod, { step: 'precheck', assign, placed, swapped: false, since: now }, now);
 }
 
-/** The step `look` may take long, for example to load a model. Later steps get the rest of the timeout. */
+/** The step `precheck` may take long, for example to load a model. Later steps get the rest of the timeout. */
 function shortenTimeout(assign: Assign, tookMs: number): Assign {
   return tookMs < LONG_MS ? assign : { ...assign, timeoutMs: Math.max(LONG_MS, assign.timeoutMs - tookMs) };
 }

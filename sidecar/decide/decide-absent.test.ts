@@ -10,7 +10,7 @@ describe('an app that is not there', () => {
   test('and that the operator knows not to run, gets its files, and starts on them', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
-    finishUntil(fleet, 'look');
+    finishUntil(fleet, 'precheck');
     fleet.finish(nobody);
     fleet.settle();
     assert.deepEqual([outcomes(fleet), fleet.inPlace(), fleet.fires], [['r2 applied Booted'], 'r2', []]);
@@ -19,7 +19,7 @@ describe('an app that is not there', () => {
   test('and that the operator takes for running, is a refusal that touches no file', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
-    finishUntil(fleet, 'look');
+    finishUntil(fleet, 'precheck');
     fleet.finish(nobody);
     fleet.settle();
     assert.deepEqual([outcomes(fleet), fleet.inPlace()], [['r2 refused no process named app runs'], 'r1']);

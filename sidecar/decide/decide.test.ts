@@ -12,7 +12,7 @@ describe('a pod that is given an assignment', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     fleet.settle();
-    assert.deepEqual(fleet.done, ['stage', 'receive', 'look', 'swap', 'fire', 'verify']);
+    assert.deepEqual(fleet.done, ['stage', 'receive', 'precheck', 'swap', 'fire', 'verify']);
     assert.deepEqual(outcomes(fleet), ['r2 applied Confirmed']);
     assert.deepEqual(fleet.fires, ['r2 2.1']);
     assert.notEqual(fleet.acks[0]?.firedAt, null);
@@ -55,7 +55,7 @@ describe('a pod that is given an assignment', () => {
     fleet.done.length = 0;
     fleet.post(assigned('r1', '2.r1'));
     fleet.settle();
-    assert.deepEqual(fleet.done, ['stage', 'look', 'swap', 'fire', 'verify']);
+    assert.deepEqual(fleet.done, ['stage', 'precheck', 'swap', 'fire', 'verify']);
   });
 
   test('acks what runs already without an effect, and with the proof that it had', () => {
@@ -121,7 +121,7 @@ describe('a refusal', () => {
   for (const [at, result, because, fires] of [
     ['stage', refuse('ENOSPC: no space left on device'), 'ENOSPC: no space left on device', []],
     ['receive', refuse('other bytes came'), 'other bytes came', []],
-    ['look', refuse('no process named app runs'), 'no process named app runs', []],
+    ['precheck', refuse('no process named app runs'), 'no process named app runs', []],
     ['swap', refuse('EROFS: read-only file system'), 'EROFS: read-only file system; the files are those of r1 again', []],
     ['fire', refuse('may not send SIGHUP'), 'may not send SIGHUP; the files are those of r1 again', []],
     ['fire', refuse('POST answered 500', true), 'POST answered 500; back on r1', ['r1 after bad 2.1']],
@@ -184,7 +184,7 @@ describe('a newer assignment', () => {
   for (const [at, fires] of [
     ['stage', ['r3 3.1']],
     ['receive', ['r3 3.1']],
-    ['look', ['r3 3.1']],
+    ['precheck', ['r3 3.1']],
     ['swap', ['r3 3.1']],
     ['fire', ['r2 2.1', 'r3 3.1']],
     ['verify', ['r2 2.1', 'r3 3.1']],
@@ -249,7 +249,7 @@ describe('killed and started again', () => {
   for (const [at, when, outcome, fires] of [
     ['stage', 'after', null, []],
     ['receive', 'after', null, []],
-    ['look', 'after', null, []],
+    ['precheck', 'after', null, []],
     ['swap', 'before', 'r2 applied Confirmed', ['r2 2.1']],
     ['swap', 'after', 'r2 applied Confirmed', ['r2 2.1']],
     [

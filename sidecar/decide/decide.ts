@@ -20,7 +20,7 @@ export type SidecarEvent =
 /**
  * The sidecar's state machine: returns the new state and the effects for an event. `now` is monotonic, in ms.
  * The caller writes the new journal to the disk before it runs the effects.
- * A try has these steps: stage → receive → look (check the app) → swap → fire (reload the app) → verify → ack.
+ * A try has these steps: stage → receive → precheck (find the app) → swap → fire (reload the app) → verify → ack.
  * A refusal after the swap restores the last good files, and reloads the app once more.
  */
 export function step(pod: SidecarState, event: SidecarEvent, now: number): Decision {
@@ -104,21 +104,21 @@ export function resume(journal: Journal, now: number): Decision {
   switch (t.step) {
     case 'stage':
     case 'receive':
-    case 'look':
+    case 'precheck':
       return idle;
     case 'swap':
       // The app may have restarted with the old or the new files. Check it again, and complete the swap.
       if (!journal.booted) return enter(pod, t, now);
-      return enter(unsure, { step: 'look', assign: t.assign, placed: t.placed, swapped: true, since: now }, now);
+      return enter(unsure, { step: 'precheck', assign: t.assign, placed: t.placed, swapped: true, since: now }, now);
     case 'fire':
     case 'verify':
       // The swap was done, and this policy has nothing to verify.
       if (t.assign.handle.verify === null && isReloadedBySwap(journal, t.assign)) return endAsApplied(pod, t, 'Delivered', null, null, now);
       return enter(pod, { ...t, step: 'verify', firedAt: null, resumed: true }, now);
     case 'back':
-    case 'lookBack':
+    case 'precheckBack':
       if (good === null) return endAsRefused(pod, t, 'there was nothing to go back to', true, now);
-      return enter(unsure, { ...t, step: 'back', fired: t.step === 'lookBack' || t.fired }, now);
+      return enter(unsure, { ...t, step: 'back', fired: t.step === 'precheckBack' || t.fired }, now);
     case 'fireBack':
     case 'verifyBack': {
       if (t.assign.handle.verify !== null) return enter(unsure, { ...t, step: 'verifyBack', since: now }, now);

@@ -19,7 +19,7 @@ const RUNNERS = {
 
 /** The compiler cannot match a runner to the fields of a parsed frame. `readHandle` guarantees that they match. */
 type AnyKind = HandleRunner<object>;
-type Acting = Pick<AnyKind, 'name' | 'look' | 'fire' | 'swapTells' | 'keep'>;
+type Acting = Pick<AnyKind, 'name' | 'precheck' | 'fire' | 'swapTells' | 'keep'>;
 
 /** Parses the `handle` of a frame. An unknown kind keeps only its name, and `kindOf` returns a runner that refuses it. */
 export function readHandle(frame: Fields, verify: Verify | null): Handle {
@@ -38,7 +38,7 @@ function known(kind: string): AnyKind | null {
 /** The runner for a kind that only a newer operator knows. A new pod gets a newer sidecar. */
 const UNKNOWN: Acting = {
   name: () => 'nothing',
-  look: tooOld,
+  precheck: tooOld,
   fire: tooOld,
 };
 

@@ -42,7 +42,7 @@ export type HandleRunner<Spec extends object> = {
   /** Names the reload in messages, such as `SIGHUP`. */
   readonly name: (handle: Spec) => string;
   /** Checks that the app can be reloaded. It runs before any of the app's files change. */
-  readonly look: (
+  readonly precheck: (
     handle: WithVerify<Spec>,
     containerId: string | null,
     context: HandleContext,

@@ -24,7 +24,7 @@ export async function verify(work: Verifying, context: HandleContext, signal: Ab
   const { handle } = work.assign;
   if (handle.verify === null) return failed('the policy has no `verify` that could tell whether the app took it');
   const start = context.now();
-  let said: NotYet | null = null;
+  let previous: NotYet | null = null;
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, LAST_PAUSE_MS)) {
     await sleep(Math.min(pause, work.timeoutMs - (context.now() - start)), signal);
     const tookMs = context.now() - start;
@@ -33,9 +33,9 @@ export async function verify(work: Verifying, context: HandleContext, signal: Ab
     if (check.kind === 'proved') return check;
     if (check.kind === 'never') return failed(check.because);
     // The last request may time out on a busy app. Then the previous answer is the better message.
-    const known: NotYet = check.late && isNearDeadline(work, tookMs) && said !== null && !said.absent ? said : check;
+    const known: NotYet = check.late && isNearDeadline(work, tookMs) && previous !== null && !previous.absent ? previous : check;
     if (signal.aborted || tookMs >= work.timeoutMs) return failed(known.because, known.absent);
-    said = known;
+    previous = known;
   }
 }
 
@@ -147,13 +147,13 @@ export async function checkOverHttp(
   if (answer.kind === 'failed')
     return { kind: 'not yet', because: answer.because, absent: answer.absent === true, late: answer.late === true };
   if (expected === null) return { kind: 'proved' };
-  const said = valueIn(answer, jsonPath, quotingFor(access, context.quote));
-  if (said.value === expected) return { kind: 'proved' };
+  const reported = valueIn(answer, jsonPath, quotingFor(access, context.quote));
+  if (reported.value === expected) return { kind: 'proved' };
   const secret = typeof equals === 'object' && equals?.source.startsWith('secrets/') === true;
   if (secret) return { kind: 'not yet', because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}` };
   return {
     kind: 'not yet',
-    because: `${answer.asked} answered ${said.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
+    because: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
   };
 }
 
@@ -171,9 +171,9 @@ function valueIn({ body, encoding }: Extract<AppAnswer, { kind: 'answer' }>, jso
   try {
     value = JSON.parse(text);
   } catch {
-    const said = quote(text);
+    const quotable = quote(text);
     // The parser's message is not used, because it quotes a part of the body.
-    return { value: null, shown: said === null ? 'no JSON' : `no JSON (${quoted(said)})` };
+    return { value: null, shown: quotable === null ? 'no JSON' : `no JSON (${quoted(quotable)})` };
   }
   const found = atPath(value, jsonPath);
   if (found === undefined) return { value: null, shown: `nothing at ${jsonPath}` };
@@ -194,8 +194,8 @@ function plain(text: string, quote: Quote): Reported {
 }
 
 function quoteOr(text: string, quote: Quote, otherwise: string): string {
-  const said = quote(text);
-  return said === null ? otherwise : quoted(said);
+  const quotable = quote(text);
+  return quotable === null ? otherwise : quoted(quotable);
 }
 
 function quoted(text: string): string {

@@ -30,7 +30,7 @@ for (const handle of [
     const frame = fromOperator(JSON.stringify({ ...good, handle }));
     assert.ok(frame?.type === 'assign');
     const because = 'this sidecar is too old for the handle of its policy: restart the pod';
-    assert.deepEqual(kindOf(frame.handle).look({ verify: null }, null, {} as HandleContext, 0, new AbortController().signal), {
+    assert.deepEqual(kindOf(frame.handle).precheck({ verify: null }, null, {} as HandleContext, 0, new AbortController().signal), {
       kind: 'failed',
       because,
       appReached: false,

@@ -94,8 +94,8 @@ export function effects(edge: EffectDependencies): Effects {
         edge.send({ type: 'want', epoch: each.assign.epoch, files: wanted(each.assign, each.lacking) });
         return null;
       }
-      case 'look':
-        return kindOf(each.assign.handle).look(
+      case 'precheck':
+        return kindOf(each.assign.handle).precheck(
           each.assign.handle,
           each.assign.containerId,
           contextFor(each),
@@ -223,7 +223,7 @@ function tracedStep(work: Work): AttemptStep {
   switch (work.kind) {
     case 'stage':
     case 'receive':
-    case 'look':
+    case 'precheck':
       return 'assign';
     case 'swap':
       // Only a swap back to the last good files has `checked: false`.

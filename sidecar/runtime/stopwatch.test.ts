@@ -7,8 +7,8 @@ import type { Effect } from '../state/work.ts';
 const tried = { content: 'c', attempt: '7.1' };
 const work = (kind: string, checked = true) => ({ do: 'work', ticket: 1, work: { kind, assign: tried, checked } }) as unknown as Effect;
 const ack = (changes: object = {}): Effect => ({ do: 'ack', ack: { ...tried, outcome: { kind: 'applied' }, ...changes } as Ack });
-const forward = ['stage', 'receive', 'look', 'swap', 'fire', 'verify'].map((kind) => work(kind));
-const back = [work('swap', false), work('look'), work('fire'), work('verify')];
+const forward = ['stage', 'receive', 'precheck', 'swap', 'fire', 'verify'].map((kind) => work(kind));
+const back = [work('swap', false), work('precheck'), work('fire'), work('verify')];
 const toOldLeader = ack({ outcome: { kind: 'refused', seen: [2, 1] } });
 
 /** Each effect comes 10 ms after the one before. */

@@ -55,7 +55,7 @@ export type Try =
   | { readonly step: 'stage'; readonly assign: Assign }
   | { readonly step: 'receive'; readonly assign: Assign; readonly placed: Placed; readonly lacking: readonly FileEntry[] }
   /** Checks that the app can be reloaded. `swapped`: the try resumed after a restart, so its files may already be in place. */
-  | { readonly step: 'look'; readonly assign: Assign; readonly placed: Placed; readonly swapped: boolean; readonly since: number }
+  | { readonly step: 'precheck'; readonly assign: Assign; readonly placed: Placed; readonly swapped: boolean; readonly since: number }
   /** Recorded before the swap, so the old or the new files may be in place. */
   | {
       readonly step: 'swap';
@@ -70,7 +70,7 @@ export type Try =
   | Verifying
   /** After a refusal, restores the last good files. `fired`: the app must also be reloaded. */
   | (Returning & { readonly step: 'back'; readonly fired: boolean })
-  | (Returning & { readonly step: 'lookBack' })
+  | (Returning & { readonly step: 'precheckBack' })
   /** The intent to reload the app with the last good files. */
   | (Returning & { readonly step: 'fireBack'; readonly before: Seen | null; readonly since: number })
   | (Returning & { readonly step: 'verifyBack'; readonly before: Seen | null; readonly since: number })
@@ -123,18 +123,18 @@ export function durable(journal: Journal): Journal {
 
 /** True if the try has changed neither the app nor the files that it reads. */
 export function isUntouched(t: Try): boolean {
-  return t.step === 'stage' || t.step === 'receive' || (t.step === 'look' && !t.swapped);
+  return t.step === 'stage' || t.step === 'receive' || (t.step === 'precheck' && !t.swapped);
 }
 
 function durableTry(t: Try): Try | null {
   switch (t.step) {
     case 'stage':
     case 'receive':
-    case 'look':
+    case 'precheck':
       return null;
     case 'verify':
       return { step: 'fire', assign: t.assign, placed: t.placed, before: t.before, since: t.since };
-    case 'lookBack':
+    case 'precheckBack':
       return { step: 'back', assign: t.assign, because: t.because, firedAt: t.firedAt, fired: true };
     case 'verifyBack':
       return { ...t, step: 'fireBack' };

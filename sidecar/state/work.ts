@@ -23,7 +23,7 @@ export type Effect =
 export type Work =
   | { readonly kind: 'stage'; readonly assign: Assign; readonly reuse: readonly Placed[] }
   | { readonly kind: 'receive'; readonly assign: Assign; readonly lacking: readonly FileEntry[] }
-  | { readonly kind: 'look'; readonly assign: Assign; readonly placed: Placed; readonly isBack: boolean; readonly timeoutMs: number }
+  | { readonly kind: 'precheck'; readonly assign: Assign; readonly placed: Placed; readonly isBack: boolean; readonly timeoutMs: number }
   /** `checked`: the digests of the files were just checked, during staging. */
   | { readonly kind: 'swap'; readonly to: Placed; readonly checked: boolean }
   | {
@@ -81,16 +81,16 @@ function workForStep(t: Try, journal: Journal, now: number): Work {
       return { kind: 'stage', assign, reuse: [journal.good, journal.previous].filter((placed) => placed !== null) };
     case 'receive':
       return { kind: 'receive', assign, lacking: t.lacking };
-    case 'look':
+    case 'precheck':
       return {
-        kind: 'look',
+        kind: 'precheck',
         assign,
         placed: t.placed,
         isBack: t.placed.content === journal.previous?.content,
         timeoutMs: assign.timeoutMs,
       };
-    case 'lookBack':
-      return { kind: 'look', assign, placed: good, isBack: true, timeoutMs: assign.timeoutMs };
+    case 'precheckBack':
+      return { kind: 'precheck', assign, placed: good, isBack: true, timeoutMs: assign.timeoutMs };
     case 'swap':
       return { kind: 'swap', to: t.placed, checked: true };
     case 'fire':

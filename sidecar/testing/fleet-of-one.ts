@@ -92,7 +92,7 @@ export function fleetOfOne(behaviour: (content: string) => Behaviour = () => 'ta
       }
       case 'receive':
         return { kind: 'received' };
-      case 'look':
+      case 'precheck':
         if (watches) return { kind: 'seen', before: null };
         if (running === null) return { kind: 'failed', because: 'no process', appReached: false };
         return { kind: 'seen', before: { pid: 7, startTime: '1', name: 'app', workers: [], draining: [], sameName: false } };

@@ -46,7 +46,7 @@ export function appAt(
     return context as unknown as HandleContext;
   };
   return {
-    look: (version: string, text?: string) => kind.look(told, null, at(version, text), timeoutMs, signal),
+    precheck: (version: string, text?: string) => kind.precheck(told, null, at(version, text), timeoutMs, signal),
     fire: async (version: string) => {
       const fired = await kind.fire(told, null, timeoutMs, signal, at(version));
       if (fired.kind === 'fired') had.unshift(placedAt(version));

@@ -26,7 +26,7 @@ for (const { name, server, port, speaks, asks } of servers)
     const handle = { server: speaks, tolerance: 0.1 };
     const app = appAt(port, handle, { timeoutMs: 60_000 });
     const goesTo = async (version: string) => {
-      assert.deepEqual(await app.look(version), { kind: 'seen', before: null });
+      assert.deepEqual(await app.precheck(version), { kind: 'seen', before: null });
       assert.partialDeepStrictEqual(await app.fire(version), { kind: 'fired', proved: true });
     };
     await goesTo('1');
@@ -38,11 +38,11 @@ for (const { name, server, port, speaks, asks } of servers)
       ['3', /^fraud-1 serves on: load fraud-3: .* answered [45]\d\d/],
       ['4', /^fraud-1 serves on: compare fraud-4: sample 1: .* is 5 in place of 1, which fraud-1 answers$/],
     ];
-    const refuses = async (found: Awaited<ReturnType<typeof app.look>>, because: RegExp) =>
+    const refuses = async (found: Awaited<ReturnType<typeof app.precheck>>, because: RegExp) =>
       assert.match(found.kind === 'failed' ? found.because : 'it is taken', because);
-    for (const [version, because] of refusals) await refuses(await app.look(version), because);
+    for (const [version, because] of refusals) await refuses(await app.precheck(version), because);
     const hasty = appAt(port, handle, { timeoutMs: 6000 });
-    await refuses(await hasty.look('5'), /^fraud-1 serves on: .* fraud-5: .* did not answer within/);
+    await refuses(await hasty.precheck('5'), /^fraud-1 serves on: .* fraud-5: .* did not answer within/);
     await goesTo('2');
     load.ask(asks('2'));
     await load.hear(1.05);

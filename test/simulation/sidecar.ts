@@ -174,7 +174,7 @@ export function mayRestart(context: Context, { app, disk, sidecar, managed }: Po
   const journal = sidecar?.driver.pod().journal ?? (JSON.parse(disk.journal ?? '{"try":null}') as Pick<Journal, 'try'>);
   const step = journal.try?.step ?? 'stage';
   const isUnseen =
-    sidecar === null ? ['back', 'leave'].includes(step) : !['stage', 'receive', 'look', 'verify', 'verifyBack'].includes(step);
+    sidecar === null ? ['back', 'leave'].includes(step) : !['stage', 'receive', 'precheck', 'verify', 'verifyBack'].includes(step);
   return !isUnseen && boots(context.textOf(disk.inPlace));
 }
 

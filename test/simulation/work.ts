@@ -15,7 +15,7 @@ export function workDue(context: Context, { sidecar, app }: Pod): number | null 
   const { work: each, since, answer } = flight;
   switch (each.kind) {
     case 'stage':
-    case 'look':
+    case 'precheck':
     case 'swap':
       return since;
     case 'receive':
@@ -44,7 +44,7 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
     }
     case 'receive':
       return { kind: 'failed', because: 'its files did not come within 30s', appReached: false };
-    case 'look':
+    case 'precheck':
       if (!app.alive && !isWatching(pod)) return NOBODY;
       return { kind: 'seen', before: null };
     case 'swap':

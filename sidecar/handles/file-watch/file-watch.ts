@@ -5,6 +5,6 @@ export const fileWatch = handleRunner({
   read: () => ({}),
   name: () => 'the swap of its files',
   /** The app watches its own files, so there is nothing to check or to send. */
-  look: () => ({ kind: 'seen', before: null }),
+  precheck: () => ({ kind: 'seen', before: null }),
   fire: (_handle, _before, _timeoutMs, _signal, { wallClock }) => ({ kind: 'fired', at: wallClock() }),
 });

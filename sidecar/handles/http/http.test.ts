@@ -39,6 +39,6 @@ for (const [sources, because] of [
 ] as const)
   test(`an edit is refused before any file is touched: ${because}`, async () => {
     const handle = aHandle(1);
-    const found = await kindOf(handle).look(handle, null, aContext(...sources), 1000, signal);
+    const found = await kindOf(handle).precheck(handle, null, aContext(...sources), 1000, signal);
     assert.deepEqual(found, { kind: 'failed', because, appReached: false });
   });

@@ -18,7 +18,7 @@ export const http = handleRunner({
     ...readAccess(fields),
   }),
   name: ({ method, path: at }) => `${method} ${at}`,
-  look: ({ verify, bodyKey }, _containerId, context) => {
+  precheck: ({ verify, bodyKey }, _containerId, context) => {
     if (verify?.kind === 'workers')
       return { kind: 'failed', because: 'verify.workers needs handle.signal, which names the process', appReached: false };
     const body = readBody(bodyKey, context);

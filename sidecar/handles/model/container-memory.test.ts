@@ -58,8 +58,8 @@ test('too little memory for two versions is a refusal before the load, unless th
   const appWith = (memory: string, more: object = {}) => appAt(server.port, more, { proc, pointer: { memory } });
   const because =
     'fraud-1 serves on: measure fraud-2: it takes 500 MiB, and of the 1000 MiB of its container 400 MiB are free: raise the limit, or set handle.model.unloadFirst';
-  assert.deepEqual(await appWith('500Mi').look('2'), { kind: 'failed', because, appReached: false });
+  assert.deepEqual(await appWith('500Mi').precheck('2'), { kind: 'failed', because, appReached: false });
   assert.ok(!server.asked().includes('load fraud-2'));
-  assert.deepEqual(await appWith('400Mi').look('2'), { kind: 'seen', before: null });
-  assert.deepEqual(await appWith('500Mi', { unloadFirst: true }).look('2'), { kind: 'seen', before: null });
+  assert.deepEqual(await appWith('400Mi').precheck('2'), { kind: 'seen', before: null });
+  assert.deepEqual(await appWith('500Mi', { unloadFirst: true }).precheck('2'), { kind: 'seen', before: null });
 });

@@ -198,9 +198,9 @@ test('a server loads a version when its files are there; without a place for the
   const fetch = { volume: 'models', hosts: ['localhost'], ca: { configMap: { name: 'ca' } } };
   // The login's folder is that of the sidecar.
   const app = appAt(server.port, { fetch }, { pointer, models, logins: host.logins });
-  assert.deepEqual(await app.look('1'), { kind: 'seen', before: null });
+  assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
   assert.ok(host.read('fraud-1/1/model.onnx').equals(WEIGHTS));
-  const without = await appAt(server.port, {}, { pointer }).look('2');
+  const without = await appAt(server.port, {}, { pointer }).precheck('2');
   assert.match(
     without.kind === 'failed' ? without.because : '',
     /fetch fraud-2: model\.json has files, and the policy has no handle\.model\.fetch$/,

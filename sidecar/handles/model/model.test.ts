@@ -10,7 +10,7 @@ test('a new version is loaded and proved beside the old one, and only then clien
   assert.equal(server.answerOf('fraud'), 1);
   server.asked();
 
-  assert.deepEqual(await app.look('2'), { kind: 'seen', before: null });
+  assert.deepEqual(await app.precheck('2'), { kind: 'seen', before: null });
   assert.deepEqual(server.asked(), ['load fraud-2', 'infer fraud-2']);
   assert.equal(server.answerOf('fraud'), 1);
 
@@ -25,7 +25,7 @@ test('the old version stays loaded while it drains, and going back needs no load
   assert.equal(await app.keep('2', 29_000), null);
   server.asked();
 
-  await app.look('1');
+  await app.precheck('1');
   await app.fire('1');
   assert.deepEqual(server.asked(), ['infer fraud-1', 'load fraud']);
   assert.equal(await app.keep('1', 30_000), 'unloaded fraud-2');
@@ -37,7 +37,7 @@ test('a version that does not load is a refusal, and the old one serves on', asy
   const app = appAt(server.port);
   await app.fire('1');
   const because = `fraud-1 serves on: load fraud-2: POST 127.0.0.1:${server.port}/v2/repository/models/fraud-2/load answered 400: {"error":"no such model"}`;
-  assert.deepEqual(await app.look('2'), { kind: 'failed', because, appReached: false });
+  assert.deepEqual(await app.precheck('2'), { kind: 'failed', because, appReached: false });
   assert.equal(server.answerOf('fraud'), 1);
 });
 
@@ -46,7 +46,7 @@ test('a server that hangs on a version is a refusal in time: the operator waits 
   await appAt(server.port).fire('1');
   const app = appAt(server.port, {}, { timeoutMs: 1_000 });
   const began = performance.now();
-  assert.match(JSON.stringify(await app.look('2')), /fraud-1 serves on: load fraud-2: /);
+  assert.match(JSON.stringify(await app.precheck('2')), /fraud-1 serves on: load fraud-2: /);
   const tookMs = performance.now() - began;
   assert.ok(tookMs < 3_000, `after ${tookMs} ms`);
 });
@@ -56,15 +56,15 @@ test('a version that answers otherwise than the one that serves is refused, with
   const app = appAt(server.port, { tolerance: 0.1 });
   await app.fire('1');
   const because = 'fraud-1 serves on: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
-  assert.deepEqual(await app.look('2'), { kind: 'failed', because, appReached: false });
+  assert.deepEqual(await app.precheck('2'), { kind: 'failed', because, appReached: false });
   assert.equal(server.answerOf('fraud-2'), null, 'it is unloaded again');
-  assert.deepEqual(await app.look('3'), { kind: 'seen', before: null });
+  assert.deepEqual(await app.precheck('3'), { kind: 'seen', before: null });
 });
 
 test('the way back asks no version to answer like the bad one', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5 }, ['fraud-2']);
   const app = appAt(server.port, { tolerance: 0 }, { isBack: true });
-  assert.deepEqual(await app.look('1'), { kind: 'seen', before: null });
+  assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
 });
 
 test('a server that started again gets the version that its files say', async (t) => {
@@ -80,14 +80,14 @@ test('a server that started again gets the version that its files say', async (t
 test('where memory is too small for two, the old version is unloaded first', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);
   const app = appAt(server.port, { unloadFirst: true });
-  await app.look('2');
+  await app.precheck('2');
   assert.deepEqual(server.asked(), ['unload fraud-1', 'load fraud-2', 'infer fraud-2']);
 });
 
 test('a server without aliases is swapped by the file: its clients ask for the version that it names', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);
   const app = appAt(server.port, { server: 'V2' });
-  await app.look('2');
+  await app.precheck('2');
   await app.fire('2');
   assert.deepEqual(server.asked(), ['load fraud-2', 'infer fraud-2']);
   assert.equal(await app.keep('2', 30_000), 'unloaded fraud-1');
@@ -117,5 +117,5 @@ const wrong: readonly (readonly [text: string, because: string])[] = [
 ];
 for (const [text, because] of wrong)
   test(`a model.json that says ${text} is refused before the server is asked`, async () => {
-    assert.deepEqual(await appAt(1).look('2', text), { kind: 'failed', because, appReached: false });
+    assert.deepEqual(await appAt(1).precheck('2', text), { kind: 'failed', because, appReached: false });
   });

@@ -23,7 +23,7 @@ export const model = handleRunner({
   }),
   name: () => 'the swap of its model',
   /** The new version is tested before any file changes. So clients do not notice a version that is refused here. */
-  look: async (handle, _containerId, context, timeoutMs, signal) => {
+  precheck: async (handle, _containerId, context, timeoutMs, signal) => {
     try {
       await prove(handle, timeoutMs, signal, context);
       return { kind: 'seen', before: null };

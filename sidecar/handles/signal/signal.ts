@@ -12,7 +12,7 @@ export const signal = handleRunner({
     container: fields['container'] === null ? null : string(fields['container'], 'container', 253),
   }),
   name: (handle) => handle.signal,
-  look: (handle, containerId, { proc, self }) => findTarget(handle, containerId, proc, self),
+  precheck: (handle, containerId, { proc, self }) => findTarget(handle, containerId, proc, self),
   fire: (handle, before, _timeoutMs, _signal, context) => {
     if (before === null) return { kind: 'failed', because: `no process was found for ${handle.signal}`, appReached: false };
     return sendSignal(handle, before, context.proc, context.kill, context.wallClock);

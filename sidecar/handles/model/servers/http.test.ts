@@ -45,12 +45,12 @@ test('each step is the request that the policy says', async (t) => {
   const server = aServer();
   const port = await listening(t, server.answer);
   const app = appAt(port, { server: 'HTTP', steps: STEPS, tolerance: 0 }, { pointer: { uri: 'https://models/"fraud"' } });
-  assert.deepEqual(await app.look('1'), { kind: 'seen', before: null });
+  assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
   assert.deepEqual(server.asked(), ['POST /load', 'POST /fraud/1/predict']);
   await app.fire('1');
   assert.deepEqual([server.asked(), server.current()], [['PUT /fraud/current/1'], '1']);
 
-  assert.deepEqual(await app.look('2'), { kind: 'seen', before: null });
+  assert.deepEqual(await app.precheck('2'), { kind: 'seen', before: null });
   assert.equal(server.current(), '1', 'clients are answered by the old one');
   await app.fire('2');
   server.asked();
@@ -58,9 +58,9 @@ test('each step is the request that the policy says', async (t) => {
   assert.equal(await app.keep('2', 60_000), 'unloaded fraud-1');
   assert.deepEqual([server.asked(), [...server.versions.keys()]], [['DELETE /fraud/1'], ['2']]);
 
-  const refused = await app.look('3');
+  const refused = await app.precheck('3');
   assert.match(refused.kind === 'failed' ? refused.because : '', /^fraud-2 serves on: compare fraud-3: .*score is 3 in place of 1/);
-  const unknown = await app.look('9');
+  const unknown = await app.precheck('9');
   assert.match(
     unknown.kind === 'failed' ? unknown.because : '',
     /^fraud-2 serves on: load fraud-9: .*\/load answered 500: .*no such version/,

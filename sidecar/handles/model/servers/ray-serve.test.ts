@@ -60,7 +60,7 @@ test('the deployment gets the version in its user_config, and nothing else of th
     { server: 'RayServe', samples: undefined },
     { pointer: { uri: 's3://models/fraud' } },
   );
-  assert.deepEqual(await app.look('2'), { kind: 'seen', before: null });
+  assert.deepEqual(await app.precheck('2'), { kind: 'seen', before: null });
   assert.equal(serve.puts.length, 0);
   assert.deepEqual(await app.fire('2'), { kind: 'fired', at: 7, proved: true });
   const [put] = serve.puts;

@@ -73,7 +73,7 @@ test('a version is loaded beside the old one, and gets the label when it is avai
   const { port, grpcPort, configs } = await aServer(t);
   const app = appAt(port, { server: 'TensorFlow', grpcPort, tolerance: 0 }, { pointer: { uri: '/models/fraud' } });
   for (const version of ['1', '2']) {
-    assert.deepEqual(await app.look(version), { kind: 'seen', before: null });
+    assert.deepEqual(await app.precheck(version), { kind: 'seen', before: null });
     assert.deepEqual(await app.fire(version), { kind: 'fired', at: 7, proved: true });
   }
   assert.equal(await app.keep('2', 60_000), 'unloaded fraud-1');
@@ -85,7 +85,7 @@ test('a version is loaded beside the old one, and gets the label when it is avai
     { versions: [2], stable: 2 },
   ]);
 
-  const refused = await app.look('9');
+  const refused = await app.precheck('9');
   const because = 'fraud-2 serves on: load fraud-9: TensorFlow Serving says NOT_FOUND: no saved_model.pb';
   assert.deepEqual(refused, { kind: 'failed', because, appReached: false });
   assert.deepEqual(configs.at(-1), { versions: [2], stable: 2 }, 'it is wanted no more');
@@ -94,7 +94,7 @@ test('a version is loaded beside the old one, and gets the label when it is avai
 test('a port where nobody speaks gRPC is named', async (t) => {
   const { port } = await aServer(t);
   const app = appAt(port, { server: 'TensorFlow', grpcPort: 1 }, { pointer: { uri: '/models/fraud' } });
-  const refused = await app.look('1');
+  const refused = await app.precheck('1');
   assert.match(
     refused.kind === 'failed' ? refused.because : '',
     /^load fraud-1: HandleReloadConfigRequest at port 1 could not be called: /,
