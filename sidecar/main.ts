@@ -4,7 +4,7 @@ import { awaitFiles, recover } from './runtime/boot.ts';
 import { inVolume } from './files/disk-errors.ts';
 import { drive } from './runtime/drive.ts';
 import { createStopwatch, effects } from './runtime/effects.ts';
-import { fileLists } from './link/operator-frames.ts';
+import { fileLists } from './link/long-file-lists.ts';
 import { dyingAt } from './runtime/failpoint.ts';
 import { deleteOld, readText } from './files/placed-files.ts';
 import { createFolders, makeMountPoints } from './files/volume-folders.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { wrongPath } from './layout.ts';
+import { wrongPath } from './key-rules.ts';
 import { volumesFrom } from './read-volumes.ts';
 
 test('what injection writes is read as it is meant', () => {

@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { cleanPath, isSourcePath, type Item, type VolumeSource, type Volume, wrongKey, wrongPath } from './layout.ts';
+import { cleanPath, isSourcePath, wrongKey, wrongPath } from './key-rules.ts';
+import type { Item, VolumeSource, Volume } from './layout.ts';
 
 /** Finds the volumes of a manifest written by hand: one for each folder `configmaps/NAME` or `secrets/NAME` below `root`. */
 export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {

@@ -1,6 +1,6 @@
 /** Validators for the fields of a frame from the operator. Each one throws an error that names the invalid field, and never shows its value. */
 
-import { isSourcePath } from '../files/layout.ts';
+import { isSourcePath } from '../files/key-rules.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
