@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { anchorsOf, pages, wordsOf } from './support/pages.ts';
+
+/** Matches `plan.ts`, `decide/` and `test/api`, each in backticks. */
+const PATH_IN_CODE = /`([\w./-]+(?:\.ts|\.sh|\/)|(?:docs|hack|test)\/[\w./-]+)`/g;
+/** CONTRIBUTING.md tells the reader to create these files. */
+const EXAMPLE_KINDS = /\/(tcp|line)(\.test)?\.ts$/;
 
 test('every link of every page leads to a file, and to a heading in it', () => {
   assert.ok(pages().length > 30);
@@ -25,6 +30,19 @@ test('README.md leads to the table of contents', () => {
 test('no page names a folder of the machine that it was written on', () => {
   const named = pages().filter((page) => /(^|[\s`'"(=:])\/(work|root|home)\/\w/.test(readFileSync(page, 'utf8')));
   assert.deepEqual(named, []);
+});
+
+test('every file and folder that ARCHITECTURE.md and CONTRIBUTING.md name exists', () => {
+  const paths = globSync('{charts,cli,crds,docs,examples,external,hack,lib,operator,sidecar,test}/**').map((path) => `/${path}`);
+  // A page may leave out the first folders of a path.
+  const exists = (name: string) => paths.some((path) => path.endsWith(`/${name.replace(/\/$/, '')}`));
+  const missing = ['ARCHITECTURE.md', 'CONTRIBUTING.md'].flatMap((page) =>
+    [...readFileSync(page, 'utf8').matchAll(PATH_IN_CODE)]
+      .map(({ 1: name = '' }) => name)
+      .filter((name) => !EXAMPLE_KINDS.test(name) && !exists(name))
+      .map((name) => `${page}: ${name}`),
+  );
+  assert.deepEqual(missing, []);
 });
 
 /** Of what is on the web a test cannot know whether it is there. */
