@@ -1,8 +1,7 @@
 /** The actions with which people control a rollout: abort, pause, promote, approve and retry. */
 
 import { z } from 'zod';
-import { messageField, LISTED_MESSAGE_MAX } from './message.ts';
-import { time } from './time.ts';
+import { LISTED_MESSAGE_MAX, messageField, time } from './status-fields.ts';
 
 /** The maximum length of a user name. */
 export const BY_MAX = 253;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { conditionOf } from './condition.ts';
+import { conditionOf, time } from './status-fields.ts';
 import { durationField } from './duration.ts';
 import { BROKERS } from './external/brokers.ts';
 import { contains } from './external/fields.ts';
@@ -7,7 +7,6 @@ import { SERVERS } from './external/servers.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { objectName } from './names.ts';
 import { mapOf, type Rule, ruled } from './rule.ts';
-import { time } from './time.ts';
 
 const names = Object.keys(SERVERS) as readonly (keyof typeof SERVERS)[];
 

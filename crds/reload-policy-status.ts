@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { MESSAGE_MAX, messageField, LISTED_MESSAGE_MAX } from './message.ts';
-import { Conditions } from './condition.ts';
+import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './status-fields.ts';
 import { GATES_MAX } from './gates/gates.ts';
 import {
   Outcome,
@@ -15,7 +14,6 @@ import {
   WaveRecords,
 } from './rollout.ts';
 import { SOURCES_MAX } from './source.ts';
-import { time } from './time.ts';
 import { BY_MAX, AcknowledgedActions } from './action.ts';
 
 /** The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and any entries of `offenders`. */

@@ -3,11 +3,10 @@
 import { z } from 'zod';
 import { AcknowledgedActions, actions, by } from './action.ts';
 import { type Kind, objectOf, type ObjectRule } from './kind.ts';
-import { LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField } from './message.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './status-fields.ts';
 import { objectName } from './names.ts';
 import { Outcome, revisionName, RevisionSources, rolloutNumber, templateFields, TEMPLATES_MAX, WaveRecords } from './rollout.ts';
 import { type Rule, ruled } from './rule.ts';
-import { time } from './time.ts';
 
 const RECORD = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'changedBy', 'because', 'by'];
 const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;

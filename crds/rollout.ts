@@ -2,10 +2,9 @@
 
 import { z } from 'zod';
 import { WAVES_MAX } from './action.ts';
-import { LISTED_MESSAGE_MAX, messageField } from './message.ts';
+import { LISTED_MESSAGE_MAX, messageField, time } from './status-fields.ts';
 import { matches, ruled } from './rule.ts';
 import { SOURCES_MAX } from './source.ts';
-import { time } from './time.ts';
 
 const HEX_16 = /^[0-9a-f]{16}$/;
 

@@ -1,4 +1,4 @@
-import { targetOf } from '../../crds/handles/handle.ts';
+import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { claimsOf, provingPolicy, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
 import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
@@ -60,7 +60,7 @@ function checkPodForPolicy({ pod, policy, claims, sidecar, report, isLabelled }:
   if (policy.spec.handle.restart !== undefined) return checkRestartedPod(pod as unknown as RawPod, isLabelled);
   // The other checks need the sidecar.
   if (sidecar === null) return [explainMissingSidecar(pod, policy, claims)];
-  const target = targetOf(policy.spec.handle);
+  const target = signalTarget(policy.spec.handle);
   return [
     { title: SIDECAR, problem: null },
     ...(target === null ? [] : [checkTargetContainer(pod, target), checkProcessNamespace(pod), checkUsers(pod, sidecar, target)]),
@@ -86,7 +86,7 @@ function checkProcessNamespace({ spec }: PodManifest): Finding {
   return { title: 'its containers see each other', problem };
 }
 
-type Target = NonNullable<ReturnType<typeof targetOf>>;
+type Target = NonNullable<ReturnType<typeof signalTarget>>;
 
 function checkTargetContainer(pod: PodManifest, { handle, by, process, container }: Target): Finding {
   const title = `it has what is told by ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;

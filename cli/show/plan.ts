@@ -1,7 +1,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
-import { timeOf } from '../../crds/time.ts';
+import { timeOf } from '../../crds/status-fields.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { windowOf } from '../../lib/policy/windows.ts';
 import { oneLine } from '../../lib/text/one-line.ts';

@@ -126,7 +126,7 @@ export function writtenVolume(handle: HandleSpec): string | null {
 }
 
 /** Returns the process that the sidecar signals, with the name of the handle. Null if the handle sends no signal. */
-export function targetOf(handle: HandleSpec): (Target & { readonly handle: HandleName }) | null {
+export function signalTarget(handle: HandleSpec): (Target & { readonly handle: HandleName }) | null {
   if (handle.restart !== undefined) return null;
   const { name, kind, spec } = kindIn(handle);
   return kind.target === undefined ? null : { ...kind.target(spec), handle: name };

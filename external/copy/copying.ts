@@ -13,9 +13,8 @@ import { originOf, type Refused, refused } from '../presets/preset.ts';
 import { isWatched, openServer } from '../presets/table.ts';
 import { createBudget } from '../client/budget.ts';
 import { configAt, targetOf } from './target.ts';
-import { MESSAGE_MAX } from '../../crds/message.ts';
+import { MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../../lib/text/cut.ts';
-import { timeOf } from '../../crds/time.ts';
 
 export type Copying = {
   readonly onChange: (change: Change<ExternalConfig>) => void;

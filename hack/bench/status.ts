@@ -1,4 +1,4 @@
-import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/status-fields.ts';
 import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { BY_MAX } from '../../crds/action.ts';
 import { jsonBytes } from '../../lib/policy/fit-status.ts';

@@ -1,7 +1,7 @@
 /** Generates docs/reference/conditions.md from the operator's conditions and its table of reasons. */
 
 import { writeFileSync } from 'node:fs';
-import { Conditions } from '../../crds/condition.ts';
+import { Conditions } from '../../crds/status-fields.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { buildConditions } from '../../lib/policy/conditions.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';

@@ -1,4 +1,4 @@
-import { targetOf } from '../../crds/handles/handle.ts';
+import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
@@ -32,7 +32,7 @@ export function contestedIn(pod: PodManifest, policies: readonly ReloadPolicy[])
   /** A policy's app is the container that its handle names. Else it is the containers that mount a volume which no other policy claims. */
   const appsFor = new Map(
     policies.map((policy) => {
-      const container = targetOf(policy.spec.handle)?.container;
+      const container = signalTarget(policy.spec.handle)?.container;
       const alone = volumes.filter(({ claimants }) => claimants.length === 1 && claimants[0] === policy);
       return [policy, new Set(container === undefined ? alone.flatMap(({ apps }) => [...apps]) : [container])];
     }),

@@ -1,7 +1,7 @@
 /** Decides whether a pod can get the sidecar. Each `check…` function returns a message for the user, or null if the pod passes. */
 
 import { posix } from 'node:path';
-import { handleKindIn, targetOf } from '../../crds/handles/handle.ts';
+import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import {
   singlePathOf,
@@ -71,7 +71,7 @@ function checkModelVolume({ pod: { spec }, writes }: InjectionInput): string | n
 
 function checkProcesses({ pod: { spec }, handle }: InjectionInput): string | null {
   if (spec.hostPID === true) return 'the pod has hostPID: true, with which the sidecar would see every process of the node: take it out';
-  if (targetOf(handle) !== null && spec.shareProcessNamespace === false)
+  if (signalTarget(handle) !== null && spec.shareProcessNamespace === false)
     return 'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: take it out, or reload by http';
   return null;
 }

@@ -1,4 +1,4 @@
-import { targetOf } from '../../crds/handles/handle.ts';
+import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
@@ -23,7 +23,7 @@ export type Reported = (container: string) => string | undefined;
  */
 export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handle'], reported: Reported = () => undefined): Identity {
   const apps = appsOf(pod);
-  const target = targetOf(handle);
+  const target = signalTarget(handle);
   const targets = target?.container === undefined ? apps : apps.filter(({ name }) => name === target.container);
   if (targets.length === 0)
     return refused(
@@ -104,7 +104,7 @@ type ContainerUsers = NonNullable<ReloadPolicyStatus['users']>;
 
 /** Returns the users of containers whose user is set only in the image, for the policy's status. The newest pod of each owner decides. */
 export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): ContainerUsers {
-  const target = targetOf(spec.handle);
+  const target = signalTarget(spec.handle);
   if (target === null) return [];
   const users = new Map<string, ContainerUsers[number]>();
   for (const pod of pods.toSorted((a, b) => a.bornAt - b.bornAt || (a.uid < b.uid ? -1 : 1)))

@@ -1,4 +1,4 @@
-import { handleKeys, targetOf, writtenVolume } from '../../crds/handles/handle.ts';
+import { handleKeys, signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
@@ -116,7 +116,7 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
   if (identity.kind === 'refused') return refused(identity.message);
   const unshared = checkProcessSharing(ownPart, handle);
   if (unshared !== null) return refused(unshared);
-  const signals = targetOf(handle) !== null;
+  const signals = signalTarget(handle) !== null;
   return { kind: 'injected', policy: name, pod: restore(withSidecar({ pod: ownPart, own, found, user: identity.user, signals, options })) };
 }
 

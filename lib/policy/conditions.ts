@@ -1,7 +1,5 @@
-import { MESSAGE_MAX } from '../../crds/message.ts';
+import { type Condition, MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
-import type { Condition } from '../../crds/condition.ts';
-import { timeOf } from '../../crds/time.ts';
 import { codeOf, sayReasons } from '../../operator/plan/reasons.ts';
 import type { TargetPod, Millis, Progress, Reason } from '../../operator/plan/situation.ts';
 

@@ -5,7 +5,7 @@ import type { TargetPod, Progress } from '../../operator/plan/situation.ts';
 import { INITIAL_PROGRESS } from '../../operator/plan/progress.ts';
 import { buildStatus } from './status.ts';
 import { progressOf } from './stored-progress.ts';
-import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/status-fields.ts';
 import { fullStatus } from '../../crds/fixtures/full-status.ts';
 import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { APPROVED_BY_MAX, Outcome } from '../../crds/rollout.ts';

@@ -1,7 +1,6 @@
-import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
 import { EXEMPTIONS_MAX, OFFENDERS_MAX, OTHER_WORKLOADS_MAX, type ReloadPolicyStatus, USERS_MAX } from '../../crds/reload-policy-status.ts';
-import { timeOf } from '../../crds/time.ts';
 import { buildConditions, type LeftOut } from './conditions.ts';
 import { fitStatus } from './fit-status.ts';
 import { storeProgress } from './stored-progress.ts';

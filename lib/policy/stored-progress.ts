@@ -1,9 +1,8 @@
 /** Converts between the planner's `Progress` and the policy's status, which is the planner's only memory. */
 
-import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { timeOf } from '../../crds/time.ts';
 import type { Millis, Progress, ProvenRelease, Reason, Share, StartCause } from '../../operator/plan/situation.ts';
 import { APPROVED_BY_MAX } from '../../crds/rollout.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';

@@ -3,7 +3,7 @@ import { Cron } from 'croner';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Millis, Situation, Window } from '../../operator/plan/situation.ts';
-import { LISTED_MESSAGE_MAX } from '../../crds/message.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
 

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Container } from '../../lib/kube/containers.ts';
 import { millis } from '../../crds/duration.ts';
-import { targetOf, handleToWire } from '../../crds/handles/handle.ts';
+import { signalTarget, handleToWire } from '../../crds/handles/handle.ts';
 import { accessToWire } from '../../crds/access.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
@@ -87,7 +87,7 @@ export function appOf(
   { containers, nativeSidecars = [] }: Pod,
   { handle }: ReloadPolicySpec,
 ): { readonly containerId: string | null; readonly appRuns: boolean } {
-  const name = targetOf(handle)?.container;
+  const name = signalTarget(handle)?.container;
   if (name === undefined) return { containerId: null, appRuns: containers.some(({ id }) => id !== null) };
   const isMatch = (container: Container) => container.name === name;
   const found = containers.find(isMatch) ?? nativeSidecars.find(isMatch);

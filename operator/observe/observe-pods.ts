@@ -1,6 +1,6 @@
 /** Converts the selected pods for the planner, and decides whether they reload or are replaced. */
 
-import { type RestartOn, targetOf } from '../../crds/handles/handle.ts';
+import { type RestartOn, signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { ownedBy } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -76,7 +76,7 @@ export function observePods(
     unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
     now,
   };
-  const signalled = targetOf(policy.spec.handle)?.container;
+  const signalled = signalTarget(policy.spec.handle)?.container;
   const convertPod = (pod: Pod): TargetPod => {
     // Pods need no label to be observed.
     if (isObserving) return { ...restartingPod(pod, input), managed: true };

@@ -1,4 +1,4 @@
-import { MESSAGE_MAX } from '../../crds/message.ts';
+import { MESSAGE_MAX } from '../../crds/status-fields.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { hasSecret } from '../../lib/kube/references.ts';

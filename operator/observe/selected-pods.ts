@@ -1,4 +1,4 @@
-import { MESSAGE_MAX } from '../../crds/message.ts';
+import { MESSAGE_MAX } from '../../crds/status-fields.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Scales } from '../../lib/kube/scales.ts';

@@ -1,5 +1,5 @@
 import { text as textOf } from 'node:stream/consumers';
-import { handleKindIn, handleKeys, targetOf } from '../../crds/handles/handle.ts';
+import { handleKindIn, handleKeys, signalTarget } from '../../crds/handles/handle.ts';
 import { firstLine, mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
 import type { Kube, Query } from '../../lib/kube/client.ts';
 import { hasSecret } from '../../lib/kube/references.ts';
@@ -68,7 +68,7 @@ async function logHintFor(
   { kube, policies, now }: Pick<Context, 'kube' | 'policies' | 'now'>,
 ): Promise<string> {
   const pod = pods.get(uid);
-  const container = targetOf(policy.spec.handle)?.container ?? pod?.containers[0]?.name ?? '';
+  const container = signalTarget(policy.spec.handle)?.container ?? pod?.containers[0]?.name ?? '';
   const askedAt = refused?.askedAt;
   const path = `/api/v1/namespaces/${policy.metadata.namespace}/pods/${name}/log`;
   const mayRepeat = () =>

@@ -11,7 +11,7 @@ import type { Context } from '../../runtime/context.ts';
 import { collectReloads } from './collect.ts';
 import { dueStatus, podsAtTurn, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
-import { MESSAGE_MAX } from '../../../crds/message.ts';
+import { MESSAGE_MAX } from '../../../crds/status-fields.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { sayStart } from '../../plan/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';

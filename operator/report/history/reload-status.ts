@@ -1,11 +1,10 @@
-import { MESSAGE_MAX } from '../../../crds/message.ts';
+import { MESSAGE_MAX, timeOf } from '../../../crds/status-fields.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isOn } from '../../plan/pods/state.ts';
 import { sayReasons } from '../../plan/reasons.ts';
 import type { TargetPod, Millis, Plan, Progress } from '../../plan/situation.ts';
-import { timeOf } from '../../../crds/time.ts';
 import { acknowledgedOf, wavesOf } from '../../../lib/policy/stored-progress.ts';
 import { DUE } from '../messages/message.ts';
 import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { messageField, LISTED_MESSAGE_MAX } from './message.ts';
+import { LISTED_MESSAGE_MAX, messageField } from './status-fields.ts';
 import { cut } from '../lib/text/cut.ts';
 
 test('the API takes what was cut', () => {

@@ -1,7 +1,27 @@
+/** Fields that the statuses of all kinds share: messages, timestamps and conditions. */
+
 import { z } from 'zod';
-import { MESSAGE_MAX, messageField } from './message.ts';
 import { mapOf, matches, ruled } from './rule.ts';
-import { time } from './time.ts';
+
+/** The maximum length of the message of a policy, a rollout or a condition, in characters. */
+export const MESSAGE_MAX = 512;
+/** The maximum length of a message in a list of pods or revisions. This limit keeps the status under 16 KiB. */
+export const LISTED_MESSAGE_MAX = 180;
+
+/** A message for people. It must not contain secrets. The API server rejects a longer message, so writers shorten it with `cut`. */
+export function messageField(max: typeof MESSAGE_MAX | typeof LISTED_MESSAGE_MAX) {
+  return z.string().max(max);
+}
+
+/** The schema of a timestamp from the operator's clock, such as `2026-11-24T22:41:07.123Z`. */
+export function time() {
+  return z.iso.datetime({ offset: true });
+}
+
+/** Formats milliseconds since 1970 as such a timestamp. */
+export function timeOf(at: number): string {
+  return new Date(at).toISOString();
+}
 
 export type Condition = z.output<typeof Condition>;
 const Condition = conditionOf(
