@@ -4,7 +4,7 @@ import { parseSidecarLog } from './sidecar-log.ts';
 
 const log = (...lines: readonly object[]) => lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 const ASKED = { ts: '2026-11-02T10:43:00.250Z', event: 'Assigned', revision: 'r2', attempt: '7.1' };
-const REFUSED = { event: 'Refused', revision: 'r2', attempt: '7.1', message: 'nginx kept its workers' };
+const REFUSED = { event: 'Refused', revision: 'r2', attempt: '7.1', because: 'nginx kept its workers' };
 const BACK = [
   { ts: '2026-11-02T10:43:05.000Z', event: 'Assigned', revision: 'r1', attempt: '7.r1' },
   { event: 'Applied', revision: 'r1', attempt: '7.r1', proof: 'Confirmed' },

@@ -11,7 +11,7 @@ export type PodReport = {
   readonly trouble: string | null;
 };
 
-type Line = Readonly<Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'message', string>>>;
+type Line = Readonly<Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'because', string>>>;
 
 const EMPTY_REPORT: PodReport = { running: null, asked: null, answered: true, refused: null, trouble: null };
 
@@ -21,7 +21,7 @@ export function parseSidecarLog(log: string): PodReport {
 
 /** `event` is a `LogEvent` of the sidecar. Other lines are ignored. */
 function applyLine(report: PodReport, line: Line): PodReport {
-  const { ts = '', event = '', msg = '', revision = '', attempt = '', proof = '', message = '' } = line;
+  const { ts = '', event = '', msg = '', revision = '', attempt = '', proof = '', because = '' } = line;
   switch (event) {
     case 'Held':
     case 'Disconnected':
@@ -35,7 +35,7 @@ function applyLine(report: PodReport, line: Line): PodReport {
     case 'Applied':
       return { ...report, running: { revision, proof }, answered: true, trouble: null };
     case 'Refused':
-      return { ...report, refused: { attempt, revision, message }, answered: true };
+      return { ...report, refused: { attempt, revision, message: because }, answered: true };
   }
   return report;
 }

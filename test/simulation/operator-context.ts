@@ -104,7 +104,7 @@ export function contextOf(
     receivers: [],
     traces: { add() {} },
     publishCa: async () => {},
-    metrics: { stands() {}, rolledOut() {}, heard() {} } as unknown as OperatorContext['metrics'],
+    metrics: { setPolicy() {}, rolledOut() {}, acknowledged() {} } as unknown as OperatorContext['metrics'],
     log: logOf(context, self) as unknown as OperatorContext['log'],
     now: context.wall,
     // A reconcile that yields by the clock of this machine would make another story of the same seed.

@@ -74,6 +74,6 @@ export function aPod(name: string, { isReady = true } = {}): object {
 /** As its sidecar writes it: what it was asked, and what came of it. */
 export function aLog(revision: string, attempt: string, refusal?: string): string {
   const ts = '2026-11-02T10:43:10Z';
-  const end = refusal === undefined ? { event: 'Applied', proof: 'Confirmed' } : { event: 'Refused', message: refusal };
+  const end = refusal === undefined ? { event: 'Applied', proof: 'Confirmed' } : { event: 'Refused', because: refusal };
   return [{ event: 'Assigned' }, end].map((line) => `${JSON.stringify({ ts, revision, attempt, ...line })}\n`).join('');
 }
