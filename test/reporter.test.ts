@@ -7,8 +7,7 @@ import { type TestContext, test } from 'node:test';
 
 /** Runs each text as a test file in a `node --test` of its own. Returns the closing lines, and their exit code. */
 function runAndSummarize(t: TestContext, ...texts: readonly string[]) {
-  const folder = mkdtempSync(join(tmpdir(), 'reporter-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = createFolder(t);
   const options = { env: { TEST_RESULTS: join(folder, 'results') }, encoding: 'utf8' } as const;
   for (const [i, text] of texts.entries()) {
     const file = join(folder, `${i}.test.mjs`);
@@ -29,8 +28,18 @@ test('the closing lines count the tests of all runs, and have the start and the 
   assert.match(stdout, /^ℹ tests 21\nℹ suites 0\nℹ pass 1\nℹ fail 20$/m);
 });
 
-test('a test that ends the shared process with code 0 is a failure', (t) => {
-  const { stdout, status } = runAndSummarize(t, `test('leaves', () => process.exit(0)); test('never runs', () => {});`);
-  assert.equal(status, 1);
-  assert.match(stdout, /a test ended the process/);
-});
+for (const isolation of ['none', 'process'])
+  test(`a test that ends its process with code 0 fails the run, with the isolation ${isolation}`, (t) => {
+    const file = join(createFolder(t), 'leaves.test.mjs');
+    writeFileSync(file, `import { test } from 'node:test'; test('good', () => {}); test('leaves', () => process.exit(0));`);
+    const args = ['--test', `--test-isolation=${isolation}`, '--import=./test/setup.ts', file];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' });
+    assert.equal(status, 1);
+    assert.match(stdout + stderr, /ended before its last test/);
+  });
+
+function createFolder(t: TestContext): string {
+  const folder = mkdtempSync(join(tmpdir(), 'reporter-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  return folder;
+}

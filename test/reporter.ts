@@ -38,10 +38,12 @@ async function* recordResults(events: AsyncIterable<TestEvent>): AsyncGenerator<
     if (type === 'test:fail' && !data.todo && !isOnlyParent(data.details.error))
       record({ kind: 'failure', title: `${data.name} (${testFile(data)})`, details: describe(data.details.error) });
     if (type === 'test:summary' && data.file === undefined) {
-      process.off('exit', recordEarlyExit);
       record({ kind: 'counts', counts: data.counts });
+      if (data.counts.tests === 0)
+        record({ kind: 'failure', title: 'a pattern matches no test', details: process.argv.slice(1).join(' ') });
     }
-    if (type !== 'test:diagnostic' || data.file !== undefined) yield event;
+    const isCount = type === 'test:diagnostic' && data.file === undefined && /^\w+ [\d.]+$/.test(data.message);
+    if (!isCount) yield event;
   }
 }
 
@@ -55,13 +57,8 @@ function isOnlyParent(error: Error): boolean {
 }
 
 function describe({ cause, message }: Error): string {
-  const text = cause instanceof Error ? (cause.stack ?? cause.message) : typeof cause === 'string' ? message : inspect(cause);
+  const text = cause instanceof Error ? (cause.stack ?? cause.message) : typeof cause === 'object' ? inspect(cause) : message;
   return text.replaceAll(/^\s+at .*node:.*$/gm, '');
-}
-
-/** Unit tests share the reporter's process. One that calls `process.exit(0)` would drop all tests behind it without a word. */
-function recordEarlyExit(): void {
-  record({ kind: 'failure', title: 'a test ended the process', details: process.argv.slice(1).join(' ') });
 }
 
 function record(result: Result): void {
@@ -90,4 +87,4 @@ if (import.meta.main) {
   const results = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Result);
   console.log(`\n${summarize(results).join('\n')}`);
   if (results.some(({ kind }) => kind === 'failure')) process.exitCode = 1;
-} else process.on('exit', recordEarlyExit);
+}

@@ -2,9 +2,12 @@
 
 # begin_tests: from now on the script ends with the failures and the counts of all tiers.
 begin_tests() {
-  mkdir -p dist; export TEST_RESULTS=$ROOT/dist/test-results.jsonl; : >"$TEST_RESULTS"
-  on_exit 'node test/reporter.ts || exit 1'
+  TEST_RESULTS=$(mktemp); export TEST_RESULTS
+  on_exit 'node test/reporter.ts || failed_tests=1; rm -f "$TEST_RESULTS"; [ -z "${failed_tests:-}" ] || exit 1'
 }
+
+# JOBS: the cores that the tests use. More than four do not help: all stories share one kubelet and one operator.
+JOBS=${JOBS:-$(node -p 'Math.min(4, os.availableParallelism())')}
 
 # tier NAME: runs the function NAME, and says how long it took.
 tier() {
@@ -18,42 +21,46 @@ tier() {
 # node_test MINUTES ARG...: one run of `node --test`. A run that hangs is ended after MINUTES, and Node then names the tests that still ran.
 node_test() {
   local minutes=$1 status=0; shift
-  timeout --foreground --kill-after=10 "${minutes}m" node --test --test-force-exit --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
-  [ $status != 124 ] || echo "This run of the tests was ended after $minutes minutes: $*" >&2
+  timeout --foreground --kill-after=10 "${minutes}m" node --test --import=./test/setup.ts --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
+  # A run can fail although no test did, for example by an error after its last test.
+  if [ $status -gt 1 ] || { [ $status = 1 ] && ! grep -q '^{"kind":"failure"' "$TEST_RESULTS"; }; then
+    printf '{"kind":"failure","title":"node --test ended with code %s","details":"%s"}\n' $status \
+      "The files: ${*: -1}\\nThe codes 124 and 137 mean that the run was ended after $minutes minutes. Its own output is above." >>"$TEST_RESULTS"
+  fi
   return $status
 }
 
-PROGRAMS_WITH_TESTS='{crds,lib,operator,sidecar,external,cli,hack}'
+PROGRAMS_WITH_TESTS='crds,lib,operator,sidecar,external,cli,hack'
 
 # Most unit tests take less time than a process needs to start, so many files share a process. Many tests wait, so each core gets two processes.
 units() {
-  local shards=$((2 * $(nproc))) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
+  local shards=$((2 * JOBS)) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
   for shard in $(seq $shards); do
-    node_test 10 --import=./test/fixed-seed.ts --test-isolation=none --test-shard="$shard/$shards" \
-      "$PROGRAMS_WITH_TESTS/**/$name" "test/$name" "test/{fleet,old-sidecars,outages,scenarios,support}/**/$name" &
+    node_test 10 --test-isolation=none --test-shard="$shard/$shards" \
+      "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" "test/{fleet,old-sidecars,outages,scenarios,support}/**/$name" 8>&- &
     pids+=($!)
   done
   for shard in "${pids[@]}"; do wait "$shard" || failed=1; done
   return $failed
 }
 # These keep a core busy, or measure memory: each file has a process of its own.
-simulations() { node_test 10 --test-concurrency="$(nproc)" 'test/{simulation,fuzz}/*.test.ts' "$PROGRAMS_WITH_TESTS/**/*.memory.test.ts"; }
-slow() { node_test 15 --import=./test/fixed-seed.ts --test-concurrency="$(nproc)" '{sidecar,test}/*.slow.test.ts'; }
+simulations() { node_test 10 --test-concurrency="$JOBS" 'test/{simulation,fuzz}/*.test.ts' "{$PROGRAMS_WITH_TESTS,test}/**/*.memory.test.ts"; }
+slow() { node_test 15 --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.slow.test.ts"; }
 
 # The tiers below need a cluster. `api` needs one without our chart.
-SIDE_BY_SIDE=--test-concurrency=$((2 * $(nproc)))
-api() { node_test 10 $SIDE_BY_SIDE 'test/api/*.test.ts'; }
+SIDE_BY_SIDE=--test-concurrency=$((2 * JOBS))
+api() { node_test 10 $SIDE_BY_SIDE 'test/api/**/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
-promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/*.test.ts'; }
-e2e() { OPERATOR=shared node_test 40 $SIDE_BY_SIDE 'test/e2e/*.test.ts'; }
+promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/**/*.test.ts'; }
+e2e() { OPERATOR=shared node_test 40 $SIDE_BY_SIDE 'test/e2e/**/*.test.ts'; }
 # `account` installs the chart's admission policies for all namespaces, so it runs alone.
 integration() {
   local failed=0
   node_test 15 $SIDE_BY_SIDE 'test/integration/!(account).test.ts' || failed=1
   node_test 5 test/integration/account.test.ts && return $failed
 }
-disruptive() { node_test 60 --test-concurrency=1 'test/disruptive/*.test.ts'; }
+disruptive() { node_test 60 --test-concurrency=1 'test/disruptive/**/*.test.ts'; }
 # Promise I7 is about a new operator, so its one story cannot run beside others.
 new_operator() { OPERATOR=shared node_test 5 test/disruptive/new-operator.test.ts; }
 # These look through all that the stories before them have left on the cluster.
-hygiene() { node_test 10 --test-concurrency=1 'test/hygiene/*.test.ts'; }
+hygiene() { node_test 10 --test-concurrency=1 'test/hygiene/**/*.test.ts'; }

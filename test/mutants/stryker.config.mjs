@@ -8,7 +8,7 @@ const files = globSync('operator/plan/**/*.ts').filter(
 );
 if (files.length === 0) throw new Error(`No file in operator/plan matches ONLY=${process.env.ONLY}`);
 
-const test = 'node --test --test-isolation=none --test-force-exit --test-reporter=dot --import=./test/fixed-seed.ts';
+const test = 'node --test --test-isolation=none --test-force-exit --test-reporter=dot --import=./test/setup.ts';
 
 export default {
   mutate: files,

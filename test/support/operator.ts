@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, linesOf, pidOf, type Pod, restartsOf } from './containers.ts';
@@ -81,6 +82,8 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
     pods,
     webhooks: () => podsOf('fleet-reload-webhook'),
     settle: async () => {
+      const crashed = [...pods(), ...operator.webhooks()].filter((pod) => pod.status?.containerStatuses?.some((it) => it.restartCount > 0));
+      if (isShared()) assert.ok(crashed.length === 0, `No story kills the shared operator, but it restarted.\n${describePods(crashed)}`);
       // The kubelet starts a container again at once, but makes it wait the second time; a new pod starts at once.
       const restarted = pods().filter((pod) => restartsOf(pod, 'operator') > 1);
       if (restarted.length > 0)
@@ -110,7 +113,20 @@ export async function applyOperator(values: readonly string[] = [], more: Readon
   const there = ['--take-ownership', '--force-conflicts'];
   const set = [...QUICK, ...ALLOWED, ...values].flatMap((value) => ['--set', value]);
   const json = Object.entries(more).flatMap(([name, value]) => ['--set-json', `${name}=${JSON.stringify(value)}`]);
-  await helm('upgrade', CHART, '--install', '--wait', '--timeout=2m', ...there, ...set, ...json);
+  await helm('upgrade', CHART, '--install', '--wait', '--timeout=2m', ...there, ...set, ...json).catch(async (error: unknown) => {
+    const { items } = JSON.parse(await kubectl(['get', 'pods', '-n', SYSTEM, '-o', 'json'])) as { readonly items: readonly Pod[] };
+    throw new Error(`${String(error)}\n${describePods(items)}`);
+  });
+}
+
+/** The state and the last lines of each pod, also from before a restart. */
+function describePods(pods: readonly Pod[]): string {
+  const describe = (pod: Pod) =>
+    (pod.status?.containerStatuses ?? []).flatMap(({ name, ...state }) => [
+      `── ${pod.metadata.name}: ${JSON.stringify(state, ['restartCount', 'ready', 'lastState', 'terminated', 'reason', 'exitCode'])}`,
+      ...linesOf(pod, name).slice(-8),
+    ]);
+  return pods.flatMap(describe).join('\n');
 }
 
 /** The namespace of our release, where it is not there yet. */

@@ -31,10 +31,11 @@ export function story(title: string, act: (stage: Stage) => Promise<void>, { val
       await act(stage);
     } catch (error) {
       if (error instanceof Error) error.stack = `${error.stack}\n${await describeState(stage)}`;
+      // A broken cluster fails the clean-up, too. The story's own error says more.
+      await removeNamespaces(stage).catch(() => {});
       throw error;
-    } finally {
-      await removeNamespaces(stage);
     }
+    await removeNamespaces(stage);
   });
 }
 
