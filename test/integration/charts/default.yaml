@@ -1060,8 +1060,8 @@ spec:
 ---
 # Source: fleet-reload/templates/verbs.yaml
 # People write actions and requests in their own name: spec.by and the by of each action must be the user name of the writer.
-# A verb that is changed is said anew, so that nobody changes what another one said and leaves that one's name beside it. Leaving by out is
-# allowed: then the field manager of the write is recorded as who said it.
+# A changed action is checked again, so nobody can change another user's action and keep that user's name. by may be left out:
+# then the field manager of the write is recorded.
 # And nobody but the operator makes the record of a rollout: by one that is made up, a revision in quarantine could come back under another name. So a
 # backup is restored without the records: who restores one leaves out the Reloads that have spec.rollout. Policies need none.
 apiVersion: admissionregistration.k8s.io/v1
