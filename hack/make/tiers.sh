@@ -43,9 +43,9 @@ units() {
   for shard in "${pids[@]}"; do wait "$shard" || failed=1; done
   return $failed
 }
-# These keep a core busy, or measure memory: each file has a process of its own.
-simulations() { node_test 10 --test-concurrency="$JOBS" 'test/{simulation,fuzz}/*.test.ts' "{$PROGRAMS_WITH_TESTS,test}/**/*.memory.test.ts"; }
-slow() { node_test 15 --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.slow.test.ts"; }
+# These keep a core busy, measure memory or take 10 s and more: each file has a process of its own.
+simulations() { node_test 10 --test-concurrency="$JOBS" 'test/{simulation,fuzz}/*.test.ts'; }
+slow() { node_test 15 --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts"; }
 
 # The tiers below need a cluster. `api` needs one without our chart.
 SIDE_BY_SIDE=--test-concurrency=$((2 * JOBS))
