@@ -1,4 +1,7 @@
-/** The sidecar or the pin may keep pods from starting. An exemption then lets the workload make its next pods without them. */
+/**
+ * Our webhook changes new pods: it adds a sidecar, or pins the pod to immutable copies of its config. That change may keep pods from starting. An
+ * exemption then lets the workload create its next pods unchanged ("unmanaged"). If these start, our change was the cause.
+ */
 
 import type { Millis } from './policy.ts';
 import { isQuarantined, isReturning, type Progress } from './progress.ts';
@@ -60,7 +63,7 @@ export type ExemptionPlan = {
 /** An app may fail twice while it waits for its proxy or its database. */
 const FAILED_STARTS = 3;
 /** A pod whose third start comes later than this was running before, so it has no startup problem. */
-const EARLY_MS: Millis = 120_000;
+const STARTUP_PERIOD_MS: Millis = 120_000;
 /** A pod without a readiness probe is Ready for a moment at each start. */
 const SETTLED_MS: Millis = 10_000;
 /** The time that the webhook needs to see a new status. */
@@ -69,7 +72,9 @@ const WEBHOOK_LAG_MS: Millis = 2_000;
 const TRIAL_TIMEOUT_MS: Millis = 300_000;
 /** A registry may be down for a moment. */
 const IMAGE_TIMEOUT_MS: Millis = 60_000;
+/** A `NoImage` exemption lasts this long. */
 const IMAGE_RETRY_MS: Millis = 3_600_000;
+/** A refusal by the API server counts only after this time. */
 const REFUSAL_GRACE_MS: Millis = 10_000;
 
 type ExemptionInput = {
@@ -83,22 +88,26 @@ type ExemptionInput = {
   readonly now: Millis;
 };
 
+/**
+ * For each workload: exempts it at once if the sidecar's image cannot be pulled, or else judges its exemption, or else begins one if its pods do not
+ * start.
+ */
 export function decideExemptions({ before, handle, workloads, now, ...input }: ExemptionInput): ExemptionPlan {
   const plans = workloads.map((workload) => {
-    const exemption = before.find((it) => it.template === workload.template && it.handle === handle && !isOver(it, now));
-    const imageless = workload.pods.find(({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS);
-    if (exemption?.verdict !== 'Proved' && imageless !== undefined) {
-      const message = `the pod did not start: ${imageless.noImage}`;
-      return keep({ template: workload.template, handle, at: now, verdict: 'Proved', cause: 'NoImage', message }, now + WEBHOOK_LAG_MS);
+    const exemption = before.find((it) => it.template === workload.template && it.handle === handle && !hasExpired(it, now));
+    const podWithoutImage = workload.pods.find(({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS);
+    if (exemption?.verdict !== 'Proved' && podWithoutImage !== undefined) {
+      const message = `the pod did not start: ${podWithoutImage.noImage}`;
+      return planWith({ template: workload.template, handle, at: now, verdict: 'Proved', cause: 'NoImage', message }, now + WEBHOOK_LAG_MS);
     }
     if (exemption !== undefined) return judgeExemption(exemption, workload, now);
-    const suspicion = findSuspicion(workload, input, now);
-    const sureAt = earliest([
+    const symptom = findSymptom(workload, input, now);
+    const graceEndsAt = earliest([
       workload.refused === null ? null : workload.refused.since + REFUSAL_GRACE_MS,
       ...workload.pods.map(({ noImage, bornAt }) => (noImage === null ? null : bornAt + IMAGE_TIMEOUT_MS)),
     ]);
-    if (suspicion === null) return { ...NOTHING, wakeAt: sureAt !== null && sureAt > now ? sureAt : null };
-    return keep({ template: workload.template, handle, at: now, verdict: 'Trying', ...suspicion }, now + WEBHOOK_LAG_MS);
+    if (symptom === null) return { ...EMPTY_PLAN, wakeAt: graceEndsAt !== null && graceEndsAt > now ? graceEndsAt : null };
+    return planWith({ template: workload.template, handle, at: now, verdict: 'Trying', ...symptom }, now + WEBHOOK_LAG_MS);
   });
   return {
     exemptions: plans.flatMap(({ exemptions }) => exemptions),
@@ -107,19 +116,19 @@ export function decideExemptions({ before, handle, workloads, now, ...input }: E
   };
 }
 
-const NOTHING: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
+const EMPTY_PLAN: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
 /** A `NoImage` exemption expires, because the registry may be back. */
-function isOver({ cause, at }: Exemption, now: Millis): boolean {
+function hasExpired({ cause, at }: Exemption, now: Millis): boolean {
   return cause === 'NoImage' && now >= at + IMAGE_RETRY_MS;
 }
 
-function keep(exemption: Exemption, wakeAt: Millis | null = null, remove: ExemptionPlan['remove'] = []): ExemptionPlan {
+function planWith(exemption: Exemption, wakeAt: Millis | null = null, remove: ExemptionPlan['remove'] = []): ExemptionPlan {
   return { exemptions: [exemption], remove, wakeAt };
 }
 
 /** Returns the sign that the sidecar or the pin keeps pods from starting, or null. One managed pod that started rules out `NotStarted`. */
-function findSuspicion(
+function findSymptom(
   { pods, refused }: StartingWorkload,
   { isPinning, progress, source }: Pick<ExemptionInput, 'isPinning' | 'progress' | 'source'>,
   now: Millis,
@@ -139,48 +148,54 @@ function findSuspicion(
   return failed === undefined ? null : { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
 }
 
+/**
+ * Moves a `Trying` exemption to `Proved` if an unmanaged pod starts, or to `Cleared` if the sidecar or the pin makes no difference. Failed pods are
+ * deleted, so that their successors show the result.
+ */
 function judgeExemption(exemption: Exemption, { pods }: StartingWorkload, now: Millis): ExemptionPlan {
   const { at, verdict, cause } = exemption;
   const failed = pods.filter((pod) => pod.isManaged && (hasFailed(pod) || pod.noImage !== null));
-  if (verdict === 'Cleared') return keep(exemption);
+  if (verdict === 'Cleared') return planWith(exemption);
   const isWebhookInformed = now >= at + WEBHOOK_LAG_MS;
-  if (verdict === 'Proved') return isWebhookInformed ? keep(exemption, null, failed) : keep(exemption, at + WEBHOOK_LAG_MS);
+  if (verdict === 'Proved') return isWebhookInformed ? planWith(exemption, null, failed) : planWith(exemption, at + WEBHOOK_LAG_MS);
   const cleared = { ...exemption, verdict: 'Cleared' } as const;
   const proved = { ...exemption, verdict: 'Proved' } as const;
+  // Kubernetes rounds creation times down to the second.
   const unmanaged = pods.filter(({ isManaged, bornAt }) => !isManaged && bornAt >= at - 1000);
   if (cause === 'Refused') {
-    if (unmanaged.length > 0) return keep(proved);
-    const isOver = now >= at + TRIAL_TIMEOUT_MS || pods.some(({ isManaged, bornAt }) => isManaged && bornAt >= at);
-    return isOver ? keep(cleared) : keep(exemption, at + TRIAL_TIMEOUT_MS);
+    if (unmanaged.length > 0) return planWith(proved);
+    const hasTrialEnded = now >= at + TRIAL_TIMEOUT_MS || pods.some(({ isManaged, bornAt }) => isManaged && bornAt >= at);
+    return hasTrialEnded ? planWith(cleared) : planWith(exemption, at + TRIAL_TIMEOUT_MS);
   }
   // A managed pod started after all, or an unmanaged one needed several starts, too: the cause was something else.
   const started = pods.filter((pod) => hasStarted(pod, now));
-  if (started.some(({ isManaged }) => isManaged)) return keep(cleared);
-  const startedWithout = started.filter((pod) => unmanaged.includes(pod));
-  if (startedWithout.some(({ starts }) => starts.length > 1)) return keep(cleared);
-  if (startedWithout.length > 0) return keep(proved, null, failed);
+  if (started.some(({ isManaged }) => isManaged)) return planWith(cleared);
+  const startedUnmanaged = started.filter((pod) => unmanaged.includes(pod));
+  if (startedUnmanaged.some(({ starts }) => starts.length > 1)) return planWith(cleared);
+  if (startedUnmanaged.length > 0) return planWith(proved, null, failed);
   // The successor of an unmanaged pod that failed is managed again.
-  const failedToo = unmanaged.filter(hasFailed);
-  if (failedToo.length > 0) return keep(cleared, null, failedToo);
-  if (pods.length === 0 && now >= at + TRIAL_TIMEOUT_MS) return keep(cleared);
-  if (!isWebhookInformed) return keep(exemption, at + WEBHOOK_LAG_MS);
-  // One pod is enough to find out.
-  const settled = pods.flatMap(({ readySince }) => (readySince === null ? [] : [readySince + SETTLED_MS])).filter((time) => time > now);
-  return keep(
+  const failedUnmanaged = unmanaged.filter(hasFailed);
+  if (failedUnmanaged.length > 0) return planWith(cleared, null, failedUnmanaged);
+  if (pods.length === 0 && now >= at + TRIAL_TIMEOUT_MS) return planWith(cleared);
+  if (!isWebhookInformed) return planWith(exemption, at + WEBHOOK_LAG_MS);
+  // No result yet. One failed pod is deleted, so that one unmanaged pod is created.
+  const settleTimes = pods.flatMap(({ readySince }) => (readySince === null ? [] : [readySince + SETTLED_MS])).filter((time) => time > now);
+  return planWith(
     exemption,
-    earliest([pods.length === 0 ? at + TRIAL_TIMEOUT_MS : null, ...settled]),
+    earliest([pods.length === 0 ? at + TRIAL_TIMEOUT_MS : null, ...settleTimes]),
     unmanaged.length === 0 ? failed.slice(0, 1) : [],
   );
 }
 
+/** The pod is not Ready, and its container started three times soon after the pod began. */
 function hasFailed({ readySince, begunAt, starts, trouble }: StartingPod): boolean {
   const third = starts[FAILED_STARTS - 1];
-  return readySince === null && trouble !== null && third !== undefined && third <= (begunAt ?? third) + EARLY_MS;
+  return readySince === null && trouble !== null && third !== undefined && third <= (begunAt ?? third) + STARTUP_PERIOD_MS;
 }
 
 /** The pod has been Ready for `SETTLED_MS`, or it stopped being Ready long after its start. */
 function hasStarted(pod: StartingPod, now: Millis): boolean {
   const { readySince, unreadySince, begunAt } = pod;
   if (readySince !== null) return now >= readySince + SETTLED_MS;
-  return !hasFailed(pod) && unreadySince !== null && begunAt !== null && unreadySince > begunAt + EARLY_MS;
+  return !hasFailed(pod) && unreadySince !== null && begunAt !== null && unreadySince > begunAt + STARTUP_PERIOD_MS;
 }

@@ -2,6 +2,7 @@
 
 import type { TemplateRevision, Millis, NewestTemplate, Progress, Snapshot } from './situation.ts';
 
+/** A template and an edit that arrive within this time may belong to the same release. */
 export const TOGETHER_MS: Millis = 60_000;
 /** The time after an edit in which its template may still arrive. */
 const TEMPLATE_WAIT_MS: Millis = 2_000;
@@ -30,7 +31,7 @@ export function unknownTemplates({ newest, progress, now }: Pick<Snapshot, 'newe
 }
 
 /**
- * Returns how long an edit waits for a template that may follow it. Without the wait, old pods would get the edit. Null if the template has arrived, or if the app
+ * Returns until when an edit waits for a template that may follow it. Without the wait, old pods would get the edit. Null if the template has arrived, or if the app
  * reloads and had no recent release.
  */
 export function nextTemplateUntil(snapshot: Snapshot): Millis | null {
@@ -40,7 +41,9 @@ export function nextTemplateUntil(snapshot: Snapshot): Millis | null {
   const until = edited.last + (isChanging ? CONTROLLER_TIMEOUT_MS : TEMPLATE_WAIT_MS);
   if (now >= until) return null;
   const recent = newest.filter((it) => isNewTemplate(it, now));
-  if (owners === undefined && !isReplacingNext && releases === undefined && recent.length === 0) return null;
+  const onlyReloads = owners === undefined && !isReplacingNext;
+  if (onlyReloads && releases === undefined && recent.length === 0) return null;
+  // The template changed after the edit, or just before it. A rollback to an older template does not count.
   const hasArrived = recent.some(({ changedAt, isBack }) => !isBack && edited.first < changedAt + TEMPLATE_WAIT_MS + SECOND_MS);
   if (hasArrived || unknownTemplates(snapshot).length > 0) return null;
   return isChanging ? now + SECOND_MS : until;

@@ -12,16 +12,16 @@ const RETENTION_MS: Millis = 30 * 24 * 3_600_000;
 const MAX_EDITS = 30;
 
 /** Stands for the unknown revision that pods had before the edit. */
-const BEFORE = 'before';
+const REVISION_BEFORE_EDIT = 'before';
 
 export function observeEdits(situation: Situation, before: Progress): Plan {
   const { source, now, requests } = situation;
-  const present = before.edits.at(-1);
-  const isNewEdit = source.kind === 'present' && source.revision !== present?.revision;
+  const previousEdit = before.edits.at(-1);
+  const isNewEdit = source.kind === 'present' && source.revision !== previousEdit?.revision;
   const edits = isNewEdit
     ? [
         ...before.edits,
-        { revision: source.revision, at: now, isFirst: present === undefined, pods: 0, ready: 0, wave: null, message: null },
+        { revision: source.revision, at: now, isFirst: previousEdit === undefined, pods: 0, ready: 0, wave: null, message: null },
       ]
     : before.edits;
   const last = edits.at(-1);
@@ -48,18 +48,19 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
 /** Judges an edit like a canary: compares the pods that started on the edit with the pods that started before it. */
 function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: ObservedEdit; readonly wakeAt: Millis | null } {
   const { revision, at } = edit;
-  const isOn = ({ pin }: TargetPod) => pin?.begunAt != null && isSince(pin.begunAt, at);
+  const startedAfterEdit = ({ pin }: TargetPod) => pin?.begunAt != null && isSince(pin.begunAt, at);
+  // Builds the rollout that would have run, so that the usual code can judge the pods.
   const pods = situation.pods.map(
     (pod): TargetPod => ({
       ...pod,
       managed: true,
-      running: { revision: isOn(pod) ? revision : BEFORE, at: pod.bornAt, proof: 'Booted' },
+      running: { revision: startedAfterEdit(pod) ? revision : REVISION_BEFORE_EDIT, at: pod.bornAt, proof: 'Booted' },
     }),
   );
-  const progress: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: BEFORE, candidate: revision, startedAt: at };
+  const progress: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: REVISION_BEFORE_EDIT, candidate: revision, startedAt: at };
   const snapshot: Snapshot = { ...situation, pods, progress };
   const answers = pods
-    .filter(isOn)
+    .filter(startedAfterEdit)
     .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))
     .map((pod) => ({ pod, answer: readAnswer(snapshot, pod, revision) }));
   const isReady = ({ answer }: AnsweredPod) => answer.kind === 'applied';
@@ -69,8 +70,8 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
     ready: Math.max(edit.ready, answers.filter(isReady).length),
   };
   const wakeAt = earliest(answers.map(({ answer }) => (answer.kind === 'awaited' ? answer.until : null)));
-  const first = answers.findIndex(({ answer }) => answer.kind === 'failed');
-  const failed = answers[first];
+  const firstFailedIndex = answers.findIndex(({ answer }) => answer.kind === 'failed');
+  const failed = answers[firstFailedIndex];
   if (edit.message !== null || failed === undefined) return { edit: counted, wakeAt };
   const evidence = weighFailures(snapshot, answers);
   switch (evidence.kind) {
@@ -82,11 +83,11 @@ function judgeEdit(situation: Situation, edit: ObservedEdit): { readonly edit: O
       const lastedMs = readyDurationMs(failed.pod, situation.now);
       const wave = waveThatStops(situation.policy, {
         size: pods.length,
-        healthy: answers.slice(0, first).filter(isReady).length,
+        healthy: answers.slice(0, firstFailedIndex).filter(isReady).length,
         lastedMs,
       });
-      const late = wave === null ? `; it failed after ${formatDuration(lastedMs)}, when all waves had passed` : '';
-      return { edit: { ...counted, wave, message: `${evidence.failure.message}${late}` }, wakeAt };
+      const lateNote = wave === null ? `; it failed after ${formatDuration(lastedMs)}, when all waves had passed` : '';
+      return { edit: { ...counted, wave, message: `${evidence.failure.message}${lateNote}` }, wakeAt };
     }
   }
 }
@@ -103,9 +104,9 @@ function waveThatStops(
   seen: { readonly size: number; readonly healthy: number; readonly lastedMs: Millis },
 ): number | null {
   let bakedMs = 0;
-  const at = waves.findIndex(({ upTo, bakeMs }) => {
+  const index = waves.findIndex(({ upTo, bakeMs }) => {
     bakedMs += bakeMs;
     return countReached(upTo, seen.size) > seen.healthy && seen.lastedMs <= bakedMs;
   });
-  return at === -1 ? null : at + 1;
+  return index === -1 ? null : index + 1;
 }

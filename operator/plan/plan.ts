@@ -1,3 +1,5 @@
+/** The entry point of the planner. It is a pure function from the observed state of one policy to the actions of one reconcile. */
+
 import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
 import { recoveredAt } from './pods/evidence.ts';
@@ -26,13 +28,17 @@ export function plan(situation: Situation): Plan {
   return proveReleases(situation, planRollout(situation));
 }
 
+/**
+ * Moves the rollout by one step, assigns a revision to each pod, and picks the pods to replace. Replacements for renewed sources and for `spec.pin` are
+ * added last.
+ */
 function planRollout(situation: Situation): Plan {
   const before = followRenewals(situation);
   if (situation.isObserving) return observeEdits(situation, before);
   if (situation.isLeaving) return replaceAllLeaving({ ...situation, progress: before });
-  const first = createView(situation, before);
-  const { progress, wakeAt, answer } = advance(situation, first);
-  const view = createView(situation, progress, first);
+  const initialView = createView(situation, before);
+  const { progress, wakeAt, answer } = advance(situation, initialView);
+  const view = createView(situation, progress, initialView);
   const assignments = assignRevisions(view);
   const restarts = replacePods(view, assignments);
   const planned: Plan = {
@@ -54,9 +60,9 @@ function planRollout(situation: Situation): Plan {
       earliest(view.newest.map(({ until }) => (until > view.now ? until : null))),
     ]),
   };
-  const renewing = replaceForRenewal({ ...situation, progress: before }, planned);
-  const last = situation.isPinning ? replaceAllUnpinned({ ...situation, progress: before }, renewing) : renewing;
-  return { ...last, progress: warnOfLiveRefusal(situation, last.progress) };
+  const withRenewals = replaceForRenewal({ ...situation, progress: before }, planned);
+  const finalPlan = situation.isPinning ? replaceAllUnpinned({ ...situation, progress: before }, withRenewals) : withRenewals;
+  return { ...finalPlan, progress: warnOfLiveRefusal(situation, finalPlan.progress) };
 }
 
 /** Moves the rollout by at most one step. Actions and requests come first, then the sources and templates, then the pods' answers. */
@@ -64,18 +70,20 @@ function advance(situation: Situation, view: View): StepResult & Pick<Plan, 'ans
   const { now, progress: before } = view;
   const acknowledged = acknowledgeAction(view);
   if (acknowledged !== before) return { progress: acknowledged, wakeAt: now, answer: null };
-  const { progress: taken, answer } = takeRequest(view);
-  // A new rollout knows no templates. Without them, this reconcile would give a release's config to a pod of an older template.
-  if (taken.rollout !== before.rollout) return { progress: followTemplates({ ...view, progress: taken }), wakeAt: now, answer };
-  if (taken !== before) return { progress: taken, wakeAt: now, answer };
-  const followed = followTemplates({ ...view, progress: followSources(view) });
-  // A request is answered before the next rollout overwrites that it was taken up. A refusal that cannot be written does not hold the next rollout.
-  const owesAnswer = answer !== null && answer.refused === null && followed.rollout !== before.rollout;
-  const progress = owesAnswer ? before : followed;
+  const { progress: afterRequest, answer } = takeRequest(view);
+  // The request began a rollout, which has no templates recorded yet. Without them, this reconcile would give a release's config to a pod of an older template.
+  if (afterRequest.rollout !== before.rollout)
+    return { progress: followTemplates({ ...view, progress: afterRequest }), wakeAt: now, answer };
+  if (afterRequest !== before) return { progress: afterRequest, wakeAt: now, answer };
+  const afterSources = followTemplates({ ...view, progress: followSources(view) });
+  // A new rollout clears the record of the accepted request, so it waits until the answer is written. It does not wait for a refusal.
+  const owesAnswer = answer !== null && answer.refused === null && afterSources.rollout !== before.rollout;
+  const progress = owesAnswer ? before : afterSources;
   if (isStep(before, progress)) return { progress, wakeAt: now, answer };
   return { ...followPods(progress === before ? view : createView(situation, progress, view)), answer };
 }
 
+/** The step that depends on the pods: move the rollout, check a recent failure again, wait for a rollback, or only update the status. */
 function followPods(view: View): StepResult {
   const { progress } = view;
   const { candidate, stable } = progress;
@@ -122,11 +130,11 @@ function nextSilenceAt({ pods, policy, now }: View, assignments: readonly Assign
 
 /** Adds a warning if the live objects have a refused edit and no webhook answers. New pods would start on that edit. */
 function warnOfLiveRefusal({ source, isWebhookAway = false }: Situation, progress: Progress): Progress {
-  const others = progress.reasons.filter(({ reason }) => reason !== 'RefusedEditLive');
+  const otherReasons = progress.reasons.filter(({ reason }) => reason !== 'RefusedEditLive');
   const isRefused =
     source.kind === 'held'
       ? source.reason === 'PreflightFailed'
       : source.kind === 'present' && source.revision !== progress.stable && isQuarantined(progress, source.revision);
-  if (isWebhookAway && isRefused) return { ...progress, reasons: [...others, { reason: 'RefusedEditLive' }] };
-  return others.length === progress.reasons.length ? progress : { ...progress, reasons: others };
+  if (isWebhookAway && isRefused) return { ...progress, reasons: [...otherReasons, { reason: 'RefusedEditLive' }] };
+  return otherReasons.length === progress.reasons.length ? progress : { ...progress, reasons: otherReasons };
 }

@@ -1,8 +1,10 @@
 import type { Attempt, Millis, Revision, Uid } from './policy.ts';
 
+/** A pod that a policy selects, as the planner sees it. A "leader" is the operator replica that holds the Lease. */
 export type TargetPod = {
   readonly uid: Uid;
   readonly name: string;
+  /** The pod's creationTimestamp. */
   readonly bornAt: Millis;
   /** The pod has our sidecar, or can be pinned. Other pods are counted and named, but never waited for. */
   readonly managed: boolean;
@@ -31,6 +33,7 @@ export type TargetPod = {
   readonly pin?: Pin;
 };
 
+/** The state of a pod that gets new config by being replaced. The webhook "pins" such a pod: it points the pod at immutable copies of its config. */
 export type Pin = {
   /** The workload that makes the pod's successor: `Deployment web`. */
   readonly owner: string;
@@ -77,6 +80,7 @@ export type Running = {
 /** The assignment that the pod has not answered yet. */
 export type Asked = { readonly revision: Revision; readonly attempt: Attempt; readonly at: Millis };
 
+/** The last assignment that the pod's sidecar reported as failed. */
 export type Refused = {
   readonly revision: Revision;
   readonly attempt: Attempt;

@@ -1,7 +1,9 @@
+/** A ReloadPolicy's spec as the planner reads it: defaults are filled in, and durations are in milliseconds. */
+
 /** 16 hex digits that name a revision. Equal content is an equal revision. */
 export type Revision = string;
 
-/** `<rollout>.<try>`. */
+/** Names one try to give a pod a revision, as `<rollout>.<try>`: `7.1`. */
 export type Attempt = string;
 
 export type Uid = string;

@@ -22,7 +22,7 @@ export type Progress = {
   readonly startedBy: StartCause | null;
   /** The last step forward, or the end of the last hold. The deadline counts from here. */
   readonly progressedAt: Millis | null;
-  /** The start of the trial, which replaces two pods to compare them (see pods/evidence.ts). Null without a trial. */
+  /** The start of the trial, which replaces two failed pods, one on stable and one on the candidate, to see whether the candidate is at fault. Null without a trial. */
   readonly trialStartedAt: Millis | null;
   /** Why a gate failed, where `onFailure: Pause` leaves the decision to a person. */
   readonly failed: Failure | null;
@@ -72,6 +72,7 @@ export type TemplateRevision = {
 };
 
 /**
+ * A Deployment's new template under `releases: Canary`.
  * `Proving`: the new pods wait for the first one. `Failed`: they wait until the release is undone. `Passed`: no pod waits. `since`: when the state began.
  * `readyAt`: when the first pod was Ready. `revision`: the config of the new pods. `message`: why the release failed, or why no pod waited.
  */

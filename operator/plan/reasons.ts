@@ -1,3 +1,5 @@
+/** The reasons in a policy's status, and their messages. In the codes, "Member" means a pod that the policy selects. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Revision } from './policy.ts';
 
@@ -272,8 +274,8 @@ function isCode(word: string): word is ReasonCode {
 
 /** Renders the reasons as one message. */
 export function sayReasons(reasons: readonly Reason[]): string {
-  const joint = (before: Reason | undefined) => (before === undefined ? '' : REASONS[before.reason].introduces ? ': ' : '; ');
-  return reasons.map((it, i) => joint(reasons[i - 1]) + say(it)).join('');
+  const separatorAfter = (before: Reason | undefined) => (before === undefined ? '' : REASONS[before.reason].introduces ? ': ' : '; ');
+  return reasons.map((it, i) => separatorAfter(reasons[i - 1]) + say(it)).join('');
 }
 
 /** Joins the groups in order, without duplicates. */

@@ -39,22 +39,24 @@ function hasSameOrder({ pods, progress }: Snapshot, before: View): boolean {
  * nothing are left out. Pods that are yet to be made are added, because shares refer to the wanted number of pods.
  */
 export function podsInRollout({ owners, pods, now }: Situation, progress: Progress): readonly TargetPod[] {
-  if (owners === undefined) return pods;
+  const usesSidecars = owners === undefined;
+  if (usesSidecars) return pods;
   const withRevisions = pods.map((pod) => withRevision(pod, progress));
   const affected = withRevisions.filter((pod) => !isUnaffected(pod, progress));
   // If the candidate changes nothing for any pod, all pods are on it already.
   const participants = affected.length > 0 ? affected : withRevisions;
-  const ownerNames = (withRevisions: readonly TargetPod[]) => new Set(withRevisions.map(({ pin }) => pin?.owner));
+  const ownerNames = (group: readonly TargetPod[]) => new Set(group.map(({ pin }) => pin?.owner));
   const [participatingOwners, ownersWithPods] = [ownerNames(participants), ownerNames(withRevisions)];
   const takesPart = ({ name }: Owner) => participatingOwners.has(name) || !ownersWithPods.has(name);
   return [...participants, ...missingPods(owners.filter(takesPart), now)];
 }
 
-/** How many pods of the rollout are yet to be made, such as successors of detached pods. */
+/** How many pods of the rollout are yet to be made. Where pods are replaced (`owners` is set), only their placeholders have no `pin`. */
 export function countMissing({ owners, pods }: Situation | Snapshot): number {
   return owners === undefined ? 0 : pods.filter(({ pin }) => pin === undefined).length;
 }
 
+/** Sets `running` from the revisions whose objects the pod refers to. If several match, the candidate wins, and then stable. */
 function withRevision(pod: TargetPod, { candidate, stable }: Progress): TargetPod {
   const { pin, bornAt } = pod;
   if (pin === undefined) return pod;

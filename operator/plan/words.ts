@@ -1,3 +1,5 @@
+/** Small helpers of the planner: they build the reasons and messages of the status, and format and compare times. */
+
 import type { Failure, GateVerdict, Millis, Policy, Reason, Revision, Attribution, StartCause } from './situation.ts';
 
 /** The reason between the opening of a wave and its bake. It has no times and no counts of pods: these would change status on every reconcile. */
@@ -50,7 +52,7 @@ export function sayAction(what: string, { by, reason }: Attribution): string {
   return `${what} by ${by}${reason ? `: ${reason}` : ''}`;
 }
 
-/** Up to three of the texts, sorted: a reason must not depend on the order of a list. */
+/** Joins up to three texts, as in `a; b; c; and 2 more`. They are sorted, so that the status does not depend on the order of a list. */
 export function sentence(reasons: readonly string[]): string {
   const sorted = reasons.toSorted();
   const more = sorted.length - 3;

@@ -1,4 +1,7 @@
-/** Reads whether a pod runs a revision well, from its sidecar's ack or from the pod's state. */
+/**
+ * Judges one pod in a rollout: it runs the revision well, it is still awaited, or it has failed. The result is called the pod's answer. It comes from
+ * the sidecar's acknowledgement (ack) of a reload, or from the pod's status if the pod gets new config by being replaced.
+ */
 
 import type { Failure, TargetPod, Millis, Pin, Revision, Running, Snapshot } from '../situation.ts';
 import { type TemplateRule, templateRule } from './order.ts';
@@ -15,7 +18,7 @@ export type PodAnswer =
 export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer };
 
 /** This many failed starts before the first Ready are allowed. Many apps restart until their proxy or database is available. */
-const FORGIVEN_STARTS = 3;
+const MAX_FAILED_STARTS = 3;
 
 /** Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before or after the ack. */
 const SECOND_MS: Millis = 1_000;
@@ -29,79 +32,95 @@ export function readAnswer(
   ruleFor: TemplateRule = templateRule(snapshot),
 ): PodAnswer {
   const { pin } = pod;
+  // Only pods that are replaced have a `pin`.
   return pin === undefined ? readSidecarAnswer(snapshot, pod, revision, ruleFor) : readPodState(snapshot, { ...pod, pin }, revision);
 }
 
+/** Checks in this order: a final refusal, a missing ack, a lost connection, too many restarts, and readiness. */
 function readSidecarAnswer(snapshot: Snapshot, pod: TargetPod, revision: Revision, ruleFor: TemplateRule): PodAnswer {
   const { policy, leaderSince, now, progress } = snapshot;
   const { name, asked, refused, running } = pod;
   if (isExhausted(snapshot, pod, revision)) return failed('MemberRefused', `${name} refused ${revision}: ${refused?.message}`);
 
-  const away = awaySince(pod, leaderSince);
-  if (asked?.revision === revision) return awaited('MemberLost', asked.at, `${name} did not answer within ${policy.timeoutMs / 1000}s`);
+  const disconnectedAt = awaySince(pod, leaderSince);
+  if (asked?.revision === revision)
+    return awaitUntilTimeout('MemberLost', asked.at, `${name} did not answer within ${policy.timeoutMs / 1000}s`);
   // A pod that is being asked for another revision may have left this one already.
   if (running?.revision !== revision || asked !== null) {
-    if (away !== null) return awaited('MemberLost', away, `${name} was asked and has been away since`);
-    const next = nextTryAt(progress, pod);
-    return { kind: 'awaited', until: now < next ? next : null, message: `${name} is yet to be asked` };
+    if (disconnectedAt !== null) return awaitUntilTimeout('MemberLost', disconnectedAt, `${name} was asked and has been away since`);
+    const retryAt = nextTryAt(progress, pod);
+    return { kind: 'awaited', until: now < retryAt ? retryAt : null, message: `${name} is yet to be asked` };
   }
-  if (away !== null) return awaited('MemberLost', away, `${name} applied ${revision}, and has been away since`);
+  if (disconnectedAt !== null)
+    return awaitUntilTimeout('MemberLost', disconnectedAt, `${name} applied ${revision}, and has been away since`);
   const restarts = restartsSince(pod, running);
   if (restarts.length > policy.restarts) return failed('MemberRestarted', `${name} restarted after it applied ${revision}`);
   if (pod.ready) return { kind: 'applied' };
-  // The app starts with the revision, which takes longer than a reload.
+  // A new pod of a release starts with the revision. A start takes longer than a reload, so it has no timeout here.
   if (running.proof === 'Booted' && (pod.unreadySince ?? 0) <= running.at && ruleFor(pod.template) === 'candidate')
     return pod.endedAt.length > 0 && pod.startedAt.length > policy.restarts
       ? failed('MemberRestarted', `${name} started with ${revision}, and its app ended`)
       : { kind: 'awaited', until: null, message: `${name} is starting` };
-  // An allowed restart costs a while of readiness: from the end of the container to its next start, and until that one is Ready.
-  const allowed = [...restartsSince(pod, { ...running, at: running.at - SECOND_MS }), ...pod.endedAt];
-  if (allowed.length > 0 && allowed.length <= policy.restarts)
-    return awaited('MemberNotReady', Math.max(...allowed), `${name} restarted after it applied ${revision}, and is not Ready since`);
-  const seenAt = (pod.unreadySince ?? 0) + KUBELET_LAG_MS;
-  const gone = `${name} applied ${revision}, and is not Ready any more`;
-  if (allowed.length < policy.restarts && now < seenAt) return { kind: 'awaited', until: seenAt, message: gone };
+  // The policy may allow restarts. The pod is then not Ready from the end of its container until the next container is Ready.
+  const restartTimes = [...restartsSince(pod, { ...running, at: running.at - SECOND_MS }), ...pod.endedAt];
+  if (restartTimes.length > 0 && restartTimes.length <= policy.restarts)
+    return awaitUntilTimeout(
+      'MemberNotReady',
+      Math.max(...restartTimes),
+      `${name} restarted after it applied ${revision}, and is not Ready since`,
+    );
+  // The pod may be in an allowed restart that the kubelet has not reported yet.
+  const restartReportedBy = (pod.unreadySince ?? 0) + KUBELET_LAG_MS;
+  const notReadyMessage = `${name} applied ${revision}, and is not Ready any more`;
+  if (restartTimes.length < policy.restarts && now < restartReportedBy)
+    return { kind: 'awaited', until: restartReportedBy, message: notReadyMessage };
   // A reload may cost a moment of readiness. A pod that applied before the bake began was Ready after that, and is not any more.
-  if (progress.bakeStartedAt !== null && running.at <= progress.bakeStartedAt) return failed('MemberNotReady', gone);
-  return awaited('MemberNotReady', running.at, `${name} applied ${revision}, and is not Ready`);
+  if (progress.bakeStartedAt !== null && running.at <= progress.bakeStartedAt) return failed('MemberNotReady', notReadyMessage);
+  return awaitUntilTimeout('MemberNotReady', running.at, `${name} applied ${revision}, and is not Ready`);
 
-  function awaited(reason: Failure['reason'], since: Millis, message: string): PodAnswer {
+  /** Awaited until the policy's timeout after `since`, and failed afterwards. */
+  function awaitUntilTimeout(reason: Failure['reason'], since: Millis, message: string): PodAnswer {
     const until = since + timeoutMs(policy);
     return now < until ? { kind: 'awaited', until, message } : failed(reason, message);
   }
 }
 
-/** Reads the answer of a pod that is replaced. Only a problem that its config can have caused is a failure. */
+/**
+ * Reads the answer of a pod that is replaced. Only a problem that its config can have caused is a failure. Checks in this order: a container that cannot
+ * start, failed starts before the first Ready, restarts after it, and readiness.
+ */
 function readPodState({ policy, now }: Snapshot, pod: TargetPod & { readonly pin: Pin }, revision: Revision): PodAnswer {
   const { name, pin, running, ready, bornAt, unreadySince, startedAt: restarts } = pod;
   const { trouble, begunAt, firstReadyAt, readyAt } = pin;
   if (running?.revision !== revision) return { kind: 'awaited', until: null, message: `${name} is yet to be replaced` };
-  const why = trouble?.message ?? 'its container started again';
+  const detail = trouble?.message ?? 'its container started again';
   // The pod refers to immutable objects, so a container that cannot start now will never start.
-  if (!ready && trouble?.cause === 'config') return failed('MemberNotReady', `${name} failed on ${revision}: ${why}`);
+  if (!ready && trouble?.cause === 'config') return failed('MemberNotReady', `${name} failed on ${revision}: ${detail}`);
   const hasEnded = !ready && trouble?.cause === 'ended';
-  const isUpAgain = (at: Millis) => firstReadyAt !== null && at > firstReadyAt;
-  const afterReady = restarts.filter(isUpAgain);
-  const failedStarts = restarts.length - afterReady.length + (hasEnded && !hasStopped(pod) ? 1 : 0);
-  if (failedStarts > FORGIVEN_STARTS) return failed('MemberRestarted', `${name} failed on ${revision}: ${why}`);
+  const isAfterFirstReady = (at: Millis) => firstReadyAt !== null && at > firstReadyAt;
+  const restartsAfterReady = restarts.filter(isAfterFirstReady);
+  const failedStarts = restarts.length - restartsAfterReady.length + (hasEnded && !hasStopped(pod) ? 1 : 0);
+  if (failedStarts > MAX_FAILED_STARTS) return failed('MemberRestarted', `${name} failed on ${revision}: ${detail}`);
   // The failure is reported after a delay, because pods on stable may be about to restart too.
-  const lastRestart = Math.max(0, ...afterReady);
-  if (afterReady.length + (hasEnded && hasStopped(pod) ? 1 : 0) > policy.restarts)
-    return within(
+  const lastRestart = Math.max(0, ...restartsAfterReady);
+  if (restartsAfterReady.length + (hasEnded && hasStopped(pod) ? 1 : 0) > policy.restarts)
+    return awaitFor(
       UNREADY_MS,
       Math.max(lastRestart, ready ? 0 : (unreadySince ?? 0)),
-      failed('MemberRestarted', `${name} restarted on ${revision}: ${why}`),
+      failed('MemberRestarted', `${name} restarted on ${revision}: ${detail}`),
     );
   if (ready) return { kind: 'applied' };
   if (readyAt !== null) return { kind: 'awaited', until: readyAt, message: `${name} is Ready, and has to stay so for its minReadySeconds` };
-  if (trouble?.cause === 'outside') return waitsOutside(`${name} waits: ${trouble.message}`);
-  if (begunAt === null) return within(timeoutMs(policy), bornAt, waitsOutside(`${name} waits: none of its containers has started`));
-  const unready = trouble === null ? `${name} runs ${revision}, and is not Ready` : `${name} failed on ${revision}: ${trouble.message}`;
+  if (trouble?.cause === 'outside') return awaitOutsideCause(`${name} waits: ${trouble.message}`);
+  if (begunAt === null) return awaitFor(timeoutMs(policy), bornAt, awaitOutsideCause(`${name} waits: none of its containers has started`));
+  const notReadyMessage =
+    trouble === null ? `${name} runs ${revision}, and is not Ready` : `${name} failed on ${revision}: ${trouble.message}`;
   if (hasStopped(pod))
-    return within(UNREADY_MS, unreadySince ?? begunAt, failed('MemberNotReady', `${name} runs ${revision}, and is not Ready any more`));
-  return within(timeoutMs(policy, pin), Math.max(begunAt, ...restarts), failed('MemberNotReady', unready));
+    return awaitFor(UNREADY_MS, unreadySince ?? begunAt, failed('MemberNotReady', `${name} runs ${revision}, and is not Ready any more`));
+  return awaitFor(timeoutMs(policy, pin), Math.max(begunAt, ...restarts), failed('MemberNotReady', notReadyMessage));
 
-  function within(ms: Millis, since: Millis, afterwards: PodAnswer): PodAnswer {
+  /** Awaited for `ms` after `since`. Then the answer is `afterwards`. */
+  function awaitFor(ms: Millis, since: Millis, afterwards: PodAnswer): PodAnswer {
     const until = since + ms;
     const message = hasStopped(pod) ? `${name} is not Ready for a moment` : `${name} is starting`;
     return now < until ? { kind: 'awaited', until, message } : afterwards;
@@ -113,7 +132,7 @@ function restartsSince({ startedAt }: TargetPod, { at, proof }: Running): readon
   return proof === 'Booted' || proof === 'Adopted' ? [] : startedAt.filter((start) => start > at);
 }
 
-function waitsOutside(message: string): PodAnswer {
+function awaitOutsideCause(message: string): PodAnswer {
   return { kind: 'awaited', until: null, message, isOutside: true };
 }
 

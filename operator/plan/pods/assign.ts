@@ -1,3 +1,8 @@
+/**
+ * Decides which revision each pod should run now: the candidate or stable. A pod is "reached" if the open wave includes it, and "admitted" if
+ * `maxUnavailable` (the budget) also lets it change now. A pod that has or refused the candidate holds a "slot" in the wave.
+ */
+
 import { isQuarantined } from '../progress.ts';
 import type { Assignment, Attempt, TargetPod, Revision, Uid } from '../situation.ts';
 import { currentHold, currentStop } from '../steps/holds.ts';
@@ -21,6 +26,7 @@ export function assignRevisions(view: View): readonly Assignment[] {
       const attempt = admitted.get(uid);
       // A pod that has not reported keeps its slot, and is assigned nothing: it would get the assignment before we know what it runs.
       if (!managed || link.kind === 'unreported' || ruleFor(template) === 'keeps') return [];
+      // A trial puts a failed pod back on stable, to see whether it recovers there.
       if (stable !== null && trial?.onStable.has(uid)) return [createAssignment(view, pod, stable)];
       if (candidate !== null && attempt !== undefined) return [{ uid, pod: name, revision: candidate, attempt }];
       // The app starts on the revision that came with its template.
@@ -64,19 +70,21 @@ function admit(view: View, candidate: Revision, leaving: ReadonlySet<TargetPod> 
   const returning = returningPods(view, (pod) => staying.has(pod) || hasSlot(view, pod));
   const budget = createBudget(view, currentHold(view) !== null, returning);
   for (const pod of reached) {
-    const next = nextAttempt(view, pod, candidate);
+    const attempt = nextAttempt(view, pod, candidate);
     const { uid, asked, refused } = pod;
     const mayRetry = asked === null && hasRefused(pod, candidate, progress) && !isExhausted(view, pod, candidate);
-    if (hasSlot(view, pod) && !mayRetry) admitted.set(uid, next);
-    else if (budget.take(pod)) admitted.set(uid, next);
+    if (hasSlot(view, pod) && !mayRetry) admitted.set(uid, attempt);
+    else if (budget.take(pod)) admitted.set(uid, attempt);
+    // No budget for a retry: the refused attempt is assigned again, so nothing is sent.
     else if (mayRetry && refused !== null) admitted.set(uid, refused.attempt);
     // The pod gets no assignment until there is budget. If it went to stable first, it would reload twice and lose its slot. A pod on a failed revision does not
     // wait.
     else if (isOnSuperseded(pod, progress) && !isQuarantined(progress, pod.running?.revision ?? '') && budget.isFreedSoon())
       waiting.add(uid);
   }
-  const refused = returningPods(view, (pod) => !staying.has(pod) || admitted.has(pod.uid) || waiting.has(pod.uid));
-  if (refused.length > 0) return admit(view, candidate, new Set([...leaving, ...refused]));
+  // Reached pods that were not admitted may have to go back to stable. That uses budget, so the admission is computed again.
+  const sentBack = returningPods(view, (pod) => !staying.has(pod) || admitted.has(pod.uid) || waiting.has(pod.uid));
+  if (sentBack.length > 0) return admit(view, candidate, new Set([...leaving, ...sentBack]));
   return { admitted, waiting, budget };
 }
 

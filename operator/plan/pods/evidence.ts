@@ -1,4 +1,11 @@
-/** Decides whether unhealthy pods are evidence against an edit. The outage of a shared dependency makes all pods unhealthy, whatever they run. */
+/**
+ * Decides whether an edit is at fault when pods become unhealthy on it. The cause may be the outage of a shared dependency, such as a database. So the
+ * pods on the candidate (the edited config) are compared with the pods on stable (the last good config):
+ * - `weighFailures` compares them before the rollback, for pods that get new config by being replaced.
+ * - `findOtherCause` compares them after the rollback, for pods that a sidecar reloads.
+ * - `judgeTrial` replaces two pods and compares these, if no pod is left on stable.
+ * An edit is "undecided" if the comparison shows nothing. It is normally rolled back, and is tried once more when the pods are healthy.
+ */
 
 import type { Failure, TargetPod, Millis, Owner, Revision, Snapshot, Uid } from '../situation.ts';
 import { earliest, joinFailures } from '../words.ts';
@@ -11,60 +18,71 @@ type Evidence =
   | { readonly kind: 'undecided'; readonly failure: Failure }
   | { readonly kind: 'alone' };
 
-/** Compares the pods that failed on the candidate with the same workloads' pods on stable. With sidecars there is no comparison: a failure fails the rollout. */
+/** Compares the pods that failed on the candidate with the same workloads' pods on stable. A second try is never undecided: it is refused instead. */
 export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
   const { owners, progress, pods } = snapshot;
   const failures = answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : []));
   const failure = joinFailures(failures);
-  if (owners === undefined) return { kind: 'refuse', failure };
+  // Only a policy that replaces pods has `owners`. With sidecars, the rollback comes first and the comparison later.
+  const usesSidecars = owners === undefined;
+  if (usesSidecars) return { kind: 'refuse', failure };
   const isSecondTry = progress.startedBy?.kind === 'SecondTry';
-  const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? [pod.pin?.owner] : []));
+  const failedOwnerNames = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? [pod.pin?.owner] : []));
   const onStable = startedPods(pods).filter(
-    ({ pin, running }) => pin !== undefined && running?.revision === progress.stable && failed.includes(pin.owner),
+    ({ pin, running }) => pin !== undefined && running?.revision === progress.stable && failedOwnerNames.includes(pin.owner),
   );
   // A pod that was unhealthy before the rollout is no evidence.
   const comparable = onStable.filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
-  const concerned = owners.filter(({ name }) => failed.includes(name));
-  const sumOverOwners = (count: (owner: Owner) => number) => concerned.reduce((sum, owner) => sum + count(owner), 0);
-  // Pods that were detached for this rollout run stable too.
-  const others = comparable.length + sumOverOwners(({ detached }) => detached.length);
+  const failedOwners = owners.filter(({ name }) => failedOwnerNames.includes(name));
+  const sumOverOwners = (count: (owner: Owner) => number) => failedOwners.reduce((sum, owner) => sum + count(owner), 0);
+  // A detached pod was taken out of its ReplicaSet, and serves until its successor is Ready. It runs stable too.
+  const stableCount = comparable.length + sumOverOwners(({ detached }) => detached.length);
   const wanted = sumOverOwners((owner) => owner.wanted);
-  if (others === 0 && wanted > 1 && answers.length > 1) return { kind: 'alone' };
-  if (others === 0)
-    return { kind: isSecondTry ? 'refuse' : 'undecided', failure: withText(failure, 'there is no other pod to compare it with') };
-  const unhealthy =
+  // `alone` begins a trial, which needs two pods to replace.
+  if (stableCount === 0 && wanted > 1 && answers.length > 1) return { kind: 'alone' };
+  if (stableCount === 0)
+    return { kind: isSecondTry ? 'refuse' : 'undecided', failure: appendToMessage(failure, 'there is no other pod to compare it with') };
+  const unhealthyStableCount =
     comparable.filter((pod) => isUnhealthySince(snapshot, pod, progress.startedAt ?? 0)).length +
     sumOverOwners(({ detached, detachedReady }) => detached.length - detachedReady);
-  const counts = `${others - unhealthy} of ${others}`;
-  const areBothUnhealthy = unhealthy / others >= failures.length / answers.length / 2;
-  if (!areBothUnhealthy) return { kind: 'refuse', failure: withText(failure, `${counts} pods on stable are healthy`) };
-  return { kind: isSecondTry ? 'refuse' : 'undecided', failure: withText(failure, `but only ${counts} pods on stable are healthy`) };
+  const healthyOfAll = `${stableCount - unhealthyStableCount} of ${stableCount}`;
+  // Undecided if the failure rate on stable is at least half of the rate on the candidate.
+  const areBothUnhealthy = unhealthyStableCount / stableCount >= failures.length / answers.length / 2;
+  if (!areBothUnhealthy) return { kind: 'refuse', failure: appendToMessage(failure, `${healthyOfAll} pods on stable are healthy`) };
+  return {
+    kind: isSecondTry ? 'refuse' : 'undecided',
+    failure: appendToMessage(failure, `but only ${healthyOfAll} pods on stable are healthy`),
+  };
 }
 
 /** A pod that is back on stable has this time to recover. */
 const RECOVERY_MS: Millis = 10_000;
 
 /**
- * Returns the last failure with the reason why it proves nothing, or null. Pods that reload go back as soon as one fails, because a reload costs no availability.
- * Whether pods on stable are unhealthy too shows only later, because each pod has its own probe.
+ * Checks after a rollback whether the edit was blamed wrongly. If at most half of the pods on stable are Ready, it returns the rollout's failure, with
+ * that count added to the message. Otherwise null.
+ * Pods that reload are rolled back at the first failure, because a reload costs no availability. An outage shows on the other pods only later, because
+ * each pod has its own probe.
  */
 export function findOtherCause(snapshot: Snapshot): Failure | null {
   const { progress, pods, now } = snapshot;
   const { startedAt, waves, stable } = progress;
-  const last = recentHealthFailure(snapshot);
-  if (last === null) return null;
+  const failure = recentHealthFailure(snapshot);
+  if (failure === null) return null;
   const started = startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, startedAt ?? 0));
-  const untouched = started.filter(({ running }) => running?.revision === stable && running.at < (startedAt ?? 0));
-  // The last wave reached all pods. If most of them stay unhealthy on stable too, the failure has another cause.
-  const isProved = waves.some(({ passedAt }) => passedAt !== null) && started.every((pod) => recoversUntil(pod, stable) <= now);
-  const others = untouched.length > 0 ? untouched : isProved || started.length === 1 ? started : [];
-  const healthy = others.filter(({ ready }) => ready).length;
-  if (others.length === 0 || healthy > others.length / 2) return null;
-  const compared =
+  const neverEdited = started.filter(({ running }) => running?.revision === stable && running.at < (startedAt ?? 0));
+  // The best comparison is with pods that never got the edit. If there are none, the rolled-back pods are used, but only if
+  // an earlier wave passed and they all had time to recover, or if there is only one pod.
+  const canUseRolledBackPods =
+    waves.some(({ passedAt }) => passedAt !== null) && started.every((pod) => recoveryDeadline(pod, stable) <= now);
+  const comparedPods = neverEdited.length > 0 ? neverEdited : canUseRolledBackPods || started.length === 1 ? started : [];
+  const readyCount = comparedPods.filter(({ ready }) => ready).length;
+  if (comparedPods.length === 0 || readyCount > comparedPods.length / 2) return null;
+  const explanation =
     started.length === 1
       ? 'there is no other pod to compare it with'
-      : `but only ${healthy} of ${others.length} pods on stable are healthy`;
-  return withText(last, compared);
+      : `but only ${readyCount} of ${comparedPods.length} pods on stable are healthy`;
+  return appendToMessage(failure, explanation);
 }
 
 /** The next time when an unhealthy pod should have recovered on stable. Null if no pod is awaited. */
@@ -72,23 +90,25 @@ export function recoveredAt(snapshot: Snapshot): Millis | null {
   const { pods, progress, now } = snapshot;
   const { candidate, stable } = progress;
   if (candidate !== null || recentHealthFailure(snapshot) === null) return null;
-  const times = startedPods(pods).flatMap((pod) => (pod.ready ? [] : [recoversUntil(pod, stable)]));
+  const times = startedPods(pods).flatMap((pod) => (pod.ready ? [] : [recoveryDeadline(pod, stable)]));
   return earliest(times.filter((time) => time > now && Number.isFinite(time)));
 }
 
-/** Returns the failure if the rollout has just failed because of unhealthy pods. Such a failure may have another cause. */
+/** Returns the failure if the rollout has just failed because of unhealthy pods. Always null for a second try, and for pods that are replaced. */
 function recentHealthFailure({ progress, owners, now }: Snapshot): Failure | null {
   const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
   const isHealthFailure = last?.reason === 'MemberNotReady' || last?.reason === 'MemberRestarted';
-  return owners !== undefined || !isHealthFailure || progress.startedBy?.kind === 'SecondTry' || now >= last.at + UNREADY_MS ? null : last;
+  const replacesPods = owners !== undefined;
+  return replacesPods || !isHealthFailure || progress.startedBy?.kind === 'SecondTry' || now >= last.at + UNREADY_MS ? null : last;
 }
 
-function recoversUntil({ running }: TargetPod, stable: Revision | null): Millis {
+/** The end of the pod's time to recover on stable. Infinity if the pod is not back on stable yet. */
+function recoveryDeadline({ running }: TargetPod, stable: Revision | null): Millis {
   return running === null || running.revision !== stable ? Number.POSITIVE_INFINITY : running.at + RECOVERY_MS;
 }
 
-function withText({ reason, message }: Failure, more: string): Failure {
-  return { reason, message: `${message}; ${more}` };
+function appendToMessage({ reason, message }: Failure, addition: string): Failure {
+  return { reason, message: `${message}; ${addition}` };
 }
 
 function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
@@ -96,7 +116,7 @@ function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
   return !isServing(pod) && !isSince(Math.max(unreadySince ?? 0, bornAt), startedAt);
 }
 
-/** Since the rollout began, the pod stopped being Ready or restarted, or it was created and does not get Ready. */
+/** Since the rollout began, the pod restarted too often or stopped being Ready, or it is new and has an error or did not get Ready in time. */
 function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, startedAt: Millis): boolean {
   const { pin, bornAt, startedAt: restarts } = pod;
   const hasRestarted = restarts.filter((at) => isSince(at, startedAt) && at > (pin?.firstReadyAt ?? 0)).length > policy.restarts;
@@ -109,8 +129,8 @@ function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, startedAt: 
   );
 }
 
-/** A pod that is not Ready for this long, while most others are Ready, has a problem of its own. */
-const OWN_REASON_MS: Millis = 600_000;
+/** A pod that is not Ready for this long, while most others are Ready, has a problem of its own. It no longer delays the second try. */
+const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
 
 /**
  * Returns when the pods will have been Ready for `bakeMs`. An undecided edit is tried again at that time. Null if at least half of the pods are not Ready. Pods
@@ -120,12 +140,12 @@ export function healthyAt({ pods: allPods, progress }: Pick<Snapshot, 'pods' | '
   const pods = startedPods(allPods).filter((pod) => !wasUnhealthyBefore(pod, progress.startedAt ?? 0));
   const unhealthy = pods.filter((pod) => !isServing(pod));
   if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
-  const times = pods.map((pod) => {
+  const settledTimes = pods.map((pod) => {
     const { pin, readySince = 0, unreadySince, bornAt } = pod;
-    return unhealthy.includes(pod) ? (unreadySince ?? bornAt) + OWN_REASON_MS : (pin?.readyAt ?? readySince);
+    return unhealthy.includes(pod) ? (unreadySince ?? bornAt) + MAX_WAIT_FOR_POD_MS : (pin?.readyAt ?? readySince);
   });
   const failedAt = progress.quarantined.at(-1)?.at ?? 0;
-  return times.reduce((last, at) => Math.max(last, at), failedAt) + bakeMs;
+  return settledTimes.reduce((last, at) => Math.max(last, at), failedAt) + bakeMs;
 }
 
 /**
@@ -143,7 +163,13 @@ export type Trial = {
   readonly restart: readonly TargetPod[];
 };
 
-/** Null if no trial runs. Only the start time is stored: pods that are younger than the trial are its replacements. */
+/**
+ * Returns the state of the trial and its next step, or null if no trial runs. Only the start time is stored: pods that are younger than the trial are
+ * its replacements. The steps:
+ * 1. Replace one failed pod by a pod on stable.
+ * 2. Replace another failed pod by a new pod on the candidate.
+ * 3. If that new pod gets Ready, keep the candidate. If it fails while stable is healthy, refuse the candidate.
+ */
 export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
   const { progress, pods: allPods, owners = [], policy, now } = snapshot;
   const { trialStartedAt: since, candidate, stable } = progress;
@@ -152,29 +178,31 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
   const isNew = ({ bornAt }: TargetPod) => isSince(bornAt, since);
   const onStable = pods.filter(({ running }) => running?.revision === stable);
   const onCandidate = pods.filter(({ running }) => running?.revision === candidate);
-  const restarted = onCandidate.filter(isNew);
+  const newOnCandidate = onCandidate.filter(isNew);
   const failed = answers.flatMap(({ pod, answer }) => (answer.kind === 'failed' ? [pod] : []));
-  const missing = owners.reduce((sum, owner) => sum + owner.missing, 0);
-  const isAnyHealthy = pods.some(({ ready }) => ready);
+  const missingCount = owners.reduce((sum, owner) => sum + owner.missing, 0);
+  const isAnyReady = pods.some(({ ready }) => ready);
   // While no pod serves, a pod that the trial restarted may go back to stable too.
-  const unhealthy = isAnyHealthy ? failed.filter((pod) => !isNew(pod)) : failed;
+  const unhealthy = isAnyReady ? failed.filter((pod) => !isNew(pod)) : failed;
 
-  if (restarted.some(({ ready }) => ready)) return { verdict: 'keep', onStable: new Set(), stableWanted: 0, restart: unhealthy };
+  if (newOnCandidate.some(({ ready }) => ready)) return { verdict: 'keep', onStable: new Set(), stableWanted: 0, restart: unhealthy };
   // The other pods recovered by themselves. The pod on stable now moves to the candidate, and serves as the restarted pod.
-  if (isAnyHealthy && unhealthy.length + restarted.length + missing === 0)
+  if (isAnyReady && unhealthy.length + newOnCandidate.length + missingCount === 0)
     return { verdict: 'wait', onStable: new Set(), stableWanted: 0, restart: [] };
-  const isStableHealthy = onStable.some(({ ready }) => ready) || (onStable.length === 0 && isAnyHealthy);
+  // Without a pod on stable, any Ready pod shows that there is no general outage.
+  const isStableHealthy = onStable.some(({ ready }) => ready) || (onStable.length === 0 && isAnyReady);
   const verdict = isStableHealthy && failed.some(isNew) ? 'refuse' : 'wait';
   // While no pod serves, one more pod may go back after each timeout. That cannot make things worse.
-  const more = isAnyHealthy ? 0 : Math.floor((now - since) / timeoutMs(policy));
-  // A single unhealthy pod among healthy pods is only restarted. The others show that the candidate can run.
-  const stableWanted = onStable.length > 0 || unhealthy.length > 1 || !isAnyHealthy ? 1 + more : 0;
-  const next = missing > 0 ? [] : unhealthy.slice(0, Math.max(0, stableWanted - onStable.length));
-  const isTurnOfCandidate = restarted.length === 0 && missing === 0 && onStable.length >= Math.min(stableWanted, 1);
+  const extraPodsOnStable = isAnyReady ? 0 : Math.floor((now - since) / timeoutMs(policy));
+  // A single unhealthy pod among healthy pods needs no pod on stable, and is only restarted. The others show that the candidate can run.
+  const stableWanted = onStable.length > 0 || unhealthy.length > 1 || !isAnyReady ? 1 + extraPodsOnStable : 0;
+  // No pod is replaced while a workload has yet to create a pod.
+  const movingToStable = missingCount > 0 ? [] : unhealthy.slice(0, Math.max(0, stableWanted - onStable.length));
+  const mayRestartOnCandidate = newOnCandidate.length === 0 && missingCount === 0 && onStable.length >= Math.min(stableWanted, 1);
   return {
     verdict,
-    onStable: new Set([...onStable, ...next].map(({ uid }) => uid)),
+    onStable: new Set([...onStable, ...movingToStable].map(({ uid }) => uid)),
     stableWanted,
-    restart: isTurnOfCandidate ? unhealthy.filter((pod) => !next.includes(pod)).slice(0, 1) : [],
+    restart: mayRestartOnCandidate ? unhealthy.filter((pod) => !movingToStable.includes(pod)).slice(0, 1) : [],
   };
 }

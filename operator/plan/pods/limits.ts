@@ -1,4 +1,7 @@
-/** Turns the policy's shares into counts, and says how many pods may reload or be replaced now. The budget for new pods is `slotsLeft` in replace/replace.ts. */
+/**
+ * Says how many pods may reload or be replaced now, and why none may. A "share" is a number of pods or a percentage, as in `maxUnavailable`. A pod has a
+ * `pin` if it gets new config by being replaced, and its `owner` is its workload.
+ */
 
 import { isQuarantined } from '../progress.ts';
 import type {
@@ -53,23 +56,23 @@ export type ReloadBudget = {
  */
 export function createBudget(snapshot: Snapshot, isHeld: boolean, returning: readonly TargetPod[]): ReloadBudget {
   const { policy, pods, owners } = snapshot;
-  // Where pods are replaced, `limitReplacements` counts.
+  // Only a policy that replaces pods has `owners`. Its limit is applied later, by `limitReplacements`.
   if (owners !== undefined) return { take: () => !isHeld, isFreedSoon: () => false };
   const started = startedPods(pods);
   const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
   const asked = new Set<Uid>([...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid));
-  const lost = new Set<Uid>(lostPods(snapshot).map(({ uid }) => uid));
-  const unavailable = asked.union(lost);
+  const becameUnready = new Set<Uid>(podsUnreadySinceStart(snapshot).map(({ uid }) => uid));
+  const unavailable = asked.union(becameUnready);
   return {
     take: ({ uid, ready }) => {
       // A pod that is not Ready is unavailable already: it competes only with pods that are being asked.
-      const others = ready ? unavailable : asked;
-      if (others.size + (others.has(uid) ? 0 : 1) > max) return false;
+      const competing = ready ? unavailable : asked;
+      if (competing.size + (competing.has(uid) ? 0 : 1) > max) return false;
       asked.add(uid);
       unavailable.add(uid);
       return true;
     },
-    isFreedSoon: () => asked.size > 0 && lost.size < max,
+    isFreedSoon: () => asked.size > 0 && becameUnready.size < max,
   };
 }
 
@@ -79,10 +82,10 @@ export function whyBlocked(snapshot: Snapshot, waiting: readonly TargetPod[]): R
   const started = startedPods(pods);
   if (currentHold(snapshot) !== null || settleDeadlines(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod)))
     return null;
-  const lost = lostPods(snapshot).map(({ name }) => name);
+  const unreadyNames = podsUnreadySinceStart(snapshot).map(({ name }) => name);
   // A pod that is not Ready can be asked although other pods are not Ready.
-  if (waiting.some(({ ready }) => !ready) || lost.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
-  return { reason: 'MembersNotReady', limit: String(policy.maxUnavailable), names: firstNames(lost) };
+  if (waiting.some(({ ready }) => !ready) || unreadyNames.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
+  return { reason: 'MembersNotReady', limit: String(policy.maxUnavailable), names: firstNames(unreadyNames) };
 }
 
 /** For each pod that is not Ready after a reload: the time until which that is allowed. */
@@ -94,12 +97,12 @@ export function settleDeadlines({ pods, policy, now }: Pick<Situation, 'pods' | 
 }
 
 /** Pods that stopped being Ready during this rollout. Pods that were not Ready before it, such as standbys, use no budget. */
-function lostPods({ pods, progress }: Snapshot): readonly TargetPod[] {
+function podsUnreadySinceStart({ pods, progress }: Snapshot): readonly TargetPod[] {
   const { startedAt } = progress;
   return pods.filter((pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt));
 }
 
-/** A pod that was never Ready has an `unreadySince` before the first start of its app. */
+/** The pod was Ready at or after `since`, and is not Ready now. A pod that was never Ready has an `unreadySince` before the first start of its app. */
 function wasReadySince({ ready, unreadySince, startedAt: [firstStart] }: TargetPod, since: Millis): boolean {
   return !ready && unreadySince !== null && firstStart !== undefined && unreadySince > firstStart && isSince(unreadySince, since);
 }
@@ -125,15 +128,16 @@ export function limitReplacements(
   const replaceableByOwner = byOwner(candidates.filter(({ pin }) => pin.pendingRelease === null));
   const podsByOwner = byOwner(fullSnapshot.pods);
   return owners.flatMap((owner) => {
-    const own = replaceableByOwner(owner);
+    const replaceable = replaceableByOwner(owner);
     const snapshot = { ...fullSnapshot, pods: podsByOwner(owner) };
-    const early = own.filter((pod) => !isServing(pod) && !hasStopped(pod) && isEarly(pod));
-    const unhealthy = own.filter((pod) => !isServing(pod) && !early.includes(pod) && isLost(snapshot, pod));
-    const others = nextUnhealthy(snapshot, owner, unhealthy, own);
-    const serving = own.filter(isServing);
-    const allowed = owner.surge > 0 ? serving : serving.filter((pod) => spentBudget(pod, budgets) === null);
+    // Three groups: early pods and unhealthy pods are deleted. Serving pods are evicted, or with a surge detached from their ReplicaSet (`release`).
+    const early = replaceable.filter((pod) => !isServing(pod) && !hasStopped(pod) && isEarly(pod));
+    const unhealthy = replaceable.filter((pod) => !isServing(pod) && !early.includes(pod) && cannotRecover(snapshot, pod));
+    const unhealthyToDelete = nextUnhealthy(snapshot, owner, unhealthy, replaceable);
+    const serving = replaceable.filter(isServing);
+    const allowed = owner.surge > 0 ? serving : serving.filter((pod) => exhaustedBudgetName(pod, budgets) === null);
     return [
-      ...[...early, ...others].map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' })),
+      ...[...early, ...unhealthyToDelete].map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' })),
       ...allowed
         .slice(0, Math.max(0, replacementBudget(snapshot, owner, serving)))
         .map(({ uid, name: pod }): Replacement => ({ uid, pod, way: owner.surge > 0 ? 'release' : 'evict' })),
@@ -160,10 +164,10 @@ function nextUnhealthy(
     pod.pin.owner === owner.name &&
     !isServing(pod) &&
     !replaced.includes(pod as ReplaceablePod) &&
-    !isLost(snapshot, pod as ReplaceablePod);
+    !cannotRecover(snapshot, pod as ReplaceablePod);
   if (owner.firstOrdinal === null) {
     const starting = owner.missing + pods.filter(isStarting).length;
-    return unhealthy.slice(0, Math.max(0, Math.max(1, allowedAway(snapshot, owner)) - starting));
+    return unhealthy.slice(0, Math.max(0, Math.max(1, maxUnavailablePods(snapshot, owner)) - starting));
   }
   // A StatefulSet makes no pod before all earlier ones are Ready. So the first unhealthy pod goes first, and pods that are missing after it do not count.
   const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
@@ -177,13 +181,13 @@ function podOrdinal({ pin }: TargetPod): number {
 }
 
 /** The pod will not recover by itself: its revision failed or was superseded, it is in trouble, or it timed out. A starting pod is not lost. */
-function isLost(snapshot: Snapshot, pod: ReplaceablePod): boolean {
+function cannotRecover(snapshot: Snapshot, pod: ReplaceablePod): boolean {
   const { progress } = snapshot;
   return isQuarantined(progress, pod.running?.revision ?? '') || isOnSuperseded(pod, progress) || hasFailed(pod, snapshot);
 }
 
 /** How many pods of the workload may be away at once: as many as the policy and the workload's own strategy both allow. */
-function allowedAway({ policy }: Snapshot, { unavailable, wanted }: Owner): number {
+function maxUnavailablePods({ policy }: Snapshot, { unavailable, wanted }: Owner): number {
   return Math.min(unavailable, allowedUnavailable(policy.maxUnavailable, wanted));
 }
 
@@ -193,9 +197,9 @@ function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly 
   const { name, wanted, missing, surge, firstOrdinal } = owner;
   const unready = pods.filter((pod) => pod.pin?.owner === name && !pod.ready && !replaced.includes(pod as ReplaceablePod));
   // With a surge, standbys and broken pods do not block. Without a surge, each replacement takes a serving pod away, so every unavailable pod counts.
-  const away = missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
-  if (firstOrdinal !== null) return away === 0 ? 1 : 0;
-  return Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted)) + allowedAway(snapshot, owner) - away;
+  const unavailableCount = missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
+  if (firstOrdinal !== null) return unavailableCount === 0 ? 1 : 0;
+  return Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted)) + maxUnavailablePods(snapshot, owner) - unavailableCount;
 }
 
 /**
@@ -205,12 +209,13 @@ function replacementBudget(snapshot: Snapshot, owner: Owner, replaced: readonly 
  */
 function countBroken(snapshot: Snapshot, { wanted, detached }: Owner, unready: readonly TargetPod[]): number {
   const { policy, progress } = snapshot;
-  const before = unready.filter((pod) => wasAwayBefore(snapshot, pod));
+  const unavailableBefore = unready.filter((pod) => wasUnavailableBefore(snapshot, pod));
   const isOnStable = ({ running }: TargetPod) => running === null || running.revision === progress.stable;
-  const failed = unready.filter((pod) => !before.includes(pod) && isOnStable(pod) && hasFailed(pod, snapshot));
-  const stopped = failed.filter(hasStopped).length;
-  if (progress.candidate === null) return before.length + stopped + Math.max(0, failed.length - stopped - detached.length);
-  return before.length + Math.min(failed.length, allowedUnavailable(policy.maxUnavailable, wanted));
+  const failed = unready.filter((pod) => !unavailableBefore.includes(pod) && isOnStable(pod) && hasFailed(pod, snapshot));
+  const onceReadyCount = failed.filter(hasStopped).length;
+  if (progress.candidate === null)
+    return unavailableBefore.length + onceReadyCount + Math.max(0, failed.length - onceReadyCount - detached.length);
+  return unavailableBefore.length + Math.min(failed.length, allowedUnavailable(policy.maxUnavailable, wanted));
 }
 
 /** Detached pods that may be deleted, oldest first. Either their successors serve, or they exceed the surge and the workload allows that many unavailable pods. */
@@ -219,13 +224,13 @@ export function detachedToDelete(snapshot: Snapshot): readonly Uid[] {
   return (snapshot.owners ?? []).flatMap((owner) => {
     const { wanted, detached, surge } = owner;
     const spare = podsByOwner(owner).filter(({ ready }) => ready).length + detached.length - wanted;
-    const beyondSurge = Math.min(detached.length - surge, spare + allowedAway(snapshot, owner));
+    const beyondSurge = Math.min(detached.length - surge, spare + maxUnavailablePods(snapshot, owner));
     return detached.slice(0, Math.max(0, Math.min(detached.length, spare), beyondSurge));
   });
 }
 
 /** The pod was not Ready before the rollout, and is not just starting: a standby, or a broken one. The rollout does not make it unavailable. */
-function wasAwayBefore(snapshot: Snapshot, pod: TargetPod): boolean {
+function wasUnavailableBefore(snapshot: Snapshot, pod: TargetPod): boolean {
   const { startedAt, stable } = snapshot.progress;
   const { bornAt, unreadySince, running } = pod;
   if (startedAt === null || (running !== null && running.revision !== stable) || isSince(unreadySince ?? bornAt, startedAt)) return false;
@@ -233,7 +238,7 @@ function wasAwayBefore(snapshot: Snapshot, pod: TargetPod): boolean {
 }
 
 /** The name of a PodDisruptionBudget that does not let the pod go. */
-function spentBudget({ uid }: TargetPod, budgets: readonly Budget[]): string | null {
+function exhaustedBudgetName({ uid }: TargetPod, budgets: readonly Budget[]): string | null {
   return budgets.find(({ left, uids }) => left <= 0 && uids.has(uid))?.name ?? null;
 }
 
@@ -248,30 +253,32 @@ export function whyStuck(
 ): Reason | null {
   const stuck = owners.flatMap(({ name, stuck: message }) => (message === null ? [] : [`${name} can make no pod: ${message}`]));
   const unreplaced = next.flatMap(({ name, pin }) => (pin?.unreplaced == null ? [] : [`${name} cannot be replaced: ${pin.unreplaced}`]));
-  const pending = next.flatMap(({ name, pin }) =>
+  const pendingReleases = next.flatMap(({ name, pin }) =>
     pin?.pendingRelease == null
       ? []
       : [
           `${name} is not replaced, since it would come back on ${pin.pendingRelease}: ${pin.owner} has a release that is yet to be rolled out`,
         ],
   );
+  // Without a surge, an old pod goes before its successor comes. So a failed pod or a PodDisruptionBudget can block the workload.
   const withoutSurge = new Set(owners.flatMap(({ name, surge }) => (surge === 0 ? [name] : [])));
-  const isReplacedFirst = ({ pin }: TargetPod) => pin !== undefined && withoutSurge.has(pin.owner);
-  const waiting = new Set(next.filter((pod) => isReplacedFirst(pod) && pod.ready).map(({ pin }) => pin?.owner));
-  const unhealthy = pods.filter((pod) => hasFailed(pod, { policy, now }) && waiting.has(pod.pin?.owner));
-  const behind = unhealthy.map(
+  const hasNoSurge = ({ pin }: TargetPod) => pin !== undefined && withoutSurge.has(pin.owner);
+  const waitingOwners = new Set(next.filter((pod) => hasNoSurge(pod) && pod.ready).map(({ pin }) => pin?.owner));
+  const unhealthy = pods.filter((pod) => hasFailed(pod, { policy, now }) && waitingOwners.has(pod.pin?.owner));
+  const blockedByUnhealthy = unhealthy.map(
     ({ name, pin }) => `the next pod of ${pin?.owner} waits until ${name} is Ready${pin?.trouble ? `: ${pin.trouble.message}` : ''}`,
   );
-  const all = [...outside, ...stuck, ...unreplaced, ...pending, ...behind];
-  if (all.length > 0) return { reason: 'PodsWait', text: sentence(all) };
-  const spent = next.filter(isReplacedFirst).map((pod) => spentBudget(pod, budgets));
+  const messages = [...outside, ...stuck, ...unreplaced, ...pendingReleases, ...blockedByUnhealthy];
+  if (messages.length > 0) return { reason: 'PodsWait', text: sentence(messages) };
+  // PodDisruptionBudgets are the reason only if they block every next pod, and no pod is missing or not Ready.
+  const exhaustedBudgets = next.filter(hasNoSurge).map((pod) => exhaustedBudgetName(pod, budgets));
   if (
-    spent.length === 0 ||
-    spent.length < next.length ||
-    spent.includes(null) ||
+    exhaustedBudgets.length === 0 ||
+    exhaustedBudgets.length < next.length ||
+    exhaustedBudgets.includes(null) ||
     owners.some(({ missing }) => missing > 0) ||
     pods.some(({ ready }) => !ready)
   )
     return null;
-  return { reason: 'BudgetExhausted', names: firstNames([...new Set(spent.filter((name) => name !== null))]) };
+  return { reason: 'BudgetExhausted', names: firstNames([...new Set(exhaustedBudgets.filter((name) => name !== null))]) };
 }

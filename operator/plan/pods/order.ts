@@ -16,19 +16,20 @@ export type TemplateRule = (template: TargetPod['template']) => 'candidate' | 's
 export function templateRule({ newest, now, progress }: Pick<Snapshot, 'newest' | 'now' | 'progress'>): TemplateRule {
   const { candidate, templates, waves } = progress;
   const cameWithCandidate = candidate === null ? [] : templates.filter(({ revision }) => revision === candidate);
-  const owners = new Set(cameWithCandidate.map(({ owner }) => owner));
-  const underWay = candidate === null ? [] : newest.filter(({ owner, until }) => !owners.has(owner) && now < until);
-  const replacing = new Map(underWay.map(({ owner, spec }) => [owner, spec]));
-  if (cameWithCandidate.length + replacing.size === 0) return () => 'waves';
+  const ownersWithCandidate = new Set(cameWithCandidate.map(({ owner }) => owner));
+  // Other workloads that are rolling out a new template by themselves.
+  const otherRollouts = candidate === null ? [] : newest.filter(({ owner, until }) => !ownersWithCandidate.has(owner) && now < until);
+  const newSpecByOwner = new Map(otherRollouts.map(({ owner, spec }) => [owner, spec]));
+  if (cameWithCandidate.length + newSpecByOwner.size === 0) return () => 'waves';
   return (template) => {
     if (template === undefined) return 'waves';
     const isMatch = ({ owner, spec }: Pick<NewestTemplate, 'owner' | 'spec'>) => owner === template.owner && spec === template.spec;
     // While the first wave waits for approval, no pod gets the candidate.
-    if (owners.has(template.owner)) {
+    if (ownersWithCandidate.has(template.owner)) {
       if (cameWithCandidate.some(isMatch)) return waves.length > 0 ? 'candidate' : 'stable';
       return templates.some((it) => it.isOvertaken && isMatch(it)) ? 'keeps' : 'stable';
     }
-    return replacing.get(template.owner) === template.spec ? 'stable' : 'waves';
+    return newSpecByOwner.get(template.owner) === template.spec ? 'stable' : 'waves';
   };
 }
 
@@ -55,16 +56,23 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[], rul
   const { policy, progress } = snapshot;
   const cameWithCandidate = order.filter(({ template, link }) => ruleFor(template) === 'candidate' && link.kind === 'connected');
   const inWaves = order.filter(({ template }) => ruleFor(template) === 'waves');
-  const holders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  const others = inWaves.filter((pod) => !hasSlot(snapshot, pod));
-  const broken = isBroken(snapshot);
-  const eligible = others.filter(({ link, ready }) => link.kind === 'connected' && (ready || broken));
-  const budget = Math.max(0, waveSize(snapshot, ruleFor) - holders.length);
+  const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
+  const withoutSlot = inWaves.filter((pod) => !hasSlot(snapshot, pod));
+  const isNoPodReady = isBroken(snapshot);
+  const eligible = withoutSlot.filter(({ link, ready }) => link.kind === 'connected' && (ready || isNoPodReady));
+  const freeSlots = Math.max(0, waveSize(snapshot, ruleFor) - slotHolders.length);
   const spread = findOpenWave(policy, progress)?.spread ?? null;
-  return [...cameWithCandidate, ...holders, ...(spread === null ? eligible : spreadOver(spread, holders, eligible)).slice(0, budget)];
+  return [
+    ...cameWithCandidate,
+    ...slotHolders,
+    ...(spread === null ? eligible : spreadOver(spread, slotHolders, eligible)).slice(0, freeSlots),
+  ];
 }
 
-/** The pod has the candidate, or refused it in this rollout, or may have it: a pod that has not reported to a new leader keeps its slot. */
+/**
+ * A slot is a place in the open wave. A pod holds one if it has the candidate, refused it in this rollout, or may have it because it has not reported to
+ * a new leader.
+ */
 export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   const { progress } = snapshot;
   const { candidate } = progress;
@@ -89,8 +97,8 @@ export function nextWave(snapshot: Snapshot): Wave {
   const { waves } = policy;
   const open = progress.waves.at(-1);
   const isOpen = (wave: Wave | undefined) => wave !== undefined && wave.upTo === open?.upTo;
-  const at = open === undefined ? -1 : isOpen(waves[progress.wave]) ? progress.wave : waves.findIndex(isOpen);
-  const next = open === undefined || at >= 0 ? waves[at + 1] : waves.find((wave) => reachesFurther(snapshot, wave));
+  const openIndex = open === undefined ? -1 : isOpen(waves[progress.wave]) ? progress.wave : waves.findIndex(isOpen);
+  const next = open === undefined || openIndex >= 0 ? waves[openIndex + 1] : waves.find((wave) => reachesFurther(snapshot, wave));
   return next ?? waves.at(-1) ?? { upTo: '100%', bakeMs: 0, approval: false, spread: null };
 }
 
@@ -105,7 +113,7 @@ export function isLate({ bornAt }: TargetPod, { startedAt }: Progress): boolean 
 }
 
 /** Orders `waiting` so that the pods spread over domains. The domain with the fewest pods comes first. A domain is one value of the node label `key`. */
-function spreadOver(key: string, taken: readonly TargetPod[], waiting: readonly TargetPod[]): readonly TargetPod[] {
+function spreadOver(key: string, alreadyInWave: readonly TargetPod[], waiting: readonly TargetPod[]): readonly TargetPod[] {
   const domainOf = ({ topology }: TargetPod) => topology[key] ?? '';
   const counts = new Map<string, number>();
   const countOne = (domain: string) => {
@@ -113,10 +121,10 @@ function spreadOver(key: string, taken: readonly TargetPod[], waiting: readonly 
     counts.set(domain, count + 1);
     return count;
   };
-  for (const pod of taken) countOne(domainOf(pod));
+  for (const pod of alreadyInWave) countOne(domainOf(pod));
   // The second pod of a domain comes after the first ones of all others. Within that, the order stays.
   return waiting
-    .map((pod, slot) => ({ pod, slot, turn: countOne(domainOf(pod)) }))
+    .map((pod, index) => ({ pod, slot: index, turn: countOne(domainOf(pod)) }))
     .toSorted((a, b) => a.turn - b.turn || a.slot - b.slot)
     .map(({ pod }) => pod);
 }

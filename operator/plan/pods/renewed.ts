@@ -6,18 +6,20 @@ import type { Millis, Reason, Snapshot, TargetPod } from '../situation.ts';
 import { firstNames, sentence, formatTime } from '../words.ts';
 
 /** A pod that was created within this time after a renewal, and was never Ready, may have failed because of the renewal. */
-const SOON_MS: Millis = 600_000;
+const BLAME_RENEWAL_MS: Millis = 600_000;
 
 /** The state of the last renewal. Null if all pods started with the current content, and none failed on it. */
 export function sayRenewal(snapshot: Snapshot): Reason | null {
-  const behind = snapshot.pods.flatMap((pod) => contentsBehind(snapshot, pod));
+  const outdated = snapshot.pods.flatMap((pod) => outdatedSources(snapshot, pod));
   const failed = podsFailedOnRenewal(snapshot);
   const sources =
-    behind.length > 0 ? behind.map(({ source }) => source) : failed.flatMap(({ pin }) => pin?.renewed ?? []).map(({ source }) => source);
+    outdated.length > 0
+      ? outdated.map(({ source }) => source)
+      : failed.flatMap(({ pin }) => pin?.renewed ?? []).map(({ source }) => source);
   const names = firstNames([...new Set(sources)].map((source) => source.replace('/', ' ')).toSorted());
   if (failed.length > 0) return { reason: 'RenewalFailed', names, text: sentence(failed.map(sayFailure)) };
-  if (behind.length === 0) return null;
-  if (behind.some((content) => content.isDue)) return { reason: 'Renewing', names };
+  if (outdated.length === 0) return null;
+  if (outdated.some((content) => content.isDue)) return { reason: 'Renewing', names };
   return {
     reason: 'RenewalWaits',
     names,
@@ -28,17 +30,18 @@ export function sayRenewal(snapshot: Snapshot): Reason | null {
 /** Pods that started with the current content and failed, either while other pods have older content, or soon after a renewal. */
 export function podsFailedOnRenewal(snapshot: Snapshot): readonly TargetPod[] {
   const { progress, pods } = snapshot;
-  const isBehind = (pod: TargetPod) => contentsBehind(snapshot, pod).length > 0;
+  const isBehind = (pod: TargetPod) => outdatedSources(snapshot, pod).length > 0;
   const failed = renewalReaders(snapshot).pods.filter(
     (pod) => hasFailed(pod, snapshot) && pod.pin?.trouble?.cause !== 'outside' && !isOnCandidate(snapshot, pod) && !isBehind(pod),
   );
   if (failed.length === 0 || pods.some(isBehind)) return failed;
   const last = lastRenewal(progress);
   return failed.filter(
-    ({ bornAt, pin }) => pin?.firstReadyAt === null && last !== null && isSince(bornAt, last) && bornAt < last + SOON_MS,
+    ({ bornAt, pin }) => pin?.firstReadyAt === null && last !== null && isSince(bornAt, last) && bornAt < last + BLAME_RENEWAL_MS,
   );
 }
 
+/** The pod refers to the candidate's objects, and these differ from stable's for this pod. */
 export function isOnCandidate({ progress: { candidate, stable } }: Snapshot, { pin }: TargetPod): boolean {
   return candidate !== null && pin?.on?.includes(candidate) === true && !pin.on.includes(stable ?? '');
 }
@@ -57,21 +60,22 @@ export function renewalReaders(snapshot: Snapshot): Snapshot {
 
 /** The pod has to be replaced for a renewal now. */
 export function isDue(snapshot: Snapshot, pod: TargetPod): boolean {
-  return contentsBehind(snapshot, pod).some((content) => content.isDue);
+  return outdatedSources(snapshot, pod).some((content) => content.isDue);
 }
 
 /** The renewed sources of which the pod has older content. `isDue`: the replacement for that source has begun. */
-function contentsBehind({ renewed = [], progress }: Snapshot, { managed, pin, bornAt }: TargetPod) {
+function outdatedSources({ renewed = [], progress }: Snapshot, { managed, pin, bornAt }: TargetPod) {
   return (managed ? (pin?.renewed ?? []) : []).flatMap(({ source, digest }) => {
-    const present = renewed.find((it) => it.source === source);
-    const taken = progress.renewed.find((it) => it.source === source);
-    if (present === undefined || taken === undefined) return [];
+    // `live` is the source's content now. `recorded` is the content in the status, which pods are being replaced for since `recorded.at`.
+    const live = renewed.find((it) => it.source === source);
+    const recorded = progress.renewed.find((it) => it.source === source);
+    if (live === undefined || recorded === undefined) return [];
     // A pod without a recorded digest started with the content that existed when it was created.
-    const isOlder = taken.at !== null && !isSince(bornAt, taken.at);
-    const startedWith = digest ?? (isOlder ? null : taken.digest);
+    const isOlderThanRenewal = recorded.at !== null && !isSince(bornAt, recorded.at);
+    const startedWith = digest ?? (isOlderThanRenewal ? null : recorded.digest);
     // A pod that is younger than the renewal may still have the earlier content. It may also have the content of a later renewal that has not begun yet.
-    const isTakenUp = taken.at === null || isOlder || taken.digest === present.digest;
-    return startedWith === present.digest ? [] : [{ source, isDue: isTakenUp && startedWith !== taken.digest }];
+    const isReplacementBegun = recorded.at === null || isOlderThanRenewal || recorded.digest === live.digest;
+    return startedWith === live.digest ? [] : [{ source, isDue: isReplacementBegun && startedWith !== recorded.digest }];
   });
 }
 
@@ -90,6 +94,6 @@ export function nextContent(live: ContentParts, stable: ContentParts, failed: re
   const renewal = { written: stable.written, renewed: live.renewed };
   if (live.renewed !== stable.renewed && !hasFailed(renewal)) return renewal;
   const tries = failed.filter(({ written }) => written === live.written);
-  const isOver = tries.length >= 2 || tries.some(({ isFinal }) => isFinal);
-  return live.written === stable.written || hasFailed(live) || isOver ? null : live;
+  const hasNoTryLeft = tries.length >= 2 || tries.some(({ isFinal }) => isFinal);
+  return live.written === stable.written || hasFailed(live) || hasNoTryLeft ? null : live;
 }

@@ -1,4 +1,7 @@
-/** Questions about the state of pods, which every step asks. */
+/**
+ * Questions about the state of pods, which every step of the planner asks. A pod is "asked" for a revision while its sidecar has an assignment and has
+ * not acknowledged it (the ack). A "pin" makes a pod refer to immutable copies of its config. The webhook adds it when the pod is created.
+ */
 
 import { isGoingBack, isQuarantined } from '../progress.ts';
 import type {
@@ -195,6 +198,7 @@ function attemptSeries(progress: Progress): string {
   return isGoingBack(progress) ? `${progress.rollout}.r` : `${progress.rollout}.`;
 }
 
+/** The number of the try in an attempt: 2 for `7.2` in the series `7.`. 0 if the attempt belongs to another series. */
 function countTries(series: string, attempt: Attempt): number {
   const tries = attempt.startsWith(series) ? Number(attempt.slice(series.length)) : Number.NaN;
   return Number.isInteger(tries) ? tries : 0;
@@ -219,9 +223,9 @@ type Unpinned = {
 export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unpinned | null {
   const pods = allPods.filter(({ managed, pin, bornAt }) => managed && pin?.isPinned === false && isSince(bornAt, since));
   if (pods.length === 0) return null;
-  const last = Math.max(...pods.map(({ bornAt }) => bornAt));
-  if (allPods.some(({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > last)) return null;
-  const triedAt = last + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, last - since));
+  const newestBornAt = Math.max(...pods.map(({ bornAt }) => bornAt));
+  if (allPods.some(({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > newestBornAt)) return null;
+  const triedAt = newestBornAt + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, newestBornAt - since));
   return {
     pods,
     triedAt,

@@ -1,4 +1,7 @@
-/** Replaces pods in waves without a new revision: for `spec.leave`, for `spec.pin`, and for renewals. */
+/**
+ * Replaces pods in waves without a new revision, in three cases: `spec.leave` takes the pods out of Fleet Reload, `spec.pin` points them at immutable
+ * copies of their config (a pin), and a renewal gives them content that a machine wrote, such as a certificate.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { detachedToDelete, limitReplacements, countReached, whyStuck } from '../pods/limits.ts';
@@ -32,16 +35,16 @@ const WEBHOOK_LAG_MS: Millis = 2_000;
  */
 export function replaceAllLeaving(snapshot: Snapshot): Plan {
   const { owners = [], now, pods, progress: before } = snapshot;
-  const staying = pods.filter(({ managed }) => managed);
-  const isOver = staying.length === 0 && owners.every(({ detached }) => detached.length === 0);
-  if (isOver) return createPlan({ ...before, phase: 'Paused', reasons: [{ reason: 'Left' }] });
+  const remaining = pods.filter(({ managed }) => managed);
+  const hasLeft = remaining.length === 0 && owners.every(({ detached }) => detached.length === 0);
+  if (hasLeft) return createPlan({ ...before, phase: 'Paused', reasons: [{ reason: 'Left' }] });
 
   const stop = currentStop(snapshot);
   const isLeaving = before.reasons.some(({ reason }) => reason === 'Leaving');
   const since = (isLeaving ? before.progressedAt : null) ?? now;
   const isWebhookInformed = now >= since + WEBHOOK_LAG_MS;
-  const { next, wakeAt } = nextInWaves(snapshot, staying, (pod) => !pod.managed);
-  const stuck = whyStuck(snapshot, [...strandedPods(staying, owners), ...failedOnLiveObjects(snapshot)], next);
+  const { next, wakeAt } = nextInWaves(snapshot, remaining, (pod) => !pod.managed);
+  const stuck = whyStuck(snapshot, [...strandedPods(remaining, owners), ...failedOnLiveObjects(snapshot)], next);
   const reasons = [...(stop?.reasons ?? []), ...(stuck === null ? [] : [stuck]), { reason: 'Leaving' } as const];
   const phase = stop?.phase ?? (stuck === null ? 'Progressing' : 'Paused');
   return createPlan(
@@ -64,14 +67,15 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
   const { pods, now, progress: before } = snapshot;
   const { progress, restarts } = plan;
   const isAtRest = progress.candidate === null && progress.stable !== null && !isReturning(progress);
-  const live = pods.filter((pod) => pod.managed && readsLiveObjects(pod));
-  if (restarts === null || !isAtRest || progress.phase !== 'Healthy' || live.length === 0) return plan;
+  const liveReaders = pods.filter((pod) => pod.managed && readsLiveObjects(pod));
+  if (restarts === null || !isAtRest || progress.phase !== 'Healthy' || liveReaders.length === 0) return plan;
 
-  const since = before.reasons.find(({ reason }) => reason === 'Pinning') ?? { reason: 'Pinning', at: formatTime(now) };
+  const pinningReason = before.reasons.find(({ reason }) => reason === 'Pinning') ?? { reason: 'Pinning', at: formatTime(now) };
   const stop = currentStop({ ...snapshot, progress });
   const isPinned = (pod: TargetPod) => pod.managed && !readsLiveObjects(pod);
-  const { next, wakeAt } = nextInWaves(snapshot, live, isPinned);
-  const unpinned = unpinnedSince(live, Date.parse('at' in since ? since.at : ''));
+  const { next, wakeAt } = nextInWaves(snapshot, liveReaders, isPinned);
+  // If successors come without a pin, the webhook is down. Then only one pod is replaced from time to time, as a test.
+  const unpinned = unpinnedSince(liveReaders, Date.parse('at' in pinningReason ? pinningReason.at : ''));
   const stuck = unpinned?.reason ?? whyStuck(snapshot, failedOnStable(snapshot, isPinned), next);
   // Replacements for another reason have used the budget of this reconcile.
   const isHeld = stop !== null || now < replacesFrom(snapshot) || restarts.replace.length > 0;
@@ -82,7 +86,7 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
     progress: {
       ...progress,
       phase: stop?.phase ?? (stuck === null ? 'Progressing' : 'Paused'),
-      reasons: [...(stop?.reasons ?? []), ...(stuck === null ? [] : [stuck]), since],
+      reasons: [...(stop?.reasons ?? []), ...(stuck === null ? [] : [stuck]), pinningReason],
     },
     restarts: { ...restarts, replace: [...restarts.replace, ...replace] },
     wakeAt: earliest([plan.wakeAt, stop?.until ?? null, wakeAt, unpinned !== null && unpinned.triedAt > now ? unpinned.triedAt : null]),
@@ -90,41 +94,41 @@ export function replaceAllUnpinned(snapshot: Snapshot, plan: Plan): Plan {
 }
 
 /**
- * Returns the pods that the next wave replaces. The wave begins when all replaced pods are Ready and the previous wave has baked. `staying`: pods that are yet to
+ * Returns the pods that the next wave replaces. The wave begins when all replaced pods are Ready and the previous wave has baked. `remaining`: pods that are yet to
  * be replaced. The wave follows from the number of replaced pods, so no state is stored.
  */
 function nextInWaves(
   { pods, owners = [], policy, now }: Snapshot,
-  staying: readonly TargetPod[],
+  remaining: readonly TargetPod[],
   isDone: (pod: TargetPod) => boolean,
 ): { readonly next: readonly ReplaceablePod[]; readonly wakeAt: Millis | null } {
   const done = pods.filter(isDone);
   const missing = owners.reduce((sum, owner) => sum + owner.missing, 0);
   const wanted = pods.length + missing;
-  const open = policy.waves.findIndex(({ upTo }) => countReached(upTo, wanted) > done.length);
-  const passed = policy.waves[open === -1 ? policy.waves.length - 1 : open - 1];
-  const isBetweenWaves = passed !== undefined && countReached(passed.upTo, wanted) === done.length;
+  const openIndex = policy.waves.findIndex(({ upTo }) => countReached(upTo, wanted) > done.length);
+  const previousWave = policy.waves[openIndex === -1 ? policy.waves.length - 1 : openIndex - 1];
+  const isBetweenWaves = previousWave !== undefined && countReached(previousWave.upTo, wanted) === done.length;
   // A successor that is yet to be made counts as not Ready.
   if (missing > 0 || done.some(({ ready }) => !ready)) return { next: [], wakeAt: null };
-  const bakedAt = isBetweenWaves ? Math.max(0, ...done.map(({ pin }) => (pin?.readyAt ?? now) + passed.bakeMs)) : 0;
+  const bakedAt = isBetweenWaves ? Math.max(0, ...done.map(({ pin }) => (pin?.readyAt ?? now) + previousWave.bakeMs)) : 0;
   if (bakedAt > now) return { next: [], wakeAt: bakedAt };
-  const size = countReached(policy.waves[open]?.upTo ?? '100%', wanted);
-  const plain = new Set(owners.flatMap(({ name, hasSidecar }) => (hasSidecar ? [] : [name])));
-  const isReplaceable = (pod: TargetPod): pod is ReplaceablePod => pod.pin !== undefined && plain.has(pod.pin.owner);
-  const eligible = staying
+  const size = countReached(policy.waves[openIndex]?.upTo ?? '100%', wanted);
+  const ownersWithoutSidecar = new Set(owners.flatMap(({ name, hasSidecar }) => (hasSidecar ? [] : [name])));
+  const isReplaceable = (pod: TargetPod): pod is ReplaceablePod => pod.pin !== undefined && ownersWithoutSidecar.has(pod.pin.owner);
+  const eligible = remaining
     .filter(isReplaceable)
     .toSorted((a, b) => (b.pin.ordinal ?? 0) - (a.pin.ordinal ?? 0) || (a.name < b.name ? -1 : 1));
   return { next: eligible.slice(0, Math.max(0, size - done.length)), wakeAt: null };
 }
 
 /** Messages about pods that would come back with a sidecar, or would not come back at all. */
-function strandedPods(staying: readonly TargetPod[], owners: readonly Owner[]): readonly string[] {
-  const templates = owners.flatMap(({ name, hasSidecar }) =>
+function strandedPods(remaining: readonly TargetPod[], owners: readonly Owner[]): readonly string[] {
+  const templateMessages = owners.flatMap(({ name, hasSidecar }) =>
     hasSidecar ? [`${name} has the sidecar in its own template: take it out there`] : [],
   );
   const names = new Set(owners.map(({ name }) => name));
-  const alone = staying.filter(({ pin }) => pin === undefined || !names.has(pin.owner));
-  return [...templates, ...alone.map(({ name }) => `no controller recreates pod ${name}: delete the pod yourself`)];
+  const withoutController = remaining.filter(({ pin }) => pin === undefined || !names.has(pin.owner));
+  return [...templateMessages, ...withoutController.map(({ name }) => `no controller recreates pod ${name}: delete the pod yourself`)];
 }
 
 /** Messages about pods that read the live objects and do not get Ready. */
@@ -143,9 +147,9 @@ function readsLiveObjects({ pin }: TargetPod): boolean {
 }
 
 /** The number of deleted renewed sources that are remembered. A machine usually creates such an object again. */
-const MAX_GONE = 16;
+const MAX_DELETED_SOURCES = 16;
 /** Machines renew several objects one after another. No pod is replaced before this time is over. */
-const TOGETHER_MS: Millis = 5_000;
+const RENEWAL_DELAY_MS: Millis = 5_000;
 /** Another object that is renewed a little later joins the same replacement. Few pods have been replaced by then. */
 const JOIN_MS: Millis = 60_000;
 
@@ -155,21 +159,23 @@ const JOIN_MS: Millis = 60_000;
  */
 export function followRenewals(situation: Situation): Progress {
   const progress = situation.progress ?? INITIAL_PROGRESS;
-  const { renewed: present, now, policy } = situation;
-  if (present === undefined) return progress;
-  const last = lastRenewal(progress);
+  const { renewed: liveDigests, now, policy } = situation;
+  if (liveDigests === undefined) return progress;
+  const lastRenewalAt = lastRenewal(progress);
   // Failures are judged against the recorded digests, not against the current ones.
   const failed = podsFailedOnRenewal({ ...situation, progress, renewed: progress.renewed });
-  const isDue = last === null || now >= last + policy.trigger.renewalIntervalMs || failed.length > 0;
-  const renewed = present.map(({ source, digest }): Renewed => {
+  const mayBegin = lastRenewalAt === null || now >= lastRenewalAt + policy.trigger.renewalIntervalMs || failed.length > 0;
+  const renewed = liveDigests.map(({ source, digest }): Renewed => {
     const before = progress.renewed.find((it) => it.source === source);
     if (before === undefined) return { source, digest, at: null };
     if (before.digest === digest) return before;
-    if (last !== null && now < last + (before.at === last ? TOGETHER_MS : JOIN_MS)) return { source, digest, at: last };
-    return isDue ? { source, digest, at: now } : before;
+    // A change soon after the last renewal joins that renewal.
+    if (lastRenewalAt !== null && now < lastRenewalAt + (before.at === lastRenewalAt ? RENEWAL_DELAY_MS : JOIN_MS))
+      return { source, digest, at: lastRenewalAt };
+    return mayBegin ? { source, digest, at: now } : before;
   });
-  const gone = progress.renewed.filter(({ source }) => !present.some((it) => it.source === source)).slice(-MAX_GONE);
-  const all = [...gone, ...renewed];
+  const deleted = progress.renewed.filter(({ source }) => !liveDigests.some((it) => it.source === source)).slice(-MAX_DELETED_SOURCES);
+  const all = [...deleted, ...renewed];
   return isDeepStrictEqual(all, progress.renewed) ? progress : { ...progress, renewed: all };
 }
 
@@ -182,42 +188,42 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
   const snapshot = { ...before, progress };
   const reason = sayRenewal(snapshot);
   if (restarts === null || reason === null) return plan;
-  const mayBeHealthy = !isMoving(snapshot);
-  const due = snapshot.pods.filter((pod) => isDue(snapshot, pod) && (mayBeHealthy || hasFailed(pod, snapshot)));
-  if (!mayBeHealthy && due.length === 0) return plan;
+  const mayReplaceHealthy = !isMoving(snapshot);
+  const due = snapshot.pods.filter((pod) => isDue(snapshot, pod) && (mayReplaceHealthy || hasFailed(pod, snapshot)));
+  if (!mayReplaceHealthy && due.length === 0) return plan;
 
   const { now } = snapshot;
-  const last = lastRenewal(progress) ?? 0;
+  const lastRenewalAt = lastRenewal(progress) ?? 0;
   // With a surge, a failed pod goes last: it blocks no other pod, and may never recover. Without a surge it goes first, because it blocks all others.
   const withSurge = new Set((snapshot.owners ?? []).flatMap(({ name, surge }) => (surge > 0 ? [name] : [])));
-  const isFirst = (pod: TargetPod) => hasFailed(pod, snapshot) !== withSurge.has(pod.pin?.owner ?? '');
-  const first = due.filter(isFirst);
-  const behind = new Set(due);
-  const { next, wakeAt } = nextInWaves(renewalReaders(snapshot), first.length > 0 ? first : due, (pod) => !behind.has(pod));
-  const isStopped = reason.reason === 'RenewalFailed';
+  const goesFirst = (pod: TargetPod) => hasFailed(pod, snapshot) !== withSurge.has(pod.pin?.owner ?? '');
+  const first = due.filter(goesFirst);
+  const dueSet = new Set(due);
+  const { next, wakeAt } = nextInWaves(renewalReaders(snapshot), first.length > 0 ? first : due, (pod) => !dueSet.has(pod));
+  const hasRenewalFailed = reason.reason === 'RenewalFailed';
   const stop = currentStop({ ...snapshot, window: { open: true, changesAt: null } });
   const outside = renewalReaders(snapshot).pods.flatMap(({ name, ready, pin }) =>
     !ready && pin?.trouble?.cause === 'outside' ? [`${name} does not start: ${pin.trouble.message}`] : [],
   );
   const stuck = whyStuck(snapshot, outside, next);
-  const startsAt = Math.max(last + TOGETHER_MS, replacesFrom(snapshot));
+  const startsAt = Math.max(lastRenewalAt + RENEWAL_DELAY_MS, replacesFrom(snapshot));
   // Replacements for another reason have used the budget of this reconcile.
-  const isHeld = stop !== null || isStopped || now < startsAt || restarts.replace.length > 0;
+  const isHeld = stop !== null || hasRenewalFailed || now < startsAt || restarts.replace.length > 0;
   // Pods that were unavailable before the renewal use no budget.
-  const replace = isHeld ? [] : limitReplacements({ ...snapshot, progress: { ...progress, startedAt: last } }, next);
+  const replace = isHeld ? [] : limitReplacements({ ...snapshot, progress: { ...progress, startedAt: lastRenewalAt } }, next);
   const isHealthy = progress.phase === 'Healthy';
-  const phase = stop?.phase ?? (isStopped ? 'Degraded' : stuck === null ? 'Progressing' : 'Paused');
-  const others = progress.reasons.filter(({ reason }) => !RENEWAL_REASONS.includes(reason));
+  const phase = stop?.phase ?? (hasRenewalFailed ? 'Degraded' : stuck === null ? 'Progressing' : 'Paused');
+  const otherReasons = progress.reasons.filter(({ reason }) => !RENEWAL_REASONS.includes(reason));
   return {
     ...plan,
     progress: {
       ...progress,
       phase: isHealthy ? phase : progress.phase,
-      reasons: joinReasons(isHealthy ? [] : others, stop?.reasons, stuck === null ? [] : [stuck], [reason]),
+      reasons: joinReasons(isHealthy ? [] : otherReasons, stop?.reasons, stuck === null ? [] : [stuck], [reason]),
     },
     restarts: {
       ...restarts,
-      // The successor of a pod on the candidate takes its slot.
+      // `slots` is how many new pods may start on the candidate. The successor of a pod on the candidate needs one.
       slots: restarts.slots + next.filter((pod) => isOnCandidate(snapshot, pod) && replace.some(({ uid }) => uid === pod.uid)).length,
       replace: [...restarts.replace, ...replace],
     },
@@ -225,7 +231,7 @@ export function replaceForRenewal(before: Snapshot, plan: Plan): Plan {
       plan.wakeAt,
       wakeAt,
       stop?.until ?? null,
-      ...[startsAt, last + snapshot.policy.trigger.renewalIntervalMs].filter((time) => time > now),
+      ...[startsAt, lastRenewalAt + snapshot.policy.trigger.renewalIntervalMs].filter((time) => time > now),
     ]),
   };
 }

@@ -1,4 +1,7 @@
-/** Decides which pods are replaced, for apps that read their config only at startup. */
+/**
+ * Decides which pods are replaced, for apps that read their config only at startup. The webhook gives a new pod the candidate only if the leader has a
+ * free "slot" for it. All other new pods start on stable.
+ */
 
 import { byOwner, limitReplacements, detachedToDelete } from '../pods/limits.ts';
 import { hasSlot, waveSize } from '../pods/order.ts';
@@ -36,7 +39,7 @@ const SETTLE_MS: Millis = 10_000;
  * A new pod that came on stable instead of the candidate is not replaced for this long. Otherwise pods would be replaced in a loop while the webhook cannot reach
  * the leader.
  */
-const YOUNG_MS: Millis = 60_000;
+const MIN_POD_AGE_MS: Millis = 60_000;
 
 /** Plans the replacements that bring every pod to its assigned revision. Null if sidecars deliver the config. */
 export function replacePods(view: View, assignments: readonly Assignment[]): Restarts | null {
@@ -48,30 +51,32 @@ export function replacePods(view: View, assignments: readonly Assignment[]): Res
   const slots = slotsLeft(view);
   const missing = owners.reduce((sum, owner) => sum + owner.missing, 0);
   const assigned = new Map(assignments.map(({ uid, revision }) => [uid, revision]));
-  const isElsewhere = (pod: TargetPod): pod is ReplaceablePod => {
+  const needsOtherRevision = (pod: TargetPod): pod is ReplaceablePod => {
     const revision = assigned.get(pod.uid);
     return pod.pin !== undefined && revision !== undefined && pod.running?.revision !== revision;
   };
   const cameWithCandidate = ({ template }: ReplaceablePod) => ruleFor(template) === 'candidate';
-  const forward = reached.filter(isElsewhere).filter((pod) => !isYoung(view, pod));
-  const next = forward.filter(({ uid }) => assigned.get(uid) === candidate);
-  const back = pods.filter(isElsewhere).filter(({ uid }) => assigned.get(uid) !== candidate);
+  const reachedToReplace = reached.filter(needsOtherRevision).filter((pod) => !isYoung(view, pod));
+  const toCandidate = reachedToReplace.filter(({ uid }) => assigned.get(uid) === candidate);
+  const toStable = pods.filter(needsOtherRevision).filter(({ uid }) => assigned.get(uid) !== candidate);
   const unpinned = candidate === null || progress.startedAt === null ? null : unpinnedSince(pods, progress.startedAt);
+  // In order of priority: pods that the webhook missed, pods that go back to stable, failed pods that start again for a comparison, and pods that go to
+  // the candidate.
   const replaced = [
     ...failedUnpinned(view),
     ...(unpinned === null ? [] : podToTry(unpinned, now)),
-    ...back.toSorted(highestFirst),
+    ...toStable.toSorted(highestOrdinalFirst),
     ...(trial?.restart ?? []).filter((pod): pod is ReplaceablePod => pod.pin !== undefined),
-    ...next.filter(cameWithCandidate),
+    ...toCandidate.filter(cameWithCandidate),
     // Pods that are yet to be made may take slots, too.
-    ...next.filter((pod) => !cameWithCandidate(pod)).slice(0, Math.max(0, slots - missing)),
+    ...toCandidate.filter((pod) => !cameWithCandidate(pod)).slice(0, Math.max(0, slots - missing)),
   ];
   const abandoned = new Set(abandonedPods(view));
-  const others = replaced.filter((pod) => !abandoned.has(pod));
+  const withoutAbandoned = replaced.filter((pod) => !abandoned.has(pod));
   const deleted = [...abandoned].map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' }));
   return {
     slots: isSettled(view) || missing <= slots ? slots : 0,
-    replace: [...deleted, ...limitReplacements(view, others, cameWithCandidate)],
+    replace: [...deleted, ...limitReplacements(view, withoutAbandoned, cameWithCandidate)],
     leave,
   };
 }
@@ -91,7 +96,11 @@ function isSettled({ leaderSince, now }: View): boolean {
 /** The next time when a pod may become replaceable without an event. */
 export function nextReplacementAt({ owners, pods, leaderSince, now, policy }: Situation | Snapshot): Millis | null {
   if (owners === undefined) return null;
-  const wakeTimes = (pod: TargetPod) => [pod.pin?.readyAt ?? null, pod.bornAt + YOUNG_MS, pod.ready ? null : graceEndsAt(pod, policy)];
+  const wakeTimes = (pod: TargetPod) => [
+    pod.pin?.readyAt ?? null,
+    pod.bornAt + MIN_POD_AGE_MS,
+    pod.ready ? null : graceEndsAt(pod, policy),
+  ];
   const times = [leaderSince + SETTLE_MS, ...pods.flatMap(wakeTimes)];
   return earliest(times.filter((time) => time !== null && time > now));
 }
@@ -133,32 +142,33 @@ export function replacesNow({ startOf, progress, running, hasDetached }: Revisio
  */
 function abandonedPods(view: View): readonly TargetPod[] {
   const podsByOwner = byOwner(view.pods);
-  const backTo = new Map(view.newest.filter(({ isBack }) => isBack).map(({ owner, spec }) => [owner, spec]));
+  const rolledBackSpecs = new Map(view.newest.filter(({ isBack }) => isBack).map(({ owner, spec }) => [owner, spec]));
   return (view.owners ?? []).flatMap((owner) => {
     if (owner.firstOrdinal === null) return [];
     const pods = podsByOwner(owner).toSorted((a, b) => (a.pin?.ordinal ?? 0) - (b.pin?.ordinal ?? 0));
-    const at = pods.findIndex((pod) => !isServing(pod));
-    const first = pods[at];
-    if (first?.pin?.ordinal !== owner.firstOrdinal + at || (hasStopped(first) && !hasFailed(first, view))) return [];
-    const { template } = first;
-    return template !== undefined && (backTo.get(template.owner) ?? template.spec) !== template.spec ? [first] : [];
+    const index = pods.findIndex((pod) => !isServing(pod));
+    const firstUnready = pods[index];
+    if (firstUnready?.pin?.ordinal !== owner.firstOrdinal + index || (hasStopped(firstUnready) && !hasFailed(firstUnready, view)))
+      return [];
+    const { template } = firstUnready;
+    return template !== undefined && (rolledBackSpecs.get(template.owner) ?? template.spec) !== template.spec ? [firstUnready] : [];
   });
 }
 
 function isYoung({ now, progress }: View, { bornAt }: ReplaceablePod): boolean {
-  return isSince(bornAt, progress.waves.at(-1)?.openedAt ?? 0) && now < bornAt + YOUNG_MS;
+  return isSince(bornAt, progress.waves.at(-1)?.openedAt ?? 0) && now < bornAt + MIN_POD_AGE_MS;
 }
 
 /** How many more pods may start on the candidate. Until the first one is Ready there is only that one, however large the wave is. */
 function slotsLeft(view: View): number {
   const { pods, progress, ruleFor, trial } = view;
   if (progress.candidate === null || currentHold(view) !== null) return 0;
-  const holders = pods.filter((pod) => ruleFor(pod.template) === 'waves' && hasSlot(view, pod));
-  const isProved = holders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
+  const slotHolders = pods.filter((pod) => ruleFor(pod.template) === 'waves' && hasSlot(view, pod));
+  const wasAnyReady = slotHolders.some(({ ready, pin }) => ready || pin?.firstReadyAt != null);
   const size = waveSize(view, ruleFor) - (trial?.stableWanted ?? 0);
-  return Math.max(0, (isProved ? size : Math.min(1, size)) - holders.length);
+  return Math.max(0, (wasAnyReady ? size : Math.min(1, size)) - slotHolders.length);
 }
 
-function highestFirst({ pin: a, name: nameA }: ReplaceablePod, { pin: b, name: nameB }: ReplaceablePod): number {
+function highestOrdinalFirst({ pin: a, name: nameA }: ReplaceablePod, { pin: b, name: nameB }: ReplaceablePod): number {
   return (b.ordinal ?? 0) - (a.ordinal ?? 0) || (nameA < nameB ? -1 : 1);
 }

@@ -1,3 +1,8 @@
+/**
+ * Applies the actions that people write on a rollout's Reload object: abort, pause, promote and approve. `progress.heard` records the actions that were
+ * read.
+ */
+
 import { nextWave } from '../pods/order.ts';
 import { openedWaves } from '../progress.ts';
 import type { Acknowledged, Progress, Attribution, Actions } from '../situation.ts';
@@ -6,7 +11,7 @@ import { sayAction } from '../words.ts';
 import { failCandidate } from './roll-back.ts';
 
 /** The priority of actions: ending a rollout comes before holding it, and holding comes before moving it. */
-const ORDER = ['abort', 'pause', 'promote', 'approve'] as const;
+const ACTIONS_BY_PRIORITY = ['abort', 'pause', 'promote', 'approve'] as const;
 
 /**
  * Acknowledges at most one action that is new or was withdrawn. Returns the same progress if there is none. An action is read once, so a refused action does not
@@ -15,11 +20,11 @@ const ORDER = ['abort', 'pause', 'promote', 'approve'] as const;
 export function acknowledgeAction(view: View): Progress {
   const { actions, progress, now } = view;
   if (actions === null) return progress;
-  for (const action of ORDER) {
+  for (const action of ACTIONS_BY_PRIORITY) {
     const given = actions[action];
     const last = progress.heard.find((acknowledged) => acknowledged.verb === action);
     if (given === null && last !== undefined) return withdrawAction(progress, last, now);
-    if (given !== null && !isSame(given, last)) return applyAction(view, action, given);
+    if (given !== null && !isAlreadyRecorded(given, last)) return applyAction(view, action, given);
   }
   return progress;
 }
@@ -27,25 +32,25 @@ export function acknowledgeAction(view: View): Progress {
 /** The user who approved or promoted the next wave, or null. */
 export function findApprover(progress: Progress): string | null {
   const wave = openedWaves(progress) + 1;
-  const approve = accepted(progress, 'approve');
+  const approve = findAccepted(progress, 'approve');
   return approve?.wave === wave ? approve.by : findPromoter(progress);
 }
 
 /** The user whose promotion covers the next wave, or null. A promotion skips bakes and gates, also those of the last wave. */
 export function findPromoter(progress: Progress): string | null {
-  const promote = accepted(progress, 'promote');
+  const promote = findAccepted(progress, 'promote');
   return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(progress)) ? promote.by : null;
 }
 
 export function isAborted(progress: Progress): boolean {
-  return accepted(progress, 'abort') !== undefined;
+  return findAccepted(progress, 'abort') !== undefined;
 }
 
-function accepted({ heard }: Progress, action: Acknowledged['verb']): Acknowledged | undefined {
+function findAccepted({ heard }: Progress, action: Acknowledged['verb']): Acknowledged | undefined {
   return heard.find((entry) => entry.verb === action && entry.refused === null);
 }
 
-function isSame(given: Attribution & { readonly wave?: number | null }, last: Acknowledged | undefined): boolean {
+function isAlreadyRecorded(given: Attribution & { readonly wave?: number | null }, last: Acknowledged | undefined): boolean {
   return (
     last !== undefined && isRecordedAs(last.by, given.by) && isRecordedAs(last.reason, given.reason) && last.wave === (given.wave ?? null)
   );
@@ -74,6 +79,7 @@ function applyAction(view: View, verb: Acknowledged['verb'], given: NonNullable<
     case 'abort':
       return failCandidate(next, progress.candidate, { reason: 'Aborted', message: sayAction('aborted', given) }, now);
     case 'promote': {
+      // A promotion accepts the pods that have failed so far.
       const forgiven = answers.filter(({ answer }) => answer.kind === 'failed').length;
       return { ...next, failed: null, forgiven, progressedAt: now };
     }

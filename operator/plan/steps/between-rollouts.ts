@@ -22,30 +22,30 @@ export function rest(view: View): StepResult {
     case 'unknown':
       return { progress, wakeAt: null };
     case 'held':
-      return restWithStragglers(view, phaseOfFault(source), [{ reason: source.reason, text: source.message }]);
+      return reportWithPodsBehind(view, phaseOfFault(source), [{ reason: source.reason, text: source.message }]);
     case 'present':
-      return source.revision === stable ? restOnStable(view, stable) : restBehindSources(view, source.revision);
+      return source.revision === stable ? reportOnStable(view, stable) : reportPendingRevision(view, source.revision);
   }
 }
 
 /** The sources have another revision than stable: it failed before, or may not begin yet. */
-function restBehindSources(view: View, revision: Revision): StepResult {
+function reportPendingRevision(view: View, revision: Revision): StepResult {
   const { progress } = view;
   const { stable, quarantined } = progress;
   const failed = quarantined.find((entry) => entry.revision === revision);
-  if (failed && stable === null) return stay(progress, 'Paused', [{ reason: 'NoStable', revision }, recallFailure(progress, failed)]);
+  if (failed && stable === null) return withStatus(progress, 'Paused', [{ reason: 'NoStable', revision }, recallFailure(progress, failed)]);
   if (failed?.reason === 'Undone' || failed?.reason === 'ReleaseUndone')
-    return restWithStragglers(view, 'Paused', [{ reason: 'HeldByUndo', revision, text: failed.message }, ...howToRetry(failed)]);
+    return reportWithPodsBehind(view, 'Paused', [{ reason: 'HeldByUndo', revision, text: failed.message }, ...howToRetry(failed)]);
   if (failed?.reason === 'Undecided') {
-    const step = restWithStragglers(view, 'Progressing', [recallFailure(progress, failed), { reason: 'AwaitingStablePods', revision }]);
+    const step = reportWithPodsBehind(view, 'Progressing', [recallFailure(progress, failed), { reason: 'AwaitingStablePods', revision }]);
     const hold = holdBeforeStart(view);
     return { ...step, wakeAt: earliest([hold === null ? secondTryAt(view) : hold.until, step.wakeAt]) };
   }
-  if (failed) return restWithStragglers(view, 'Degraded', quarantineReasons(progress, failed));
+  if (failed) return reportWithPodsBehind(view, 'Degraded', quarantineReasons(progress, failed));
   const hold = holdBeforeStart(view);
   if (hold === null || (stable === null && unreportedPods(view).length > 0))
-    return stay(progress, 'Progressing', [{ reason: 'AwaitingReports' }], reportsDue(view));
-  const step = restWithStragglers(view, hold.phase, [{ reason: 'RevisionWaits', revision }, ...hold.reasons]);
+    return withStatus(progress, 'Progressing', [{ reason: 'AwaitingReports' }], reportsDue(view));
+  const step = reportWithPodsBehind(view, hold.phase, [{ reason: 'RevisionWaits', revision }, ...hold.reasons]);
   return { ...step, wakeAt: earliest([hold.until, step.wakeAt]) };
 }
 
@@ -65,39 +65,41 @@ function howToRetry({ rollout, revision }: Quarantined): readonly Reason[] {
 }
 
 /** Adds the pods that have not caught up with stable, and what stops them. */
-function restWithStragglers(view: View, phase: Progress['phase'], reasons: readonly Reason[]): StepResult {
+function reportWithPodsBehind(view: View, phase: Progress['phase'], reasons: readonly Reason[]): StepResult {
   const { stable } = view.progress;
-  const behind = stable === null ? [] : stragglers(view, stable);
-  if (behind.length === 0) return stay(view.progress, phase, reasons);
+  const behind = stable === null ? [] : describePodsBehind(view, stable);
+  if (behind.length === 0) return withStatus(view.progress, phase, reasons);
   const stop = currentStop(view);
   const wakeAt = earliest([stop?.until ?? null, ...settleDeadlines(view)]);
-  const joined = joinReasons(reasons, stop?.reasons, [podsBehind(stable ?? '', behind)]);
-  return stay(view.progress, phase === 'Healthy' ? (stop?.phase ?? 'Progressing') : phase, joined, wakeAt);
+  const joined = joinReasons(reasons, stop?.reasons, [podsBehindReason(stable ?? '', behind)]);
+  return withStatus(view.progress, phase === 'Healthy' ? (stop?.phase ?? 'Progressing') : phase, joined, wakeAt);
 }
 
-function restOnStable(view: View, stable: Revision): StepResult {
+/** The sources equal stable. The policy is Healthy, unless pods refused stable, do not run it yet, or are all unmanaged. */
+function reportOnStable(view: View, stable: Revision): StepResult {
   const { progress, pods } = view;
   const started = startedPods(pods);
   const refusals = started.flatMap(({ name, refused }) =>
     refused?.revision === stable ? [`${name} refused ${stable}: ${refused.message}`] : [],
   );
-  if (refusals.length > 0) return stay(progress, 'Degraded', [{ reason: 'MemberRefused', revision: stable, text: sentence(refusals) }]);
-  const behind = stragglers(view, stable);
+  if (refusals.length > 0)
+    return withStatus(progress, 'Degraded', [{ reason: 'MemberRefused', revision: stable, text: sentence(refusals) }]);
+  const behind = describePodsBehind(view, stable);
   const stop = currentStop(view);
   if (behind.length > 0) {
-    const reasons = [...(stop?.reasons ?? []), podsBehind(stable, behind)];
-    return stay(progress, stop?.phase ?? 'Progressing', reasons, stop?.until ?? null);
+    const reasons = [...(stop?.reasons ?? []), podsBehindReason(stable, behind)];
+    return withStatus(progress, stop?.phase ?? 'Progressing', reasons, stop?.until ?? null);
   }
   // No pod is managed, so the kubelets deliver every edit to all pods at once.
-  if (areAllUnmanaged(pods)) return stay(progress, 'Paused', [{ reason: 'Unmanaged' }]);
+  if (areAllUnmanaged(pods)) return withStatus(progress, 'Paused', [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
   const wakeAt = isBehind ? earliest(settleDeadlines(view)) : null;
   if (progress.phase === 'Healthy') return { progress, wakeAt };
-  return stay(progress, 'Healthy', [{ reason: 'UpToDate', revision: stable }], wakeAt);
+  return withStatus(progress, 'Healthy', [{ reason: 'UpToDate', revision: stable }], wakeAt);
 }
 
 /** Started pods that do not run stable, and were away or not Ready when their turn came. */
-function stragglers(view: View, stable: Revision): readonly string[] {
+function describePodsBehind(view: View, stable: Revision): readonly string[] {
   const { pods, policy, now } = view;
   const behind = startedPods(pods).filter(({ running }) => running !== null && running.revision !== stable);
   const isStopped = currentStop(view) !== null || whyBlocked(view, behind) !== null;
@@ -110,11 +112,11 @@ function stragglers(view: View, stable: Revision): readonly string[] {
   });
 }
 
-function podsBehind(revision: Revision, pods: readonly string[]): Reason {
+function podsBehindReason(revision: Revision, pods: readonly string[]): Reason {
   return { reason: 'MembersBehind', revision, names: firstNames(pods) };
 }
 
-function stay(progress: Progress, phase: Progress['phase'], reasons: readonly Reason[], wakeAt: Millis | null = null): StepResult {
+function withStatus(progress: Progress, phase: Progress['phase'], reasons: readonly Reason[], wakeAt: Millis | null = null): StepResult {
   return { progress: { ...progress, phase, reasons }, wakeAt };
 }
 
@@ -123,10 +125,10 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   if (unreportedPods(view).length > 0) return { progress: view.progress, wakeAt: reportsDue(view) };
   const { source, pods, now } = view;
   const progress = source.kind === 'present' ? { ...view.progress, ...whyGoingBack(view.progress, stable) } : view.progress;
-  const touched = startedPods(pods).filter((pod) => hasToReturn(pod, progress, stable));
+  const returning = startedPods(pods).filter((pod) => hasToReturn(pod, progress, stable));
   // A pod is back when it applied stable. Whether it is Ready on stable does not matter here.
-  const answers = touched.map((pod) => readAnswer({ ...view, progress }, { ...pod, ready: true, startedAt: [] }, stable));
-  const awaited = touched.filter((_, i) => answers[i]?.kind === 'awaited');
+  const answers = returning.map((pod) => readAnswer({ ...view, progress }, { ...pod, ready: true, startedAt: [] }, stable));
+  const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
   if (awaited.length > 0) {
     const deadlines = answers.flatMap((answer) => (answer.kind === 'awaited' && answer.until !== null ? [answer.until] : []));
     const stuck = whyStuck(view, [], awaited);
@@ -136,13 +138,14 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   }
   // Another policy has taken over all pods: whether they came back is unknown.
   if (source.kind === 'held' && pods.length === 0) return pause(source);
+  // No pod is awaited any more, so the rollback has ended.
   const failures = answers.flatMap((answer) => (answer.kind === 'failed' ? [answer.failure.message] : []));
   const outcome = failures.length > 0 ? 'RollbackFailed' : isAborted(progress) ? 'Aborted' : 'RolledBack';
-  const why = lastFailure(progress) ?? whyGoingBack(progress, stable).reasons;
+  const failureReasons = lastFailure(progress) ?? whyGoingBack(progress, stable).reasons;
   const reasons: readonly Reason[] =
-    failures.length === 0 ? why : [...why, { reason: 'MembersNotBack', revision: stable, text: sentence(failures) }];
+    failures.length === 0 ? failureReasons : [...failureReasons, { reason: 'MembersNotBack', revision: stable, text: sentence(failures) }];
   const isReverted = source.kind === 'present' && source.revision === stable;
-  const isUndecided = why[0]?.reason === 'Undecided';
+  const isUndecided = failureReasons[0]?.reason === 'Undecided';
   const phase = failures.length > 0 ? 'Degraded' : isReverted ? 'Healthy' : isUndecided ? 'Progressing' : 'Degraded';
   return { progress: { ...progress, outcome, phase, reasons }, wakeAt: now };
 
@@ -154,10 +157,10 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
 /** Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy too. The revision is then tried once more when they are healthy. */
 export function reconsider(snapshot: Snapshot): Progress {
   const { progress } = snapshot;
-  const excuse = findOtherCause(snapshot);
+  const otherCause = findOtherCause(snapshot);
   const last = progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
-  if (excuse === null || last === undefined) return progress;
-  const failure = cutFailure({ ...excuse, reason: 'Undecided' });
+  if (otherCause === null || last === undefined) return progress;
+  const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
   return {
     ...addToQuarantine(progress, last.revision, failure, last.at),
     phase: 'Progressing',
@@ -193,12 +196,12 @@ function withNextRevision({ source }: Pick<Situation, 'source'>, progress: Progr
 function hasToReturn(pod: TargetPod, progress: Progress, stable: Revision): boolean {
   const { link, running, asked } = pod;
   const isRefusing = hasRefused(pod, stable, progress);
-  const isElsewhere = running?.revision !== stable || asked !== null || isRefusing;
+  const isOffStable = running?.revision !== stable || asked !== null || isRefusing;
   switch (link.kind) {
     case 'connected':
-      return isElsewhere && (isCalledBack(pod, progress) || isRefusing);
+      return isOffStable && (isCalledBack(pod, progress) || isRefusing);
     case 'away':
-      return isElsewhere && (asked !== null || (running?.at ?? 0) >= (progress.startedAt ?? 0));
+      return isOffStable && (asked !== null || (running?.at ?? 0) >= (progress.startedAt ?? 0));
     case 'unreported':
       return false;
   }

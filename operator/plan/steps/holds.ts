@@ -20,16 +20,22 @@ export type Hold = { readonly reasons: readonly Reason[]; readonly until: Millis
 
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
-  return holdForPerson(snapshot) ?? holdBySuccessor(snapshot);
+  return holdForPerson(snapshot) ?? holdByNextRevision(snapshot);
 }
 
 /** The hold that keeps the sources' revision from starting a rollout, or null. A failure of the current rollout is no such hold. */
 export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   // A fix starts without a person's decision. It needs an open window, even if the current rollout was exempt from windows.
-  const next: Snapshot = { ...snapshot, progress: { ...snapshot.progress, failed: null, startedBy: { kind: 'Edit' } } };
+  const asNewEdit: Snapshot = { ...snapshot, progress: { ...snapshot.progress, failed: null, startedBy: { kind: 'Edit' } } };
   const isRenewal = snapshot.source.kind === 'present' && snapshot.source.isRenewal === true;
-  if (isRenewal) return holdForPerson({ ...next, window: { open: true, changesAt: null } }) ?? holdByPace(snapshot);
-  return holdForPerson(next) ?? holdByPace(snapshot) ?? holdByInterval(snapshot) ?? holdByRenewal(snapshot) ?? holdByTurn(snapshot);
+  if (isRenewal) return holdForPerson({ ...asNewEdit, window: { open: true, changesAt: null } }) ?? holdByEditRate(snapshot);
+  return (
+    holdForPerson(asNewEdit) ??
+    holdByEditRate(snapshot) ??
+    holdByInterval(snapshot) ??
+    holdByRenewal(snapshot) ??
+    holdByOtherPolicy(snapshot)
+  );
 }
 
 /** A pause, a freeze or a closed window. It stops every assignment except a rollback, including pods that catch up with stable. */
@@ -57,6 +63,10 @@ export function holdsOnlyTheEdit({ reason }: Situation['source'] & { readonly ki
   return reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge';
 }
 
+/**
+ * The holds that usually need a person: a fault of the sources, new pods that the webhook missed, a pause, freeze or window, or a failure that awaits a
+ * decision.
+ */
 function holdForPerson(snapshot: Snapshot): Hold | null {
   const { source, progress } = snapshot;
   const { candidate, failed } = progress;
@@ -73,24 +83,25 @@ function holdForPerson(snapshot: Snapshot): Hold | null {
 }
 
 /** Another rollout begins in a moment, so no more pods get this candidate. */
-function holdBySuccessor(snapshot: Snapshot): Hold | null {
+function holdByNextRevision(snapshot: Snapshot): Hold | null {
   const { source, policy, progress } = snapshot;
   const { candidate, stable, undone } = progress;
   if (candidate === null || source.kind !== 'present' || policy.onNewRevision === 'Finish') return null;
   const { revision } = source;
   if ([candidate, stable, undone].includes(revision) || isQuarantined(progress, revision)) return null;
-  const pace = holdByPace(snapshot);
+  const pace = holdByEditRate(snapshot);
   return pace && { ...pace, reasons: [{ reason: 'RevisionComesNext', revision }, ...pace.reasons] };
 }
 
 /** Slows down a burst of edits, or a writer in a loop. */
-function holdByPace(snapshot: Snapshot): Hold | null {
+function holdByEditRate(snapshot: Snapshot): Hold | null {
   const { policy, edited, now, progress } = snapshot;
   // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with them.
-  const paced = (progress.startedAt ?? 0) + SUPERSEDE_MS;
-  if (progress.candidate !== null && progress.failed === null && now < paced) return progressing({ reason: 'JustBegun' }, paced);
-  const followed = nextTemplateUntil(snapshot);
-  if (followed !== null) return progressing({ reason: 'AwaitingTemplate' }, followed);
+  const supersedableAt = (progress.startedAt ?? 0) + SUPERSEDE_MS;
+  if (progress.candidate !== null && progress.failed === null && now < supersedableAt)
+    return progressing({ reason: 'JustBegun' }, supersedableAt);
+  const templateWaitEndsAt = nextTemplateUntil(snapshot);
+  if (templateWaitEndsAt !== null) return progressing({ reason: 'AwaitingTemplate' }, templateWaitEndsAt);
   const { quietMs, maxWaitMs } = policy.trigger;
   if (edited !== null && quietMs > 0) {
     const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
@@ -113,25 +124,25 @@ function holdByRenewal(snapshot: Snapshot): Hold | null {
 }
 
 /** Waits for another policy that has the same edit first. No event reports its progress, so this hold polls. */
-function holdByTurn({ turn, now }: Snapshot): Hold | null {
+function holdByOtherPolicy({ turn, now }: Snapshot): Hold | null {
   if (turn === null) return null;
   const names = [turn.policy];
   if (turn.kind === 'begun') return progressing({ reason: 'AwaitingTurn', names }, now + TURN_POLL_MS);
   return { reasons: [{ reason: 'RefusedElsewhere', names }], until: now + REFUSED_POLL_MS, phase: 'Paused' };
 }
 
-/** Holds the rollout if a new pod came without a pin. Each further replacement would create another pod that reads the live objects. */
+/** Holds the rollout if the webhook did not pin a new pod to immutable copies of its config. Each further replacement would create another pod that reads the live objects. */
 function holdByUnpinnedPods({ pods, progress, now }: Snapshot): Hold | null {
   const { startedAt, candidate } = progress;
   if (candidate === null || startedAt === null) return null;
   // An unpinnable pod matters only if its owner has managed pods. Otherwise it is not the successor of a replaced pod.
   const unpinnable = pods.filter(({ pin, bornAt }) => pin?.unpinnable != null && isSince(bornAt, startedAt));
-  const takingPart = new Set(unpinnable.length === 0 ? [] : pods.filter(({ managed }) => managed).map(({ pin }) => pin?.owner));
-  const refused = unpinnable.find(({ pin }) => takingPart.has(pin?.owner));
-  if (refused !== undefined)
-    return paused({ reason: 'PodUnpinnable', text: `${refused.name} reads the live objects: ${refused.pin?.unpinnable}` });
-  const came = unpinnedSince(pods, startedAt);
-  return came && { ...paused(came.reason), until: came.triedAt > now ? came.triedAt : null };
+  const managedOwners = new Set(unpinnable.length === 0 ? [] : pods.filter(({ managed }) => managed).map(({ pin }) => pin?.owner));
+  const blockingPod = unpinnable.find(({ pin }) => managedOwners.has(pin?.owner));
+  if (blockingPod !== undefined)
+    return paused({ reason: 'PodUnpinnable', text: `${blockingPod.name} reads the live objects: ${blockingPod.pin?.unpinnable}` });
+  const unpinned = unpinnedSince(pods, startedAt);
+  return unpinned && { ...paused(unpinned.reason), until: unpinned.triedAt > now ? unpinned.triedAt : null };
 }
 
 /** Windows apply only to rollouts that an edit started. */

@@ -1,3 +1,5 @@
+/** Judges the open wave of a rollout. The wave passes when its pods run the candidate, stay healthy for the bake time, and pass the measured gates. */
+
 import { allowedFailures, whyBlocked, settleDeadlines, whyStuck } from '../pods/limits.ts';
 import { weighFailures } from '../pods/evidence.ts';
 import { openBakeMs, isLate, ownerNames, waitingForOwner } from '../pods/order.ts';
@@ -38,29 +40,32 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
   const failures = answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : []));
   if (failures.length > allowedFailures(policy.maxFailures, startedPods(pods).length) + progress.forgiven)
     return judgeFailures(view, candidate);
-  const others = waitingForOwner(view);
-  const replacing: Reason = { reason: 'ReleaseInProgress', names: ownerNames(others) };
-  if (answers.length === 0) return waitForPods(earliest(startsDue(view)), null, others.length > 0 ? replacing : nobodyReached(pods));
+  // Pods that their own workload is about to replace. The last wave waits for them.
+  const replacedByOwner = waitingForOwner(view);
+  const releaseReason: Reason = { reason: 'ReleaseInProgress', names: ownerNames(replacedByOwner) };
+  if (answers.length === 0)
+    return waitForPods(earliest(startsDue(view)), null, replacedByOwner.length > 0 ? releaseReason : nobodyReached(pods));
   // `maxFailures` may allow the only pod of a canary wave to fail. A wave in which no pod runs the candidate proves nothing.
+  // `forgiven` counts the failures that a person accepted by a promotion.
   const isForgiven = failures.length <= progress.forgiven && !isLastWave(progress);
   if (failures.length === answers.length && !isForgiven) return judgeFailures(view, candidate);
 
   const gates = progress.bakeStartedAt === null || isPromoted ? [] : judgeGates(view);
-  const failed = gates.filter(({ kind }) => kind === 'fail');
-  if (failed.length > 0) return { kind: 'fail', failure: { reason: 'GateFailed', message: sentence(failed.map(sayVerdict)) } };
+  const failedGates = gates.filter(({ kind }) => kind === 'fail');
+  if (failedGates.length > 0) return { kind: 'fail', failure: { reason: 'GateFailed', message: sentence(failedGates.map(sayVerdict)) } };
 
   const arePodsMissing = isLastWave(progress) && progress.bakeStartedAt === null && countMissing(view) > 0;
   if (arePodsMissing || answers.some(({ answer }) => answer.kind === 'awaited')) return waitForAnswers(view, candidate);
 
-  if (isLastWave(progress) && others.length > 0) return waitForPods(null, null, replacing);
+  if (isLastWave(progress) && replacedByOwner.length > 0) return waitForPods(null, null, releaseReason);
 
   // If the clock was ahead when the bake began, the bake does not get longer.
-  const since = Math.min(progress.bakeStartedAt ?? now, now);
-  const until = since + openBakeMs(policy, progress);
+  const bakeStart = Math.min(progress.bakeStartedAt ?? now, now);
+  const until = bakeStart + openBakeMs(policy, progress);
   const wait = {
     kind: 'wait',
     stage: 'bake',
-    bakeStartedAt: since,
+    bakeStartedAt: bakeStart,
     reason: baking(candidate, progress.wave, policy),
     phase: 'Progressing',
   } as const;
@@ -68,12 +73,13 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
   // Nothing is measured before the bake has begun.
   if (progress.bakeStartedAt === null && policy.gates.length > 0 && !isPromoted) return { ...wait, until: now };
   if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
-  const stuck = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
-  if (stuck.length === 0) return { ...wait, until: null };
-  const phase = stuck.some(({ kind }) => kind === 'pause') ? 'Paused' : 'Progressing';
-  return { ...wait, until: null, reason: { reason: 'GateUnknown', text: sentence(stuck.map(sayVerdict)) }, phase };
+  const unjudgedGates = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
+  if (unjudgedGates.length === 0) return { ...wait, until: null };
+  const phase = unjudgedGates.some(({ kind }) => kind === 'pause') ? 'Paused' : 'Progressing';
+  return { ...wait, until: null, reason: { reason: 'GateUnknown', text: sentence(unjudgedGates.map(sayVerdict)) }, phase };
 }
 
+/** Decides whether failed pods fail the wave. They are compared with pods on stable. If none is left, a trial replaces two pods and compares these. */
 function judgeFailures(view: View, candidate: Revision): WaveVerdict {
   const { answers, trial } = view;
   const failure = joinFailures(answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : [])));
@@ -87,24 +93,26 @@ function judgeFailures(view: View, candidate: Revision): WaveVerdict {
   return { ...waitForPods(null, null, { reason: 'ComparingPods', revision: candidate, text: failure.message }), phase: 'Paused' };
 }
 
+/** Some pods are still awaited. Finds the reason to show, and whether a running bake goes on or has to begin again. */
 function waitForAnswers(view: View, candidate: Revision): Wait {
   const { progress, policy, answers } = view;
-  const isBaking = answers.some(({ pod, answer }) => answer.kind === 'applied' || isRestarting(pod, candidate, progress));
+  const hasPodOnCandidate = answers.some(({ pod, answer }) => answer.kind === 'applied' || isRestarting(pod, candidate, progress));
   const awaited = answers.flatMap(({ pod, answer }) => (answer.kind === 'awaited' ? [{ pod, ...answer }] : []));
-  const outside = awaited.flatMap(({ message, isOutside }) => (isOutside ? [message] : []));
+  const outsideCauses = awaited.flatMap(({ message, isOutside }) => (isOutside ? [message] : []));
   const yetToReplace = awaited.flatMap(({ pod }) => (pod.running?.revision === candidate ? [] : [pod]));
-  const stuck = whyStuck(view, outside, yetToReplace);
+  const stuck = whyStuck(view, outsideCauses, yetToReplace);
   if (stuck !== null) return { ...waitForPods(null, null, stuck), phase: 'Paused' };
   const deadlines = awaited.flatMap(({ until }) => (until === null ? [] : [until]));
-  const bake = !isBaking || awaited.some(({ pod }) => beginsBakeAgain(pod, candidate, progress)) ? null : progress.bakeStartedAt;
-  if (bake !== null) {
+  const keptBakeStart =
+    !hasPodOnCandidate || awaited.some(({ pod }) => beginsBakeAgain(pod, candidate, progress)) ? null : progress.bakeStartedAt;
+  if (keptBakeStart !== null) {
     // The bake goes on while a pod restarts, or while newcomers join.
     const restarting = awaited.flatMap(({ pod, message }) => (isRestarting(pod, candidate, progress) ? [message] : []));
     const reason: Reason =
       restarting.length > 0
         ? { reason: 'MemberRestarting', ...countWave(progress.wave, policy), text: sentence(restarting) }
         : baking(candidate, progress.wave, policy);
-    return waitForPods(earliest(deadlines), bake, reason);
+    return waitForPods(earliest(deadlines), keptBakeStart, reason);
   }
   const yetToBeAsked = yetToReplace.filter(({ asked }) => asked === null);
   const reason = whyBlocked(view, yetToBeAsked) ?? awaitingPods(candidate, progress.wave, policy);

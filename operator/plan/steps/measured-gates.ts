@@ -1,4 +1,7 @@
-/** Plans the measurements of a bake, and judges their results. `lib/gates/` does the measuring. */
+/**
+ * A gate is a check that a wave has to pass during its bake time: a metrics query, HTTP requests to the pods, or a Job. This file plans the measurements
+ * and judges their results. `lib/gates/` does the measuring.
+ */
 
 import { allowedFailures } from '../pods/limits.ts';
 import { isOn, startedPods } from '../pods/state.ts';
@@ -50,14 +53,14 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
   const faults = measurements.filter(({ kind }) => kind !== 'unknown').map((measurement) => faultIn(gate, measurement, view));
   const fault = faults.at(-1) ?? null;
   if (fault === null) {
-    const missing = proofMissing(last, canaryPods(view));
+    const missing = whyIncomplete(last, canaryPods(view));
     return missing === null ? verdict('pass', 'holds') : verdict('wait', missing);
   }
   if (gate.kind === 'values' && gate.noData === 'Pause' && isEmpty(last))
     return verdict('pause', `${fault}: fix the gate, promote or abort`);
-  const inARow = faults.length - 1 - faults.lastIndexOf(null);
-  const needed = gate.kind === 'job' ? 1 : gate.failures;
-  return inARow >= needed ? verdict('fail', fault) : verdict('wait', 'its last measurement did not hold');
+  const consecutiveFaults = faults.length - 1 - faults.lastIndexOf(null);
+  const faultsToFail = gate.kind === 'job' ? 1 : gate.failures;
+  return consecutiveFaults >= faultsToFail ? verdict('fail', fault) : verdict('wait', 'its last measurement did not hold');
 }
 
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */
@@ -87,7 +90,7 @@ function faultInValues({ min, max, noData }: Gate & { readonly kind: 'values' },
 }
 
 /** Why a gate without a fault cannot pass yet: its Job still runs, or some pods were not asked. Null if it can pass. */
-function proofMissing(last: Measurement, canary: readonly TargetPod[]): string | null {
+function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string | null {
   if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job runs';
   if (last.kind !== 'answers') return null;
   const asked = new Set(last.asked);

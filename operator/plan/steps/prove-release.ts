@@ -1,4 +1,7 @@
-/** `releases: Canary`: the first new pod of a Deployment's release has to prove itself, and the others wait for it, unscheduled. */
+/**
+ * `releases: Canary`. A release is a Deployment's change to a new pod template. Its first new pod has to stay Ready for the bake time and pass the gates
+ * (`Proving`). The other new pods are "held" meanwhile: a scheduling gate keeps them unscheduled.
+ */
 
 import { timeoutMs, UNREADY_MS } from '../pods/state.ts';
 import type { ProvenRelease } from '../progress.ts';
@@ -14,40 +17,42 @@ const MAX_PROVING_MS: Millis = 115_000;
 const MAX_RELEASES = 10;
 
 /** A held pod with outdated config is recreated only at this age, so that pods are not recreated in a loop. */
-const STALE_MS: Millis = 3_000;
+const MIN_AGE_TO_RECREATE_MS: Millis = 3_000;
 /** After this time, a held pod starts with the config that it has. Its successor might get the same config again. */
-const REMAKE_MS: Millis = 30_000;
+const RECREATE_PERIOD_MS: Millis = 30_000;
 
 const RELEASE_REASONS: readonly Reason['reason'][] = ['ReleaseStarting', 'ReleaseProving', 'ReleaseStopped', 'ReleaseUnheld'];
 
 /** Adds to the plan which new pods wait, which may start, and which failed. Changes nothing for a policy without `releases: Canary`. */
 export function proveReleases(situation: Situation, planned: Plan): Plan {
   const { releases, now } = situation;
-  const known = situation.progress?.releases ?? [];
+  const recorded = situation.progress?.releases ?? [];
   const progress = withoutOwnReasons(planned.progress);
   // act/hold-pods.ts starts the pods that are still held for such a policy.
   if (releases === undefined) return { ...planned, progress: progress.releases.length === 0 ? progress : { ...progress, releases: [] } };
   const view = createView(situation, progress);
   const steps = releases.underWay.slice(0, MAX_RELEASES).map((release) => {
-    const before = known.find((it) => isSameRelease(it, release));
+    const before = recorded.find((it) => isSameRelease(it, release));
     return { release, after: judgeRelease(view, release, before) };
   });
-  const others = known
+  const superseded = recorded
     .filter((it) => it.state !== 'Passed' && !releases.underWay.some((release) => isSameRelease(it, release)))
     // The Deployment went on to another version before this release had passed.
     .map((it): ProvenRelease => (it.state === 'Failed' ? it : { ...it, state: 'Failed', since: now }));
   const current = steps.flatMap(({ after }) => after ?? []);
   // If another reconcile follows at once, it may find that the sources' new revision belongs to the release.
-  const isSettled = planned.wakeAt === null || planned.wakeAt > now;
-  const holding = steps.map(({ release, after }) => holdPods(view, release, after, isSettled));
-  const baking = steps.find(({ release, after }) => isMeasured(view, release, after));
+  const isLastReconcile = planned.wakeAt === null || planned.wakeAt > now;
+  const holding = steps.map(({ release, after }) => holdPods(view, release, after, isLastReconcile));
+  const measuredRelease = steps.find(({ release, after }) => isMeasured(view, release, after));
   return {
     ...planned,
-    progress: withReasons({ ...progress, releases: [...current, ...others].slice(0, MAX_RELEASES) }, current, releases.unfit),
-    measure: planned.measure ?? (baking === undefined ? null : planMeasurement(view, baking.release, baking.after?.readyAt ?? now)),
+    progress: withReasons({ ...progress, releases: [...current, ...superseded].slice(0, MAX_RELEASES) }, current, releases.unfit),
+    measure:
+      planned.measure ??
+      (measuredRelease === undefined ? null : planMeasurement(view, measuredRelease.release, measuredRelease.after?.readyAt ?? now)),
     holding: {
       // A failed template stays held, because its Deployment may return to it.
-      templates: [...holding.flatMap(({ templates }) => templates), ...others.map(({ template }) => template)],
+      templates: [...holding.flatMap(({ templates }) => templates), ...superseded.map(({ template }) => template)],
       start: holding.flatMap(({ start }) => start),
       remove: holding.flatMap(({ remove }) => remove),
     },
@@ -71,6 +76,7 @@ function judgeRelease(view: View, release: Release, before: ProvenRelease | unde
     const record = { owner, template, spec, revision, since: now, readyAt: null };
     // A template that the Deployment goes back to needs no proof.
     if (!isFit || (isBack && before === undefined)) return { ...record, state: 'Passed', message: null };
+    // No pod is held if older pods are unhealthy, or if it is too late. The message says why.
     const message =
       older.ready < Math.min(older.pods, wanted)
         ? `some older pods of ${owner} were not Ready`
@@ -79,19 +85,25 @@ function judgeRelease(view: View, release: Release, before: ProvenRelease | unde
           : null;
     return { ...record, state: message === null ? 'Proving' : 'Passed', message };
   }
-  const same = before.template === template && before.revision === revision ? before : { ...before, template, revision };
+  const updated = before.template === template && before.revision === revision ? before : { ...before, template, revision };
   switch (before.state) {
     case 'Failed':
       // A person promoted the release's config.
-      return bringsConfig(view, release) && view.progress.failed === null ? { ...same, state: 'Passed', since: now, message: null } : same;
+      return bringsConfig(view, release) && view.progress.failed === null
+        ? { ...updated, state: 'Passed', since: now, message: null }
+        : updated;
     case 'Passed':
-      return older.pods === 0 ? null : same;
+      return older.pods === 0 ? null : updated;
     case 'Proving': {
       const readyAt = before.readyAt ?? firstReadyAt(release, now);
       const failure = findFailure(view, release, readyAt);
-      if (failure !== null) return { ...same, readyAt, state: 'Failed', since: now, message: failure.message };
-      const isOver = !isFit || (readyAt !== null && (now >= readyAt + MAX_PROVING_MS || isProved(view, release, readyAt)));
-      return isOver ? { ...same, readyAt, state: 'Passed', since: now } : readyAt === before.readyAt ? same : { ...same, readyAt };
+      if (failure !== null) return { ...updated, readyAt, state: 'Failed', since: now, message: failure.message };
+      const hasPassed = !isFit || (readyAt !== null && (now >= readyAt + MAX_PROVING_MS || isProved(view, release, readyAt)));
+      return hasPassed
+        ? { ...updated, readyAt, state: 'Passed', since: now }
+        : readyAt === before.readyAt
+          ? updated
+          : { ...updated, readyAt };
     }
   }
 }
@@ -118,8 +130,8 @@ function findFailure(view: View, release: Release, readyAt: Millis | null): Fail
   // If older pods are unhealthy too, the release is not at fault.
   if (readyAt === null || older.ready < older.pods) return null;
   const broken = started.filter(({ firstReadyAt: at, ready, unreadySince, restarts }) => {
-    const isGone = !ready && now >= (unreadySince ?? now) + UNREADY_MS;
-    return at !== null && (restarts > policy.restarts || isGone);
+    const staysUnready = !ready && now >= (unreadySince ?? now) + UNREADY_MS;
+    return at !== null && (restarts > policy.restarts || staysUnready);
   });
   if (broken.length > 0)
     return { reason: 'MemberNotReady', message: sentence(broken.map(({ name }) => `${name} was Ready, and did not stay so`)) };
@@ -130,9 +142,9 @@ function findFailure(view: View, release: Release, readyAt: Millis | null): Fail
 function isProved(view: View, release: Release, readyAt: Millis): boolean {
   const { progress, policy, now } = view;
   if (bringsConfig(view, release)) return progress.waves[0]?.passedAt != null;
-  const isStill = release.started.some(({ ready }) => ready);
+  const isAnyReady = release.started.some(({ ready }) => ready);
   return (
-    isStill && now >= readyAt + releaseBakeMs(policy) && judgeReleaseGates(view, release, readyAt).every(({ kind }) => kind === 'pass')
+    isAnyReady && now >= readyAt + releaseBakeMs(policy) && judgeReleaseGates(view, release, readyAt).every(({ kind }) => kind === 'pass')
   );
 }
 
@@ -163,19 +175,21 @@ function judgeReleaseGates(view: View, release: Release, readyAt: Millis) {
   const { progress, pods } = view;
   if (progress.candidate !== null) return [];
   const isNew = ({ uid }: View['pods'][number]) => release.started.some((pod) => pod.uid === uid && pod.ready);
+  // The gates see the release as a rollout of stable, with the new pods as its canary.
   const baking = { ...progress, candidate: progress.stable, bakeStartedAt: readyAt };
   return judgeGates({ ...view, progress: baking, pods: pods.filter((pod) => !isNew(pod)), reached: pods.filter(isNew) });
 }
 
 // ── Pods
 
-function holdPods(view: View, release: Release, after: ProvenRelease | null, isSettled: boolean): PodHolds {
+/** Says which held pods start, and which pods are deleted. `isLastReconcile`: no other reconcile follows at once, so the release's revision is certain. */
+function holdPods(view: View, release: Release, after: ProvenRelease | null, isLastReconcile: boolean): PodHolds {
   const { template, held, started, older, startupMs } = release;
   const { policy, now, isWebhookAway = false } = view;
   const stale = stalePods(view, release, after);
-  const fresh = isSettled ? held.filter((pod) => !stale.includes(pod)).map(({ uid }) => uid) : [];
-  const old = isSettled ? stale.filter(({ bornAt }) => now >= bornAt + STALE_MS).map(({ uid }) => uid) : [];
-  if (after === null || after.state === 'Passed') return { templates: [], start: fresh, remove: old };
+  const startable = isLastReconcile ? held.filter((pod) => !stale.includes(pod)).map(({ uid }) => uid) : [];
+  const staleToDelete = isLastReconcile ? stale.filter(({ bornAt }) => now >= bornAt + MIN_AGE_TO_RECREATE_MS).map(({ uid }) => uid) : [];
+  if (after === null || after.state === 'Passed') return { templates: [], start: startable, remove: staleToDelete };
   const templates = [template];
   if (after.state === 'Failed') {
     // Without the webhook, the successor would not be held, and would fail too.
@@ -183,14 +197,14 @@ function holdPods(view: View, release: Release, after: ProvenRelease | null, isS
     return { templates, start: [], remove: isSafe ? started.filter(({ bornAt }) => bornAt <= after.since).map(({ uid }) => uid) : [] };
   }
   // The first pod may be on a broken node, so one more pod starts after each timeout.
-  const tries = after.readyAt === null ? 1 + Math.floor((now - after.since) / timeoutMs(policy, { startupMs })) : 1;
-  return { templates, start: fresh.slice(0, Math.max(0, tries - started.length)), remove: old };
+  const allowedStarts = after.readyAt === null ? 1 + Math.floor((now - after.since) / timeoutMs(policy, { startupMs })) : 1;
+  return { templates, start: startable.slice(0, Math.max(0, allowedStarts - started.length)), remove: staleToDelete };
 }
 
 /** Held pods that were created with another revision than their release has now. */
 function stalePods(view: View, release: Release, after: ProvenRelease | null): Release['held'] {
   const revision = releaseRevision(view, release);
-  if (after === null || revision === null || view.now >= after.since + REMAKE_MS) return [];
+  if (after === null || revision === null || view.now >= after.since + RECREATE_PERIOD_MS) return [];
   return release.held.filter(({ on }) => on !== null && !on.includes(revision));
 }
 
@@ -217,24 +231,27 @@ function withoutOwnReasons(progress: Progress): Progress {
 function withReasons(progress: Progress, releases: readonly ProvenRelease[], unfit: readonly string[]): Progress {
   const failed = releases.filter(({ state }) => state === 'Failed');
   const proving = releases.filter(({ state }) => state === 'Proving');
-  const news = [...failed, ...proving].map(sayRelease);
+  const releaseReasons = [...failed, ...proving].map(sayRelease);
   const isHealthy = progress.phase === 'Healthy';
   const phase = !isHealthy ? progress.phase : failed.length > 0 ? 'Degraded' : proving.length > 0 ? 'Progressing' : progress.phase;
   const unheld = [...unfit, ...releases.flatMap(({ state, message }) => (state === 'Passed' ? (message ?? []) : []))];
-  const more: readonly Reason[] = unheld.length === 0 ? [] : [{ reason: 'ReleaseUnheld', text: sentence(unheld) }];
-  if (news.length + more.length === 0) return progress;
-  const others = failed.length === 0 ? progress.reasons : progress.reasons.filter((it) => !isDuplicate(failed, it));
+  const unheldReasons: readonly Reason[] = unheld.length === 0 ? [] : [{ reason: 'ReleaseUnheld', text: sentence(unheld) }];
+  if (releaseReasons.length + unheldReasons.length === 0) return progress;
+  const otherReasons = failed.length === 0 ? progress.reasons : progress.reasons.filter((it) => !isDuplicate(failed, it));
   return {
     ...progress,
     phase,
-    reasons: isHealthy || failed.length > 0 ? joinReasons(news, others, more) : joinReasons(others, news, more),
+    reasons:
+      isHealthy || failed.length > 0
+        ? joinReasons(releaseReasons, otherReasons, unheldReasons)
+        : joinReasons(otherReasons, releaseReasons, unheldReasons),
   };
 }
 
 /** `ReleaseStopped` repeats this reason and adds advice. The duplicate is dropped, so that the advice is not cut off. */
-function isDuplicate(failed: readonly ProvenRelease[], it: Reason): boolean {
-  if (it.reason === 'AwaitingRelease' || it.reason === 'ReleaseBringsConfig' || it.reason === 'ReleaseInProgress') return true;
-  return 'text' in it && failed.some(({ message }) => message === it.text);
+function isDuplicate(failed: readonly ProvenRelease[], other: Reason): boolean {
+  if (other.reason === 'AwaitingRelease' || other.reason === 'ReleaseBringsConfig' || other.reason === 'ReleaseInProgress') return true;
+  return 'text' in other && failed.some(({ message }) => message === other.text);
 }
 
 function sayRelease({ owner, state, since, readyAt, message }: ProvenRelease): Reason {

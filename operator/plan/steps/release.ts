@@ -1,3 +1,8 @@
+/**
+ * Keeps a workload's pod template and its config together. A "release" changes both, as `helm upgrade` does. When the workload goes back to an older
+ * template, as with `kubectl rollout undo`, its config goes back too.
+ */
+
 import { lastTemplate, MAX_TEMPLATES, TOGETHER_MS, unknownTemplates } from '../new-templates.ts';
 import { isReturning, openedWaves } from '../progress.ts';
 import type { TemplateRevision, Failure, NewestTemplate, Progress, Revision, Snapshot, StartCause } from '../situation.ts';
@@ -17,28 +22,33 @@ export function followTemplates(snapshot: Snapshot): Progress {
   return unknownTemplates(snapshot).reduce((progress, template) => followTemplate({ ...snapshot, progress }, template, stable), before);
 }
 
+/** Records one new template. `ranOn`: the revision that the template had earlier, if the workload went back to it. */
 function followTemplate(snapshot: Snapshot, newest: NewestTemplate, stable: Revision): Progress {
   const { progress, now } = snapshot;
   const { candidate, failed } = progress;
   const ranOn = newest.isBack ? newest.ranOn : null;
-  if (candidate === null) return followFromRest(snapshot, newest, stable);
-  const last = lastTemplate(progress, newest.owner);
-  if (last?.revision === candidate && ranOn === stable) {
+  if (candidate === null) return followTemplateBetweenRollouts(snapshot, newest, stable);
+  const previous = lastTemplate(progress, newest.owner);
+  // The release that brought the candidate was undone, so the candidate fails.
+  if (previous?.revision === candidate && ranOn === stable) {
     const undone: Failure = { reason: 'ReleaseUndone', message: sayStart(rollbackCause(newest)) };
     return withTemplate(failCandidate(progress, candidate, undone, now), newest, stable, stable);
   }
-  if (last?.revision === candidate && ranOn !== null && ranOn !== candidate) {
+  // The workload went back to a template with a third revision. That revision rolls out, and the sources' revision is skipped.
+  if (previous?.revision === candidate && ranOn !== null && ranOn !== candidate) {
     const undone = snapshot.source.kind === 'present' && snapshot.source.revision !== ranOn ? snapshot.source.revision : null;
-    const begun = startRollout(snapshot, ranOn, rollbackCause(newest));
-    return withTemplate({ ...begun, templates: progress.templates, undone }, newest, ranOn, stable);
+    const next = startRollout(snapshot, ranOn, rollbackCause(newest));
+    return withTemplate({ ...next, templates: progress.templates, undone }, newest, ranOn, stable);
   }
-  if (last?.revision !== candidate && !cameTogether(snapshot, newest)) return withTemplate(progress, newest, stable, stable);
+  // The template has nothing to do with the candidate.
+  if (previous?.revision !== candidate && !cameTogether(snapshot, newest)) return withTemplate(progress, newest, stable, stable);
   // If the release failed, the next one may be its fix.
-  const begun = failed === null ? { ...progress, bakeStartedAt: null } : startRollout(snapshot, candidate, { kind: 'Edit' });
-  return withTemplate({ ...begun, templates: progress.templates }, newest, candidate, stable);
+  const next = failed === null ? { ...progress, bakeStartedAt: null } : startRollout(snapshot, candidate, { kind: 'Edit' });
+  return withTemplate({ ...next, templates: progress.templates }, newest, candidate, stable);
 }
 
-function followFromRest(snapshot: Snapshot, newest: NewestTemplate, stable: Revision): Progress {
+/** Records a new template while no rollout runs. A rollout begins if the template needs its earlier revision, or came with an edit. */
+function followTemplateBetweenRollouts(snapshot: Snapshot, newest: NewestTemplate, stable: Revision): Progress {
   const { source, progress } = snapshot;
   const { templates, quarantined } = progress;
   const ranOn = newest.isBack ? newest.ranOn : null;
@@ -46,16 +56,17 @@ function followFromRest(snapshot: Snapshot, newest: NewestTemplate, stable: Revi
     return withTemplate(progress, newest, stable, stable);
   const { revision } = source;
   const start = (next: Revision, startedBy: StartCause): Progress => {
-    const lifted = { ...progress, quarantined: quarantined.filter((entry) => entry.revision !== next) };
-    return { ...startRollout({ ...snapshot, progress: lifted }, next, startedBy), templates };
+    const unquarantined = { ...progress, quarantined: quarantined.filter((entry) => entry.revision !== next) };
+    return { ...startRollout({ ...snapshot, progress: unquarantined }, next, startedBy), templates };
   };
+  // The workload went back, and the sources have no newer edit.
   if (ranOn !== null && ranOn !== stable && [stable, ranOn].includes(revision)) {
     const undone = revision === ranOn ? null : revision;
     return withTemplate({ ...start(ranOn, rollbackCause(newest)), undone }, newest, ranOn, stable);
   }
   // If a release was undone, its revision comes again with the next release. A revision that failed by itself does not.
-  const last = quarantined.find((entry) => entry.revision === revision);
-  if (ranOn === null && revision !== stable && (last === undefined || last.reason === 'ReleaseUndone'))
+  const quarantineEntry = quarantined.find((entry) => entry.revision === revision);
+  if (ranOn === null && revision !== stable && (quarantineEntry === undefined || quarantineEntry.reason === 'ReleaseUndone'))
     return withTemplate(start(revision, { kind: 'Edit' }), newest, revision, stable);
   return withTemplate(progress, newest, stable, stable);
 }
@@ -67,6 +78,7 @@ function cameTogether({ pods, now, progress }: Snapshot, { owner, spec, changedA
   return (before.length > 0 && now < changedAt + TOGETHER_MS) || !isServing;
 }
 
+/** Records the template with `revision`. Older templates that still have pods and no record are recorded with stable. */
 function withTemplate(
   progress: Progress,
   { owner, template, spec, before }: NewestTemplate,

@@ -1,3 +1,8 @@
+/**
+ * Handles people's requests for a revision: retry a failed one, or go to an earlier one. A request is written on a Reload object. A revision is "in
+ * quarantine" after it failed, and does not roll out again by itself.
+ */
+
 import { isQuarantined, isReturning } from '../progress.ts';
 import { sayReasons } from '../reasons.ts';
 import type { Failure, Plan, Progress, RevisionRequest, Snapshot, StartCause } from '../situation.ts';
@@ -27,7 +32,7 @@ function whyRefused(snapshot: Snapshot, request: RevisionRequest): string | null
   const { revision, missing } = request;
   if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.message;
   if (request.kind === 'retry') {
-    if (waitsForDecision(progress, request)) return stoppedBy(snapshot);
+    if (waitsForDecision(progress, request)) return whyStopped(snapshot);
     if (rolloutFailures(progress, request).length > 0) return null;
     return `nothing that failed in rollout ${request.rollout} is in quarantine; the present one is ${progress.rollout}`;
   }
@@ -35,23 +40,23 @@ function whyRefused(snapshot: Snapshot, request: RevisionRequest): string | null
   if (missing !== null) return missing;
   if (stable === null) return 'the policy needs a stable revision before it can go to another revision';
   if (revision === candidate) return `${revision} is rolling out already`;
-  if (revision === stable && candidate === null && isSettled(snapshot)) return `${revision} is stable already`;
+  if (revision === stable && candidate === null && hasNoPendingEdit(snapshot)) return `${revision} is stable already`;
   const failed = progress.quarantined.find((entry) => entry.revision === revision);
   if (failed !== undefined) {
     const advice = failed.rollout === 0 ? '' : `. Retry it on the Reload of rollout ${failed.rollout}`;
     return `${revision} is in quarantine: ${failed.message}${advice}`;
   }
-  return stoppedBy(snapshot);
+  return whyStopped(snapshot);
 }
 
 /** A request needs no open window. A paused policy or a freeze refuses it, because a person has to lift these. */
-function stoppedBy(snapshot: Snapshot): string | null {
+function whyStopped(snapshot: Snapshot): string | null {
   const stop = currentStop({ ...snapshot, window: { open: true, changesAt: null }, progress: { ...snapshot.progress, heard: [] } });
   return stop === null ? null : sayReasons(stop.reasons);
 }
 
 /** The sources have no other revision that could begin to roll out. */
-function isSettled({ source, progress }: Snapshot): boolean {
+function hasNoPendingEdit({ source, progress }: Snapshot): boolean {
   return source.kind !== 'present' || source.revision === progress.stable || isQuarantined(progress, source.revision);
 }
 
@@ -63,10 +68,10 @@ function retry(snapshot: Snapshot, request: RevisionRequest): Progress {
   // The retry skips the same revision of the sources as the first try did.
   if (waitsForDecision(progress, request) && progress.candidate !== null)
     return { ...startRollout(snapshot, progress.candidate, startedBy), undone: progress.undone };
-  const lifted = rolloutFailures(progress, request);
-  const next = { ...progress, quarantined: progress.quarantined.filter((entry) => !lifted.includes(entry)) };
-  const isWanted = source.kind === 'present' && lifted.some(({ revision }) => revision === source.revision);
-  if (!isWanted || progress.candidate !== null || policy.paused || freeze !== null) return next;
+  const retried = rolloutFailures(progress, request);
+  const next = { ...progress, quarantined: progress.quarantined.filter((entry) => !retried.includes(entry)) };
+  const isInSources = source.kind === 'present' && retried.some(({ revision }) => revision === source.revision);
+  if (!isInSources || progress.candidate !== null || policy.paused || freeze !== null) return next;
   return startRollout({ ...snapshot, progress: next }, source.revision, startedBy);
 }
 
@@ -75,16 +80,17 @@ function goTo(snapshot: Snapshot, request: RevisionRequest): Progress {
   const { source, now, progress } = snapshot;
   const { candidate, stable } = progress;
   const startedBy: StartCause = { kind: 'Undo', by: request.by, reason: request.reason };
-  const undone: Failure = { reason: 'Undone', message: sayStart(startedBy) };
-  const passedOver = source.kind === 'present' && source.revision !== request.revision ? source.revision : null;
+  const undoneFailure: Failure = { reason: 'Undone', message: sayStart(startedBy) };
+  const skippedRevision = source.kind === 'present' && source.revision !== request.revision ? source.revision : null;
   if (request.revision === stable) {
-    const next = passedOver === null || passedOver === candidate ? progress : addToQuarantine(progress, passedOver, undone, now);
-    return candidate === null ? next : failCandidate(next, candidate, undone, now);
+    const next =
+      skippedRevision === null || skippedRevision === candidate ? progress : addToQuarantine(progress, skippedRevision, undoneFailure, now);
+    return candidate === null ? next : failCandidate(next, candidate, undoneFailure, now);
   }
   // The new rollout starts from stable, so the current candidate is undone too. Its quarantine entry names its own rollout, because a retry is written on that
   // Reload.
-  const next = candidate === null ? progress : addToQuarantine(progress, candidate, undone, now);
-  return { ...startRollout({ ...snapshot, progress: next }, request.revision, startedBy), undone: passedOver };
+  const next = candidate === null ? progress : addToQuarantine(progress, candidate, undoneFailure, now);
+  return { ...startRollout({ ...snapshot, progress: next }, request.revision, startedBy), undone: skippedRevision };
 }
 
 /** The rollout failed, and `onFailure: Pause` leaves the decision to a person. */

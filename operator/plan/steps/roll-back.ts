@@ -1,3 +1,5 @@
+/** Records the failure of a revision. The revision goes into quarantine, a list in the status that keeps it from rolling out again. */
+
 import { cut } from '../../../lib/text/cut.ts';
 import { isQuarantined } from '../progress.ts';
 import type { Failure, Millis, Progress, Reason, Revision } from '../situation.ts';
@@ -10,14 +12,14 @@ export const LISTED_MESSAGE_MAX = 180;
 const MAX_QUARANTINED = 20;
 
 /** Ends the rollout of a candidate that failed. No pod is assigned it any more, and pods that were asked return to stable. */
-export function failCandidate(progress: Progress, candidate: Revision, seen: Failure, now: Millis): Progress {
-  const failure = cutFailure(seen);
+export function failCandidate(progress: Progress, candidate: Revision, fullFailure: Failure, now: Millis): Progress {
+  const failure = cutFailure(fullFailure);
   const { undone, stable } = progress;
-  // A person left the sources' revision for this candidate. The candidate's failure must not bring that revision back, unless it is stable.
-  const isKnown = undone === null || undone === stable || isQuarantined(progress, undone);
-  const passedOver = isKnown ? progress : addToQuarantine(progress, undone, undoneBy(progress), now);
+  // `undone` is the sources' revision, if a person chose this candidate instead. It goes into quarantine too, or it would roll out next.
+  const needsNoQuarantine = undone === null || undone === stable || isQuarantined(progress, undone);
+  const withUndone = needsNoQuarantine ? progress : addToQuarantine(progress, undone, undoneBy(progress), now);
   return {
-    ...addToQuarantine(passedOver, candidate, failure, now),
+    ...addToQuarantine(withUndone, candidate, failure, now),
     candidate: null,
     bakeStartedAt: null,
     trialStartedAt: null,

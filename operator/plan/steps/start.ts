@@ -1,3 +1,5 @@
+/** Begins, supersedes or cancels a rollout when the sources (the policy's ConfigMaps and Secrets) change. */
+
 import { healthyAt } from '../pods/evidence.ts';
 import { startedPods, UNREADY_MS, unreportedPods } from '../pods/state.ts';
 import { isByPerson } from '../reasons.ts';
@@ -17,27 +19,27 @@ export function followSources(snapshot: Snapshot): Progress {
   if (source.kind !== 'present' || isReturning(progress)) return progress;
   const { revision } = source;
   const { candidate, stable, undone, failed } = progress;
-  if (candidate === null) return revision === stable ? progress : followFromRest(snapshot, revision);
-  if (revision === candidate) return stable === null && startedPods(pods).length === 0 ? adoptUnproved(snapshot, revision) : progress;
+  if (candidate === null) return revision === stable ? progress : followBetweenRollouts(snapshot, revision);
+  if (revision === candidate) return stable === null && startedPods(pods).length === 0 ? adoptCandidate(snapshot, revision) : progress;
   if (revision === undone) return progress;
   // If the candidate failed and waited for a person, it is not tried again when the sources return to it.
-  const left = failed === null ? progress : addToQuarantine(progress, candidate, failed, now);
-  if (revision === stable) return callBack(left, { reason: 'SourcesWentBack', revision });
-  if (isQuarantined(progress, revision)) return callBack(left, { reason: 'SourcesFailedBefore', revision });
+  const afterCandidate = failed === null ? progress : addToQuarantine(progress, candidate, failed, now);
+  if (revision === stable) return cancelRollout(afterCandidate, { reason: 'SourcesWentBack', revision });
+  if (isQuarantined(progress, revision)) return cancelRollout(afterCandidate, { reason: 'SourcesFailedBefore', revision });
   // With `onNewRevision: Finish` a rollout ends before the next one begins. A failed rollout has nothing to finish, and a renewal may not wait for people.
   if (policy.onNewRevision === 'Finish' && failed === null && startCause(source).kind === 'Edit') return progress;
   if (holdBeforeStart(snapshot) !== null) return progress;
   if (!allServeOn(snapshot, candidate)) {
-    const next = startRollout({ ...snapshot, progress: left }, revision, startCause(source));
-    return { ...next, templates: overtaken(snapshot, candidate) };
+    const next = startRollout({ ...snapshot, progress: afterCandidate }, revision, startCause(source));
+    return { ...next, templates: markOvertaken(snapshot, candidate) };
   }
   // All pods run the release's revision, and have never run the old stable. So the release's revision becomes stable.
-  const served = { ...left, stable: candidate, stableSince: now };
+  const withNewStable = { ...afterCandidate, stable: candidate, stableSince: now };
   // A template that is still rolling out may belong to the edit, so it counts as new again.
-  const isComing = (it: TemplateRevision) =>
+  const isRollingOut = (it: TemplateRevision) =>
     newest.some(({ owner, spec, before }) => before.length > 0 && it.owner === owner && it.spec === spec);
-  const templates = progress.templates.filter((it) => !isComing(it));
-  return { ...startRollout({ ...snapshot, progress: served }, revision, startCause(source)), templates };
+  const templates = progress.templates.filter((it) => !isRollingOut(it));
+  return { ...startRollout({ ...snapshot, progress: withNewStable }, revision, startCause(source)), templates };
 }
 
 function startCause(source: Source): StartCause {
@@ -48,7 +50,7 @@ function startCause(source: Source): StartCause {
 export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy: StartCause): Progress {
   const { now, lastReload = 0, policy, progress } = snapshot;
   const { stable, stableSince, edits, quarantined, releases, renewed } = progress;
-  const begun: Progress = {
+  const initial: Progress = {
     ...INITIAL_PROGRESS,
     stable,
     stableSince,
@@ -64,13 +66,13 @@ export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy:
     phase: 'Progressing',
     reasons: [awaitingPods(candidate, 0, policy)],
   };
-  const started = { ...snapshot, progress: begun };
+  const started = { ...snapshot, progress: initial };
   const approval = approvalNeeded(started);
-  return approval === null ? openWave(started) : { ...begun, phase: 'Paused', reasons: [approval] };
+  return approval === null ? openWave(started) : { ...initial, phase: 'Paused', reasons: [approval] };
 }
 
-/** Templates that came with the candidate, and have a Ready pod on it. */
-function overtaken({ pods, progress }: Snapshot, candidate: Revision): Progress['templates'] {
+/** The templates whose pods keep their revision when the candidate is superseded: they came with the candidate, and have a Ready pod on it. */
+function markOvertaken({ pods, progress }: Snapshot, candidate: Revision): Progress['templates'] {
   const isServed = ({ owner, spec }: Progress['templates'][number]) =>
     pods.some(
       ({ ready, running, template }) => ready && running?.revision === candidate && template?.owner === owner && template.spec === spec,
@@ -87,26 +89,30 @@ function allServeOn({ pods, progress }: Snapshot, candidate: Revision): boolean 
   return started.every(({ ready, running }) => ready && running?.revision === candidate);
 }
 
-function followFromRest(snapshot: Snapshot, revision: Revision): Progress {
+/**
+ * No rollout runs, and the sources differ from stable. A policy without a stable revision first needs one. It takes the sources' revision if no pod runs
+ * another one, or else `bootable`: the stable revision that an earlier policy left behind.
+ */
+function followBetweenRollouts(snapshot: Snapshot, revision: Revision): Progress {
   const { pods, progress, bootable, now } = snapshot;
   if (progress.stable !== null) return startIfAllowed(snapshot, revision);
   if (unreportedPods(snapshot).length > 0) return progress;
-  const files = startedPods(pods).map(({ running }) => running?.revision ?? null);
-  const hasOthers = files.some((running) => running !== null && running !== revision);
-  const isProved = files.includes(revision) && !hasOthers;
-  if (bootable === null || isProved)
-    return hasOthers || isQuarantined(progress, revision) ? startIfAllowed(snapshot, revision) : adopt(snapshot, revision);
+  const runningRevisions = startedPods(pods).map(({ running }) => running?.revision ?? null);
+  const runsOtherRevision = runningRevisions.some((running) => running !== null && running !== revision);
+  const runsOnlyThisRevision = runningRevisions.includes(revision) && !runsOtherRevision;
+  if (bootable === null || runsOnlyThisRevision)
+    return runsOtherRevision || isQuarantined(progress, revision) ? startIfAllowed(snapshot, revision) : adopt(snapshot, revision);
   // `bootable` was stable before the policy was deleted or lost its status, so it becomes stable again. Pods on other revisions are not called back, because their
   // history is unknown. Without this stable, all new pods would start on the sources' content at once.
-  const again: Progress = { ...progress, stable: bootable, stableSince: now, reasons: [{ reason: 'AdoptedAgain', revision: bootable }] };
-  return revision === bootable ? again : startIfAllowed({ ...snapshot, progress: again }, revision);
+  const restored: Progress = { ...progress, stable: bootable, stableSince: now, reasons: [{ reason: 'AdoptedAgain', revision: bootable }] };
+  return revision === bootable ? restored : startIfAllowed({ ...snapshot, progress: restored }, revision);
 }
 
 function startIfAllowed(snapshot: Snapshot, revision: Revision): Progress {
   const { quarantined } = snapshot.progress;
-  const first = quarantined.find((entry) => entry.revision === revision && isTimeForSecondTry(snapshot, entry));
-  if (first !== undefined && holdBeforeStart(snapshot) === null) {
-    const progress = { ...snapshot.progress, quarantined: quarantined.filter((entry) => entry !== first) };
+  const firstFailure = quarantined.find((entry) => entry.revision === revision && isTimeForSecondTry(snapshot, entry));
+  if (firstFailure !== undefined && holdBeforeStart(snapshot) === null) {
+    const progress = { ...snapshot.progress, quarantined: quarantined.filter((entry) => entry !== firstFailure) };
     return startRollout({ ...snapshot, progress }, revision, { kind: 'SecondTry' });
   }
   if (isQuarantined(snapshot.progress, revision) || holdBeforeStart(snapshot) !== null) return snapshot.progress;
@@ -126,7 +132,7 @@ export function secondTryAt(snapshot: Snapshot): Millis | null {
 }
 
 /** Pods that were asked return to stable, and no other is asked. Without a stable there is nothing to return to: they stay. */
-function callBack(progress: Progress, reason: Reason): Progress {
+function cancelRollout(progress: Progress, reason: Reason): Progress {
   const outcome = progress.stable === null ? 'Aborted' : null;
   return {
     ...progress,
@@ -149,8 +155,8 @@ function adopt({ now, progress }: Snapshot, revision: Revision): Progress {
   return { ...progress, stable: revision, stableSince: now, phase: 'Healthy', reasons: [{ reason: 'Adopted', revision }] };
 }
 
-/** The first rollout has lost its last pod with other files. Pods without files wait for a stable, so waiting for pods would never end. */
-function adoptUnproved({ now, progress }: Snapshot, revision: Revision): Progress {
+/** Makes the first candidate stable when no started pod is left to test it. New pods wait for a stable revision, so waiting for them would never end. */
+function adoptCandidate({ now, progress }: Snapshot, revision: Revision): Progress {
   return {
     ...progress,
     stable: revision,

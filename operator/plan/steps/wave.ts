@@ -1,3 +1,8 @@
+/**
+ * Moves a rollout from wave to wave. A wave gives the candidate to more pods, and then "bakes": the pods have to stay healthy for a set time. A "hold",
+ * such as a pause or a closed window, keeps the next wave from opening.
+ */
+
 import { isDeepStrictEqual } from 'node:util';
 import { openBakeMs, nextWave, ownerNames, reachesFurther, waitingForOwner } from '../pods/order.ts';
 import { startedPods } from '../pods/state.ts';
@@ -14,7 +19,7 @@ import { findApprover, findPromoter } from './actions.ts';
 /** Moves the rollout of the candidate: judges the open wave, then opens the next one, fails, or waits. */
 export function rollForward(view: View, candidate: Revision): StepResult {
   const { progress, now } = view;
-  const step = moveWave(withProgress(view, { waves: countPods(view) }), candidate);
+  const step = moveWave(withProgress(view, { waves: wavesWithPodCount(view) }), candidate);
   // A hold has just ended. The deadline counts from now.
   const isResumed = progress.phase !== 'Progressing' && step.progress.phase === 'Progressing';
   return isResumed ? { progress: { ...step.progress, progressedAt: now }, wakeAt: now } : step;
@@ -51,14 +56,20 @@ export function approvalNeeded(snapshot: Snapshot): Reason | null {
 export function progressDeadline({ policy, pods, now, progress }: Snapshot, candidate: Revision): Millis | null {
   const started = startedPods(pods);
   if (started.length === 0) return null;
-  const baked = progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + openBakeMs(policy, progress);
-  const applied = started.map(({ running }) => (running?.revision === candidate ? running.at : 0));
+  const bakeEndsAt = progress.bakeStartedAt === null ? 0 : progress.bakeStartedAt + openBakeMs(policy, progress);
+  const appliedTimes = started.map(({ running }) => (running?.revision === candidate ? running.at : 0));
   // The deadline does not count while there are no pods.
-  const firstBorn = started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Number.POSITIVE_INFINITY);
-  const steps = [firstBorn, progress.startedAt ?? 0, progress.waves.at(-1)?.openedAt ?? 0, progress.progressedAt ?? 0, baked];
-  const latest = [...steps, ...applied].reduce((last, at) => Math.max(last, at), 0);
+  const oldestPodCreatedAt = started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Number.POSITIVE_INFINITY);
+  const stepTimes = [
+    oldestPodCreatedAt,
+    progress.startedAt ?? 0,
+    progress.waves.at(-1)?.openedAt ?? 0,
+    progress.progressedAt ?? 0,
+    bakeEndsAt,
+  ];
+  const latest = [...stepTimes, ...appliedTimes].reduce((last, at) => Math.max(last, at), 0);
   // If the clock was ahead when a step was recorded, that does not put the deadline off. A bake that is yet to end does.
-  return Math.min(latest, Math.max(now, baked)) + policy.deadlineMs;
+  return Math.min(latest, Math.max(now, bakeEndsAt)) + policy.deadlineMs;
 }
 
 function moveWave(view: View, candidate: Revision): StepResult {
@@ -71,7 +82,7 @@ function moveWave(view: View, candidate: Revision): StepResult {
     case 'fail':
       return fail(view, candidate, verdict.failure);
     case 'undecided':
-      return setAside(view, candidate, verdict.failure);
+      return handleUndecided(view, candidate, verdict.failure);
     case 'compare':
       return wait(withProgress(view, { trialStartedAt: now, bakeStartedAt: null }), {
         reason: { reason: 'ComparingPods', revision: candidate, text: verdict.failure.message },
@@ -84,6 +95,7 @@ function moveWave(view: View, candidate: Revision): StepResult {
       const { until, bakeStartedAt, reason, stage, phase } = verdict;
       // In a bake all pods are healthy, so there is nothing to compare any more.
       const waiting = withProgress(view, { bakeStartedAt, ...(stage === 'bake' && { trialStartedAt: null }) });
+      // A promotion skips the wait, except that the last wave still needs its pods on the candidate.
       if (isPromoted && (stage === 'bake' || !isLastWave(progress))) return goBeyondWave(waiting, candidate, false);
       const isHeld = [progress.phase, phase, currentHold(view)?.phase ?? 'Progressing'].some((each) => each !== 'Progressing');
       const deadline = isHeld ? null : progressDeadline(waiting, candidate);
@@ -108,7 +120,7 @@ function fail(view: View, candidate: Revision, failure: Failure): StepResult {
  * Handles a failure while pods on stable are unhealthy too. The pods go back, and the candidate is tried once more later. With `onFailure: Pause`, or in a
  * release, the pods stay, and the wave is judged when pods on stable are healthy.
  */
-function setAside(view: View, candidate: Revision, failure: Failure): StepResult {
+function handleUndecided(view: View, candidate: Revision, failure: Failure): StepResult {
   const { policy, now, progress } = view;
   if (policy.onFailure === 'Rollback' && !isRelease(progress))
     return { progress: failCandidate(progress, candidate, { ...failure, reason: 'Undecided' }, now), wakeAt: now };
@@ -157,7 +169,7 @@ type Waiting = { readonly reason: Reason; readonly until: Millis | null; readonl
 /** The rollout stays where it is. Its reasons name the hold, the thing that it waits for, and the next revision. */
 function wait(view: View, waiting: Waiting | null): StepResult {
   const hold = currentHold(view);
-  const next = revisionBehind(view, hold);
+  const next = queuedRevision(view, hold);
   const reasons = joinReasons(hold?.reasons, releaseUnderWay(view), waiting === null ? [] : [waiting.reason], next?.reasons);
   return {
     progress: { ...view.progress, phase: hold?.phase ?? waiting?.phase ?? 'Progressing', reasons },
@@ -173,15 +185,15 @@ function releaseUnderWay(view: View): readonly Reason[] {
 }
 
 /** The sources' present revision, and why it does not supersede the candidate yet. */
-function revisionBehind(snapshot: Snapshot, hold: Hold | null): Pick<Hold, 'reasons' | 'until'> | null {
+function queuedRevision(snapshot: Snapshot, hold: Hold | null): Pick<Hold, 'reasons' | 'until'> | null {
   const { source, policy, progress } = snapshot;
   if (source.kind !== 'present' || [progress.candidate, progress.undone].includes(source.revision)) return null;
   if (isQuarantined(progress, source.revision)) return null;
   if (policy.onNewRevision === 'Finish') return { reasons: [{ reason: 'RevisionComesAfter', revision: source.revision }], until: null };
-  const before = holdBeforeStart(snapshot);
-  if (before === null) return null;
+  const startHold = holdBeforeStart(snapshot);
+  if (startHold === null) return null;
   const next: Reason = { reason: 'RevisionComesNext', revision: source.revision };
-  return { reasons: [next, ...(isDeepStrictEqual(before.reasons, hold?.reasons) ? [] : before.reasons)], until: before.until };
+  return { reasons: [next, ...(isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons)], until: startHold.until };
 }
 
 /** Returns the view with changed progress fields. The pods' answers are not computed again. */
@@ -189,7 +201,7 @@ function withProgress(view: View, changes: Partial<Pick<Progress, 'waves' | 'bak
   return { ...view, progress: { ...view.progress, ...changes } };
 }
 
-function countPods({ progress, reached }: View): readonly WaveRecord[] {
+function wavesWithPodCount({ progress, reached }: View): readonly WaveRecord[] {
   const last = progress.waves.at(-1);
   if (last === undefined || last.pods === reached.length) return progress.waves;
   return [...progress.waves.slice(0, -1), { ...last, pods: reached.length }];
