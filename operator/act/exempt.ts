@@ -1,3 +1,8 @@
+/**
+ * An exemption lets a workload create pods without our sidecar or pin (the references to immutable copies of its config), if these keep its pods from
+ * starting. This file prepares the input for that decision, and deletes the failed pods.
+ */
+
 import { createHash } from 'node:crypto';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
@@ -14,12 +19,12 @@ import { earliest } from '../plan/words.ts';
 import { tryTo } from './restart.ts';
 import type { Context } from '../runtime/context.ts';
 
-const NOTHING: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
+const EMPTY_PLAN: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
 
 /** These refusals are not caused by the sidecar: an object that the pod needs is missing, or another webhook does not answer. */
-const NOT_OURS = /error looking up|failed calling webhook/;
+const UNRELATED_REFUSALS = /error looking up|failed calling webhook/;
 /** A pin requests no resources, and changes nothing that Pod Security checks. */
-const NOT_THE_PIN = /exceeded quota|failed quota|violates PodSecurity/;
+const REFUSALS_UNRELATED_TO_PIN = /exceeded quota|failed quota|violates PodSecurity/;
 
 /** Decides which templates get pods without the sidecar or the pin. It converts the observed pods for `decideExemptions`. */
 export function planExemptions(
@@ -28,25 +33,28 @@ export function planExemptions(
   context: Context,
 ): ExemptionPlan {
   const { now, source } = situation;
-  if (situation.isLeaving === true || situation.isObserving === true) return NOTHING;
+  if (situation.isLeaving === true || situation.isObserving === true) return EMPTY_PLAN;
   const isPinning = isReplacing(policy);
-  const isLabelled = context.isLabelled(policy.metadata.namespace);
-  const present = selected.filter(
+  const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
+  const activePods = selected.filter(
     ({ phase, terminating, isJob, isHeld }) => phase !== 'ended' && !terminating && isJob !== true && isHeld !== true,
   );
   const pollTimes: number[] = [];
-  const podsByOwner = Map.groupBy(present, ({ owner }) => owner);
+  const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner);
   const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly StartingWorkload[] => {
     const label = labels[INJECT_LABEL];
-    if (owner === '' || !(label === 'true' || (isLabelled && label !== 'false'))) return [];
-    const own = podsByOwner.get(owner) ?? [];
+    if (owner === '' || !(label === 'true' || (isNamespaceLabelled && label !== 'false'))) return [];
+    const ownerPods = podsByOwner.get(owner) ?? [];
     // The sidecar depends on the template. A pin is the same for all.
-    const pods = isPinning ? own : own.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached);
+    const pods = isPinning
+      ? ownerPods
+      : ownerPods.filter((pod) => templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached);
     const workload = workloadOf(owner);
-    if (workload !== undefined && lacksPods(workload, own)) pollTimes.push(now + EVENT_POLL_MS);
+    // The reason for missing pods may be only in an Event, so the policy polls.
+    if (workload !== undefined && lacksPods(workload, ownerPods)) pollTimes.push(now + EVENT_POLL_MS);
     return [{ template, pods: pods.map((pod) => startingPod(pod, policy)), refused: readRefusal(workload, isPinning) }];
   });
-  const exempting = decideExemptions({
+  const decided = decideExemptions({
     before: (policy.status?.exemptions ?? []).map((it) => ({ ...it, at: Date.parse(it.at) })),
     handle: createHash('sha256').update(JSON.stringify(policy.spec.handle)).digest('hex').slice(0, 8),
     workloads,
@@ -55,12 +63,12 @@ export function planExemptions(
     source,
     now,
   });
-  return { ...exempting, wakeAt: earliest([exempting.wakeAt, ...pollTimes]) };
+  return { ...decided, wakeAt: earliest([decided.wakeAt, ...pollTimes]) };
 }
 
 function readRefusal(workload: Workload | undefined, isPinning: boolean): StartingWorkload['refused'] {
   const { stuck = null, stuckSince = 0 } = workload ?? {};
-  if (stuck === null || NOT_OURS.test(stuck) || (isPinning && NOT_THE_PIN.test(stuck))) return null;
+  if (stuck === null || UNRELATED_REFUSALS.test(stuck) || (isPinning && REFUSALS_UNRELATED_TO_PIN.test(stuck))) return null;
   return { since: stuckSince, message: stuck };
 }
 
@@ -85,7 +93,7 @@ export async function removeFailed({ selected }: Observed, { remove }: Exemption
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);
     if (pod === undefined || !context.lead.isLeading()) continue;
-    const at = pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: pod.namespace, name: pod.name });
-    await tryTo('delete', pod, async () => void (await context.kube.remove(at, { preconditions: { uid } })), context);
+    const path = pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: pod.namespace, name: pod.name });
+    await tryTo('delete', pod, async () => void (await context.kube.remove(path, { preconditions: { uid } })), context);
   }
 }

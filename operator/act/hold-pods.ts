@@ -1,3 +1,8 @@
+/**
+ * With `releases: Canary`, the new pods of a Deployment are "held" by a scheduling gate until the first new pod has stayed healthy. This file removes
+ * that gate, and deletes pods.
+ */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { provingPolicy } from '../../lib/inject/claim.ts';
 import { HELD_LABEL, WAVE_GATE } from '../../lib/kube/pod-marks.ts';
@@ -11,7 +16,7 @@ import type { PodHolds, Millis } from '../plan/situation.ts';
 import { type Detached, type DetachedContext, tryTo } from './restart.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
-const TRY_AGAIN_MS: Millis = 5_000;
+const RETRY_MS: Millis = 5_000;
 
 type HoldContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now'>;
 
@@ -38,7 +43,7 @@ export async function holdPods(
     const { kind } = await tryTo(what, pod, () => run(pod), context);
     if (kind !== 'done') isDone = false;
   }
-  return isDone ? null : context.now() + TRY_AGAIN_MS;
+  return isDone ? null : context.now() + RETRY_MS;
 }
 
 /** Removes our scheduling gate, and leaves other gates in place. */
@@ -69,13 +74,13 @@ export function createHeld(
     work: async (key) => {
       const pod = pods.get(key);
       if (pod?.isHeld !== true || pod.terminating || !lead.isLeading()) return;
-      const inNamespace = policies.list(pod.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+      const namespacePolicies = policies.list(pod.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
       const spec = createTemplateLookup(context.templatesOf(pod.namespace))(pod)?.spec;
-      if (waitsInVain(pod, spec, inNamespace)) await tryTo('start', pod, () => letStart(pod, context), context);
+      if (isHeldWithoutRelease(pod, spec, namespacePolicies)) await tryTo('start', pod, () => letStart(pod, context), context);
       queue.addAfter(key, POLL_MS);
     },
-    onError: (pod, error, awayMs) =>
-      log.warn({ pod, message: String(error), retryInMs: Math.round(awayMs) }, 'a pod that no release holds could not be started yet'),
+    onError: (pod, error, retryMs) =>
+      log.warn({ pod, message: String(error), retryInMs: Math.round(retryMs) }, 'a pod that no release holds could not be started yet'),
   });
   const touch = (key: string) => queue.addAfter(key, POLL_MS);
   for (const pod of pods.list()) if (pod.isHeld) touch(`${pod.namespace}/${pod.name}`);
@@ -83,7 +88,7 @@ export function createHeld(
 }
 
 /** The pod is held, but no policy's status has a release that holds it. */
-function waitsInVain({ owner, labels }: Pod, spec: string | undefined, policies: readonly ReloadPolicy[]): boolean {
+function isHeldWithoutRelease({ owner, labels }: Pod, spec: string | undefined, policies: readonly ReloadPolicy[]): boolean {
   const releases = provingPolicy(labels, policies)?.status?.releases ?? [];
   return !releases.some((it) => it.owner === owner && it.spec === spec && it.state !== 'Passed');
 }

@@ -1,3 +1,5 @@
+/** Sends each pod's sidecar its assignment: the revision to run, and the handle that says how to reload the app. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Container } from '../../lib/kube/containers.ts';
@@ -15,7 +17,7 @@ import { traceparentOf } from '../report/traces/pod-spans.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** Publishing yields to the event loop after this many bytes. Until it yields, the written bytes stay in memory about three times over. */
-const AT_ONCE_BYTES = 8 * 1024 * 1024;
+const MAX_BYTES_BEFORE_YIELD = 8 * 1024 * 1024;
 /** The approximate size of an assignment without its files. */
 const ASSIGNMENT_BYTES = 1024;
 
@@ -23,7 +25,7 @@ const ASSIGNMENT_BYTES = 1024;
 export async function publish(
   { policy, pods, addresses, contents, situation }: Observed,
   { assignments, progress }: Pick<Plan, 'assignments' | 'progress'>,
-  { link, lead, pods: present, traces }: Pick<Context, 'link' | 'lead' | 'pods' | 'traces'>,
+  { link, lead, pods: currentPods, traces }: Pick<Context, 'link' | 'lead' | 'pods' | 'traces'>,
 ): Promise<void> {
   const { spec } = policy;
   const connected = new Set(situation.pods.filter((pod) => pod.link.kind === 'connected').map(({ uid }) => uid));
@@ -41,34 +43,36 @@ export async function publish(
           traceparentOf({ uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod }, attempt),
         );
   const timeoutMs = millis(spec.handle.timeout);
-  const named = sourcesOf(spec.sources).map(pathOfSource);
+  const policySources = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was removed from the policy is still part of the stable revision.
-  const sourcesIn = (content: RevisionContent) => [...new Set([...named, ...content.sources.map(pathOfSource)])];
+  const sourcesIn = (content: RevisionContent) => [...new Set([...policySources, ...content.sources.map(pathOfSource)])];
   // Only the candidate's files are enclosed. A pod that goes back to stable has those files on its disk.
   const enclosedIn = (content: RevisionContent) => (content.name === progress.candidate ? (enclosedOf(content) ?? undefined) : undefined);
   // This is computed once for each revision, because there may be thousands of pods.
-  const known = new Map(contents.map((content) => [content.name, { content, sources: sourcesIn(content), enclosed: enclosedIn(content) }]));
-  let written = 0;
+  const payloads = new Map(
+    contents.map((content) => [content.name, { content, sources: sourcesIn(content), enclosed: enclosedIn(content) }]),
+  );
+  let bytesWritten = 0;
   for (const { uid, revision, attempt } of toSend) {
-    if (written > AT_ONCE_BYTES) {
+    if (bytesWritten > MAX_BYTES_BEFORE_YIELD) {
       await nextTurn();
       if (!lead.isLeading()) return;
-      written = 0;
+      bytesWritten = 0;
     }
-    const payload = known.get(revision);
+    const payload = payloads.get(revision);
     const pod = pods.get(uid);
     const address = addresses.get(uid);
     if (
       payload === undefined ||
       pod === undefined ||
       address === undefined ||
-      !isUnchanged(pod, present.get(`${pod.namespace}/${pod.name}`))
+      !isUnchanged(pod, currentPods.get(`${pod.namespace}/${pod.name}`))
     )
       continue;
     const { content, sources, enclosed } = payload;
     const { containerId, appRuns } = appOf(pod, spec);
     const handle = handleFor(pod, attempt);
-    written += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
+    bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
     link.assign(
       address,
       { revision, content: content.content, attempt, sources, files: content.files, enclosed, handle, timeoutMs, containerId, appRuns },
@@ -78,8 +82,8 @@ export async function publish(
 }
 
 /** The pod still exists and has the same labels. A pod that has left the policy since it was observed must get no assignment. */
-function isUnchanged({ uid, labels }: Pod, now: Pod | undefined): boolean {
-  return now?.uid === uid && (now.labels === labels || isDeepStrictEqual(now.labels, labels));
+function isUnchanged({ uid, labels }: Pod, current: Pod | undefined): boolean {
+  return current?.uid === uid && (current.labels === labels || isDeepStrictEqual(current.labels, labels));
 }
 
 /** Finds the container that the handle names. Without a name, `appRuns` is true if any app container runs. */
@@ -97,7 +101,7 @@ export function appOf(
 
 /** Converts the policy's handle to the form that the sidecar receives. */
 export function handleOf({ handle, sources }: ReloadPolicySpec): Handle {
-  return { ...handleToWire(handle), verify: verifyFrame(handle.verify, sources) };
+  return { ...handleToWire(handle), verify: verifyToWire(handle.verify, sources) };
 }
 
 /** Adds the header, unless the policy sets it already. */
@@ -107,7 +111,7 @@ function withHeader(handle: Handle, name: string, value: string | null): Handle 
   return { ...handle, headers: [...headers, { name, value }] };
 }
 
-function verifyFrame(verify: ReloadPolicySpec['handle']['verify'], sources: ReloadPolicySpec['sources']): Verify | null {
+function verifyToWire(verify: ReloadPolicySpec['handle']['verify'], sources: ReloadPolicySpec['sources']): Verify | null {
   if (verify?.workers) return { kind: 'workers' };
   if (!verify?.http) return null;
   const { port, path, jsonPath, equals } = verify.http;

@@ -19,7 +19,7 @@ export type Recorded = { readonly policy: ReloadPolicy; readonly requeueAt: Mill
 type PatchedPolicy = { readonly metadata: { readonly resourceVersion: string }; readonly status: unknown };
 
 /** Between rollouts, changed counts are written at most once in this time. During a rollout, they are written only with another change. */
-const COUNTS_MS: Millis = 10_000;
+const COUNTS_INTERVAL_MS: Millis = 10_000;
 
 /**
  * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the status changed since it was read. The reconcile then ends, and
@@ -33,10 +33,11 @@ export async function record(
 ): Promise<Recorded> {
   const { policy, situation, contents } = observed;
   const before = policy.status;
-  // Either a newer leader wrote the status, or the Lease was recreated. Only the holder of the Lease can raise its count, so a deposed leader stops here.
+  // The epoch is the Lease's count of leader changes. A higher one means that a newer leader wrote the status, or that the Lease was recreated.
+  // Only the holder of the Lease can raise its count, so a deposed leader stops here.
   if (before?.epoch !== undefined && before.epoch > context.lead.transitions()) await context.lead.raiseAbove(before.epoch);
 
-  const alive = [progress.stable, progress.candidate];
+  const activeRevisions = [progress.stable, progress.candidate];
   const facts: StatusFacts = {
     progress,
     generation: policy.metadata.generation ?? 0,
@@ -44,7 +45,9 @@ export async function record(
     digestKey: context.revisions.digestKey,
     // An immediate requeue is not shown in the status.
     wakeAt: wakeAt !== null && wakeAt > situation.now ? wakeAt : null,
-    revisions: alive.flatMap((name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? []),
+    revisions: activeRevisions.flatMap(
+      (name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? [],
+    ),
     observed: observed.observedSources,
     files: maxFilesIn(contents),
     pods: situation.pods,
@@ -63,7 +66,7 @@ export async function record(
   if (needsWrite(before, status)) return await write(status);
   const countsOf = (each: ReloadPolicyStatus | undefined) => JSON.stringify([each?.pods, each?.edits]);
   if (progress.candidate !== null || countsOf(before) === countsOf(status)) return { policy, requeueAt: null };
-  const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_MS;
+  const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
   return situation.now >= due ? await write(status) : { policy, requeueAt: due };
 
   async function write(next: ReloadPolicyStatus): Promise<Recorded> {
@@ -90,8 +93,8 @@ export async function record(
 function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
   const { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave } = status;
-  const marks = { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave };
-  return Object.fromEntries(Object.entries(marks).map(([field, value]) => [`/status/${field}`, value ?? null]));
+  const testedFields = { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave };
+  return Object.fromEntries(Object.entries(testedFields).map(([field, value]) => [`/status/${field}`, value ?? null]));
 }
 
 /** A policy that names no sources leaves out Secrets that the operator may not see. */
@@ -106,6 +109,7 @@ function needsWrite(before: ReloadPolicyStatus | undefined, after: ReloadPolicyS
   return !isDeepStrictEqual(significantFields(before), significantFields(after));
 }
 
+/** The fields whose change is written at once. The grouping has no meaning. */
 function significantFields(status: ReloadPolicyStatus | undefined) {
   if (status === undefined) return null;
   const { phase, reasons, stableRevision, candidateRevision, rollout, outcome, wave, startedAt, bakeStartedAt, trialStartedAt } = status;

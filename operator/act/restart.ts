@@ -1,3 +1,8 @@
+/**
+ * Replaces pods so that they start with new config. A pod is deleted, evicted, or "detached": it is taken out of its ReplicaSet, serves until its
+ * successor is Ready, and is evicted then (`leave`).
+ */
+
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -14,9 +19,9 @@ import { isTargetPod } from '../observe/selected-pods.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 /** A pod whose successor serves ends after this time, also if the operator is gone and cannot evict it. */
-const GRACE_S = 600;
+const DETACHED_DEADLINE_S = 600;
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
-const TRY_AGAIN_MS: Millis = 5_000;
+const RETRY_MS: Millis = 5_000;
 
 type RestartContext = Pick<Context, 'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache'>;
 
@@ -77,7 +82,7 @@ export async function restart(
     if (tried.kind === 'refused') refused.set(step.uid, tried.message);
   }
   context.cache.unreplaced.set(policy.metadata.uid, refused);
-  return isDone ? null : context.now() + TRY_AGAIN_MS;
+  return isDone ? null : context.now() + RETRY_MS;
 }
 
 async function replacePod(pod: Pod, { way }: Replacement, { kube }: RestartContext): Promise<void> {
@@ -123,7 +128,7 @@ async function adopt({ namespace, name, uid, owner, templateHash }: Pod, ownerUi
 /** Ends a pod whose successor serves. Its activeDeadlineSeconds ends it also if the eviction fails. */
 async function endDetachedPod(pod: Pod, { kube, now }: Pick<RestartContext, 'kube' | 'now'>): Promise<void> {
   const { namespace, name, uid, bornAt } = pod;
-  const activeDeadlineSeconds = Math.ceil((now() - bornAt) / 1000) + GRACE_S;
+  const activeDeadlineSeconds = Math.ceil((now() - bornAt) / 1000) + DETACHED_DEADLINE_S;
   if (!pod.endsItself) await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { uid }, spec: { activeDeadlineSeconds } }, 'merge');
   await evictPod(pod, kube);
 }
@@ -152,8 +157,8 @@ export async function tryTo(
     if (!(error instanceof KubeError) || error.status === null) throw error;
     const message = messageForUser(error);
     log.info({ ...fields, message }, 'pod could not be replaced yet');
-    const isUsual = isKube(error, 'NotFound') || isKube(error, 'Conflict') || isKube(error, 'TooManyRequests');
-    return isUsual ? { kind: 'not yet' } : { kind: 'refused', message };
+    const isTransient = isKube(error, 'NotFound') || isKube(error, 'Conflict') || isKube(error, 'TooManyRequests');
+    return isTransient ? { kind: 'not yet' } : { kind: 'refused', message };
   }
 }
 
@@ -180,21 +185,21 @@ export function createDetached(context: DetachedContext, time?: Time): Detached 
     ...(time !== undefined && { time }),
     work: async (key) => {
       const pod = pods.get(key);
-      if (pod === undefined || !isWaiting(pod) || !lead.isLeading()) return;
+      if (pod === undefined || !isActiveDetached(pod) || !lead.isLeading()) return;
       const ownerUid = adopterUid(pod, context);
       const adopted = ownerUid === undefined ? null : await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
       if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, context)) {
         const next = await nextAction(pod, context);
         if (next !== 'wait')
-          await tryTo(next, pod, () => (next === 'leave' ? endDetachedPod(pod, context) : giveBack(pod, context)), context);
+          await tryTo(next, pod, () => (next === 'leave' ? endDetachedPod(pod, context) : returnToReplicaSet(pod, context)), context);
       }
       queue.addAfter(key, POLL_MS);
     },
-    onError: (pod, error, awayMs) =>
-      log.warn({ pod, message: String(error), retryInMs: Math.round(awayMs) }, 'a pod without its ReplicaSet could not be ended yet'),
+    onError: (pod, error, retryMs) =>
+      log.warn({ pod, message: String(error), retryInMs: Math.round(retryMs) }, 'a pod without its ReplicaSet could not be ended yet'),
   });
   const touch = (key: string) => queue.addAfter(key, adopterUid(pods.get(key), context) === undefined ? POLL_MS : 0);
-  for (const pod of pods.list()) if (isWaiting(pod)) touch(`${pod.namespace}/${pod.name}`);
+  for (const pod of pods.list()) if (isActiveDetached(pod)) touch(`${pod.namespace}/${pod.name}`);
   return { touch, stop: queue.stop };
 }
 
@@ -203,10 +208,11 @@ function adopterUid(pod: Pod | undefined, { workloadOf }: DetachedContext): stri
   return pod?.isOrphan ? workloadOf(pod.namespace, pod.owner ?? '')?.uid : undefined;
 }
 
-function isWaiting({ isDetached, terminating, phase }: Pod): boolean {
+function isActiveDetached({ isDetached, terminating, phase }: Pod): boolean {
   return isDetached === true && !terminating && phase !== 'ended';
 }
 
+/** A policy's reconcile will end this detached pod. */
 function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: DetachedContext): boolean {
   const all = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
   if (all.some((policy) => isLeaving(policy) && matches(policy.spec.targets.selector, labels))) return true;
@@ -215,7 +221,10 @@ function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: DetachedCo
   return policy !== null && !isInConflict;
 }
 
-/** The pod leaves when its Deployment has enough Ready pods without it, or is gone. */
+/**
+ * Decides about a detached pod that no policy handles. It leaves when its Deployment has enough Ready pods without it, or is gone. Otherwise it goes
+ * back to its ReplicaSet if that is safe.
+ */
 async function nextAction(
   { namespace, owner, templateHash }: Pod,
   { kube, pods, workloadOf, now }: DetachedContext,
@@ -229,16 +238,16 @@ async function nextAction(
     });
     return items.length === 0 ? 'leave' : 'wait';
   }
-  const others = pods.list(namespace).filter((pod) => pod.owner === owner && isTargetPod(pod));
-  const ready = others.filter(({ readySince }) => readySince !== undefined && readySince + workload.minReadyMs <= now());
+  const attachedPods = pods.list(namespace).filter((pod) => pod.owner === owner && isTargetPod(pod));
+  const ready = attachedPods.filter(({ readySince }) => readySince !== undefined && readySince + workload.minReadyMs <= now());
   if (ready.length >= workload.wanted) return 'leave';
   // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
-  const isOlder = others.length > 0 && others.every((pod) => pod.templateHash !== templateHash);
-  return isOlder ? 'wait' : 'give back';
+  const hasOlderTemplate = attachedPods.length > 0 && attachedPods.every((pod) => pod.templateHash !== templateHash);
+  return hasOlderTemplate ? 'wait' : 'give back';
 }
 
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
-async function giveBack({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: DetachedContext): Promise<void> {
+async function returnToReplicaSet({ namespace, name, uid, templateHash, saysEviction }: Pod, { kube }: DetachedContext): Promise<void> {
   await kube.patch(
     pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }),
     {

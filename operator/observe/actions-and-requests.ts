@@ -1,3 +1,8 @@
+/**
+ * Reads what people write on Reload objects. An action steers the running rollout: abort, pause, promote or approve. A request asks for a revision: a
+ * retry, or a Reload that a person created.
+ */
+
 import { Reload, type ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { RevisionRequest, Revision, Attribution, Actions } from '../plan/situation.ts';
@@ -26,6 +31,7 @@ export function openRequests(
 function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean {
   const { metadata, spec } = reload;
   if (metadata.deletionTimestamp !== undefined) return true;
+  // A Reload without a rollout number was created by a person, and is a request itself.
   if (rolloutOf(reload) === null) return answer !== undefined || outcome !== undefined;
   if (spec.retry === undefined) return true;
   return answer !== undefined && (answer.reason ?? null) === readAttribution(reload, 'retry', spec.retry).reason;
@@ -113,9 +119,9 @@ const MAX_MANAGERS = 32;
 export function stripReload(raw: unknown): Reload {
   const { apiVersion, kind, metadata, spec, status } = Reload.parse(raw);
   const { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp } = metadata;
-  const present = USER_FIELDS.filter((field) => spec[field] !== undefined && (field !== 'revision' || spec.rollout === undefined));
+  const writtenFields = USER_FIELDS.filter((field) => spec[field] !== undefined && (field !== 'revision' || spec.rollout === undefined));
   const managedFields = (metadata.managedFields ?? []).slice(-MAX_MANAGERS).flatMap(({ manager, time, fieldsV1 }) => {
-    const owned = present.filter((field) => ownsField(fieldsV1, field));
+    const owned = writtenFields.filter((field) => ownsField(fieldsV1, field));
     return owned.length === 0
       ? []
       : [{ manager, time, fieldsV1: { 'f:spec': Object.fromEntries(owned.map((field) => [`f:${field}`, {}])) } }];

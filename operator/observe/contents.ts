@@ -37,19 +37,19 @@ export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
 /** Loads stable, the candidate and the `wanted` revisions, and adds the sources' revision. The contents that fit the budget are cached. */
 export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: Wanted, context: Context): Promise<Contents> {
   const { metadata, status } = policy;
-  const present = read.kind === 'present' ? read.revision : undefined;
-  const alive = [status?.stableRevision, status?.candidateRevision].filter((name) => name !== undefined);
-  const found: RevisionContent[] = [];
+  const liveRevision = read.kind === 'present' ? read.revision : undefined;
+  const activeNames = [status?.stableRevision, status?.candidateRevision].filter((name) => name !== undefined);
+  const loaded: RevisionContent[] = [];
   const missing = new Map<Revision, string>();
-  const fitsEarlier = (revision: RevisionContent) =>
-    fitsBudget(policy, { kind: 'earlier', revision, beside: [...found, ...context.cache.contentsOf(metadata.uid)] }, context);
+  const fitsAsEarlier = (revision: RevisionContent) =>
+    fitsBudget(policy, { kind: 'earlier', revision, beside: [...loaded, ...context.cache.contentsOf(metadata.uid)] }, context);
   let isFull = false;
   // Revisions load one by one, because each has to fit beside the earlier ones.
-  for (const name of new Set([...alive, ...wanted.keys()])) {
-    const known = name === present?.name ? present : context.cache.content(metadata.uid, name);
+  for (const name of new Set([...activeNames, ...wanted.keys()])) {
+    const known = name === liveRevision?.name ? liveRevision : context.cache.content(metadata.uid, name);
     const revision = known ?? (isFull ? OVER_BUDGET : await loadRevision(policy, name, wanted, context));
     if (typeof revision === 'string') missing.set(name, revision);
-    else if (alive.includes(name) || fitsEarlier(revision)) found.push(revision);
+    else if (activeNames.includes(name) || fitsAsEarlier(revision)) loaded.push(revision);
     else {
       missing.set(name, OVER_BUDGET);
       isFull = true;
@@ -57,22 +57,22 @@ export async function loadContents(policy: ReloadPolicy, read: Reading, wanted: 
   }
 
   const bootable = status?.stableRevision === undefined ? await loadBootable(policy, read, context) : null;
-  const others = [...(present ? [present] : []), ...(bootable ? [bootable] : [])];
-  const contents = others.reduce((all, it) => (findEqual(it, all) ? all : [...all, it]), found);
-  const fitsEdit = (revision: RevisionContent) => fitsBudget(policy, { kind: 'edit', revision, beside: found }, context);
+  const liveAndBootable = [...(liveRevision ? [liveRevision] : []), ...(bootable ? [bootable] : [])];
+  const contents = liveAndBootable.reduce((all, it) => (findEqual(it, all) ? all : [...all, it]), loaded);
+  const fitsAsEdit = (revision: RevisionContent) => fitsBudget(policy, { kind: 'edit', revision, beside: loaded }, context);
   // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does not begin.
-  const kept = contents.filter((it) => (it === bootable ? fitsEarlier(it) : fitsEdit(it)));
-  context.cache.keep(metadata.uid, kept);
+  const toCache = contents.filter((it) => (it === bootable ? fitsAsEarlier(it) : fitsAsEdit(it)));
+  context.cache.keep(metadata.uid, toCache);
   return {
     reading: read.kind === 'present' ? { ...read, revision: findEqual(read.revision, contents) ?? read.revision } : read,
     contents,
-    gone: alive.flatMap((name) => missing.get(name) ?? []).join('; ') || null,
+    gone: activeNames.flatMap((name) => missing.get(name) ?? []).join('; ') || null,
     bootable: bootable === null ? null : (findEqual(bootable, contents)?.name ?? bootable.name),
     missing,
     isOverBudget: (next) =>
       [...missing.values()].includes(OVER_BUDGET) ||
-      (bootable !== null && findEqual(bootable, kept) === undefined) ||
-      (next.kind === 'present' && !fitsEdit(next.revision)),
+      (bootable !== null && findEqual(bootable, toCache) === undefined) ||
+      (next.kind === 'present' && !fitsAsEdit(next.revision)),
   };
 }
 
@@ -97,10 +97,17 @@ async function loadRevision(
   return content.name === name ? content : { ...content, name };
 }
 
+/**
+ * For a policy without a stable revision: loads the one that an earlier policy left in the `<source>-stable` objects, or in the pods' references. Null
+ * if there is none.
+ */
 async function loadBootable(policy: ReloadPolicy, read: Reading, context: Context): Promise<RevisionContent | null> {
-  const isWritten = ({ kind, name }: Source) => !read.renewed?.some(({ source }) => source === `${kind}/${name}`);
-  const written = await context.revisions.loadStable(ownerOf(policy, context), sourcesOf(policy.spec.sources).filter(isWritten));
-  return written ?? (await loadPinnedEarlier(policy, read, context));
+  const isNotRenewed = ({ kind, name }: Source) => !read.renewed?.some(({ source }) => source === `${kind}/${name}`);
+  const fromStableObjects = await context.revisions.loadStable(
+    ownerOf(policy, context),
+    sourcesOf(policy.spec.sources).filter(isNotRenewed),
+  );
+  return fromStableObjects ?? (await loadPinnedEarlier(policy, read, context));
 }
 
 /**
@@ -130,9 +137,9 @@ export function ownerOf(policy: ReloadPolicy, { policies }: Pick<Context, 'polic
   const { namespace, name } = policy.metadata;
   const others = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
   const isGone = (policyName: string) => !others.some(({ metadata }) => metadata.name === policyName);
-  let ofOlder: ReadonlySet<string> | undefined;
+  let olderPoliciesSources: ReadonlySet<string> | undefined;
   const isSecondOn: StableOwner['isSecondOn'] = (source) =>
-    (ofOlder ??= sourcesOfOlder(policy, others)).has(`${source.kind}/${source.name}`);
+    (olderPoliciesSources ??= sourcesOfOlder(policy, others)).has(`${source.kind}/${source.name}`);
   return { namespace, policy: name, isSecondOn, isGone };
 }
 
@@ -166,12 +173,12 @@ export function wantedByWorkloads(
   reloads: readonly Reload[],
   { link }: Pick<Context, 'link'>,
 ): Wanted {
-  const before = newest.flatMap(({ isBack, ranOn }) => (isBack && ranOn !== null ? [ranOn] : []));
+  const rollbackRevisions = newest.flatMap(({ isBack, ranOn }) => (isBack && ranOn !== null ? [ranOn] : []));
   const addresses = policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
   const running = new Set(addresses.flatMap((address) => link.report(address)?.running?.revision ?? []));
-  if (before.length === 0 && running.size === 0) return new Map();
+  if (rollbackRevisions.length === 0 && running.size === 0) return new Map();
   const kept = keptRevisions(policy, reloads);
-  const names = new Set([...before, ...[...running].filter((name) => kept.has(name)).slice(0, MAX_RUNNING)]);
+  const names = new Set([...rollbackRevisions, ...[...running].filter((name) => kept.has(name)).slice(0, MAX_RUNNING)]);
   return new Map([...kept].filter(([name]) => names.has(name)));
 }
 
@@ -197,14 +204,14 @@ function fitsBudget(
   { policies, cache }: Pick<Context, 'policies' | 'cache'>,
 ): boolean {
   if ([...beside, ...cache.contentsOf(metadata.uid)].some(({ content }) => content === revision.content)) return true;
-  const ofOthers = policies
+  const otherPoliciesRevisions = policies
     .list(metadata.namespace)
     .flatMap((entry) =>
       entry.kind === 'policy' && entry.policy.metadata.uid !== metadata.uid ? cache.contentsOf(entry.policy.metadata.uid) : [],
     );
   const counted = new Set<Buffer>();
   let total = 0;
-  for (const sources of new Set([revision, ...beside, ...ofOthers].map((it) => it.sources))) {
+  for (const sources of new Set([revision, ...beside, ...otherPoliciesRevisions].map((it) => it.sources))) {
     for (const { bytes } of sources.flatMap(({ files }) => files)) {
       total += KEY_BYTES + (counted.has(bytes) ? 0 : bytes.length);
       counted.add(bytes);

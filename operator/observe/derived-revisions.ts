@@ -1,4 +1,7 @@
-/** Revisions that combine kept content with live content: after the list of sources changed, and for a renewal. */
+/**
+ * Builds revisions that combine stored content with live content. That is needed after the policy's list of sources changed, and for a renewal: a
+ * machine rewrote a source, such as a certificate.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
@@ -23,39 +26,42 @@ type Regrouped = {
  */
 export function regroup(policy: ReloadPolicy, reading: Reading, contents: readonly RevisionContent[]): Regrouped | null {
   const { status, spec } = policy;
-  const alive = contents.filter(({ name }) => name === status?.stableRevision || name === status?.candidateRevision);
-  const stable = alive.find(({ name }) => name === status?.stableRevision);
+  const active = contents.filter(({ name }) => name === status?.stableRevision || name === status?.candidateRevision);
+  const stable = active.find(({ name }) => name === status?.stableRevision);
   if (spec.handle.restart === undefined || reading.kind !== 'present' || stable === undefined) return null;
   const { sources } = reading.revision;
-  if (sources.length === stable.sources.length && sources.every((source) => find(stable.sources, source))) return null;
+  if (sources.length === stable.sources.length && sources.every((source) => findSource(stable.sources, source))) return null;
 
-  const regrouped = new Map(alive.map((it) => [it.name, revisionOf(withKnownContent(sources, it.sources))]));
+  const regrouped = new Map(active.map((it) => [it.name, revisionOf(withKnownContent(sources, it.sources))]));
   const revisions = [...new Map([...regrouped.values()].map((it) => [it.content, it])).values()];
-  const present = revisions.find(({ content }) => content === reading.revision.content) ?? reading.revision;
-  const names = new Map<unknown, string>([
+  const liveRevision = revisions.find(({ content }) => content === reading.revision.content) ?? reading.revision;
+  const newNames = new Map<unknown, string>([
     // The sources' revision is renamed too, because it may be rolling out or in quarantine.
-    [revisionName(withKnownContent(stable.sources, sources)), present.name],
-    ...[...regrouped].map(([name, now]) => [name, revisions.find(({ content }) => content === now.content)?.name ?? now.name] as const),
+    [revisionName(withKnownContent(stable.sources, sources)), liveRevision.name],
+    ...[...regrouped].map(
+      ([name, rebuilt]) => [name, revisions.find(({ content }) => content === rebuilt.content)?.name ?? rebuilt.name] as const,
+    ),
   ]);
-  const renamed = JSON.parse(JSON.stringify(status), (_, value: unknown) => names.get(value) ?? value) as typeof status;
-  const made = revisions.map(({ name, sources: parts }) => ({
+  // Replaces the old revision names wherever they occur in the status.
+  const renamed = JSON.parse(JSON.stringify(status), (_, value: unknown) => newNames.get(value) ?? value) as typeof status;
+  const revisionRecords = revisions.map(({ name, sources: parts }) => ({
     name,
     sources: parts.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest !== null && { digest }) })),
   }));
   return {
-    policy: { ...policy, status: { ...renamed, revisions: made } },
-    reading: { ...reading, revision: present },
-    contents: [...revisions, ...contents.filter((it) => !alive.includes(it) && !revisions.some(({ content }) => content === it.content))],
-    nameOf: (revision) => names.get(revision) ?? revision,
+    policy: { ...policy, status: { ...renamed, revisions: revisionRecords } },
+    reading: { ...reading, revision: liveRevision },
+    contents: [...revisions, ...contents.filter((it) => !active.includes(it) && !revisions.some(({ content }) => content === it.content))],
+    nameOf: (revision) => newNames.get(revision) ?? revision,
   };
 }
 
 /** Returns `sources`, each with its content from `known` if `known` has it. */
 export function withKnownContent(sources: readonly SourceContent[], known: readonly SourceContent[]): readonly SourceContent[] {
-  return sources.map((source) => find(known, source) ?? source);
+  return sources.map((source) => findSource(known, source) ?? source);
 }
 
-function find(sources: readonly SourceContent[], { kind, name }: SourceContent): SourceContent | undefined {
+function findSource(sources: readonly SourceContent[], { kind, name }: SourceContent): SourceContent | undefined {
   return sources.find((it) => it.kind === kind && it.name === name);
 }
 
@@ -74,10 +80,10 @@ export function renewalFirst(
   { reading, contents }: Pick<Next, 'reading' | 'contents'>,
 ): Next {
   const { stableRevision, quarantined = [] } = policy.status ?? {};
-  const result = (revision: Reading, more: readonly RevisionContent[] = []): Next => ({
+  const result = (revision: Reading, added: readonly RevisionContent[] = []): Next => ({
     reading: revision,
-    contents: [...contents, ...more.filter(({ name }) => !contents.some((it) => it.name === name))],
-    isRenewal: more.length > 0,
+    contents: [...contents, ...added.filter(({ name }) => !contents.some((it) => it.name === name))],
+    isRenewal: added.length > 0,
   });
   const stable = contents.find(({ name }) => name === stableRevision);
   if (reading.kind !== 'present' || read.kind !== 'present' || stable === undefined) return result(reading);
@@ -85,10 +91,10 @@ export function renewalFirst(
   const renewedSources = read.revision.sources.filter(({ isRenewed }) => isRenewed);
   if (renewedSources.length === 0 || revision.name === stable.name) return result(reading);
 
-  const isWritten = (source: SourceRef) => !renewedSources.some((it) => isSame(it, source));
+  const isWrittenByPeople = (source: SourceRef) => !renewedSources.some((it) => isSame(it, source));
   const splitContent = (sources: readonly SourceRef[]): ContentParts => ({
-    written: revisionName(sources.filter(isWritten)),
-    renewed: revisionName(sources.filter((source) => !isWritten(source))),
+    written: revisionName(sources.filter(isWrittenByPeople)),
+    renewed: revisionName(sources.filter((source) => !isWrittenByPeople(source))),
   });
   const kept = quarantined.length === 0 ? new Map<string, readonly SourceRef[]>() : keptRevisions(policy, reloads);
   const failed = quarantined.flatMap(({ revision: name, reason }) => {
@@ -103,7 +109,7 @@ export function renewalFirst(
     const last = failed.findLast(({ written }) => written === live.written);
     return result(last === undefined ? reading : { ...reading, revision: { ...revision, name: last.name } });
   }
-  const renewal = revisionOf([...stable.sources.filter(isWritten), ...renewedSources]);
+  const renewal = revisionOf([...stable.sources.filter(isWrittenByPeople), ...renewedSources]);
   return result({ ...reading, revision: renewal }, [renewal]);
 }
 

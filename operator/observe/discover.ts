@@ -1,3 +1,8 @@
+/**
+ * Finds a policy's sources from its pods. A pod may be "pinned": it refers to an immutable copy of a source, whose name ends in a digest. Such a
+ * reference is traced back to its source.
+ */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -11,12 +16,12 @@ import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, w
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
 export type Discovery = {
-  /** `expected`: the references of pods that are being created. `makers`: the uids of the pods' workloads and of their controllers. */
+  /** `expected`: the references of pods that are being created. `workloadUids`: the uids of the pods' workloads and of their controllers. */
   readonly sourcesFor: (
     policy: ReloadPolicy,
     pods: readonly Pod[],
     expected: ReadonlySet<string>,
-    makers?: ReadonlySet<string>,
+    workloadUids?: ReadonlySet<string>,
   ) => Promise<readonly Source[]>;
 };
 
@@ -34,11 +39,11 @@ type SourceObject = {
 
 /** ConfigMaps that the cluster itself puts into every namespace. */
 const CLUSTER_CONFIG_MAPS = new Set(['kube-root-ca.crt', 'openshift-service-ca.crt', 'istio-ca-root-cert', 'fleetreload-ca']);
-const BUNDLE = 'trust.cert-manager.io/bundle';
-const LOCK = 'control-plane.alpha.kubernetes.io/leader';
-const TLS = 'kubernetes.io/tls';
+const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';
+const LEADER_LOCK_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
+const TLS_SECRET_TYPE = 'kubernetes.io/tls';
 /** Secrets of these types are not config. */
-const CREDENTIALS = new Set([
+const CREDENTIAL_TYPES = new Set([
   'kubernetes.io/service-account-token',
   'kubernetes.io/dockercfg',
   'kubernetes.io/dockerconfigjson',
@@ -53,49 +58,52 @@ export function createDiscovery(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   sees: Pick<Sees, 'secrets'>,
-  turns: () => () => Promise<void>,
+  createYielder: () => () => Promise<void>,
   now: () => number = Date.now,
 ): Discovery {
   /** The key is `kind/namespace/name`. */
-  const known = createExpiring<{ readonly category: Category; readonly controller: string | undefined }>(CACHE.most, now);
+  const categories = createExpiring<{ readonly category: Category; readonly controller: string | undefined }>(CACHE.most, now);
   /** The source's name for each pinned copy, or '' if the object is no copy. */
-  const copies = createExpiring<string>(CACHE.most, now);
+  const sourceNamesByCopy = createExpiring<string>(CACHE.most, now);
 
   return {
-    sourcesFor: async (policy, pods, expected, makers = new Set()) => {
+    sourcesFor: async (policy, pods, expected, workloadUids = new Set()) => {
       const { namespace } = policy.metadata;
-      const before = sourcesOfPolicy(policy);
+      const previousSources = sourcesOfPolicy(policy);
       // A thousand pods may have 256 references each, so every loop yields to the event loop.
-      const turn = turns();
-      const pinned = new Map(before.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
+      const yieldIfDue = createYielder();
+      const pinned = new Map(previousSources.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
       for (const references of [expected, ...new Set(pods.map(({ refersTo = [] }) => refersTo))]) {
         await addPinnedEarlier(pinned, namespace, references);
-        await turn();
+        await yieldIfDue();
       }
       /** The source behind a reference: a pinned pod refers to a copy with another name. */
       const sourceIn = (ref: string) => (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref;
       const required = new Set([...expected].map(sourceIn));
-      const [refs, once] = [new Set(required), new Set<string>()];
+      const [refs, readAtStartup] = [new Set(required), new Set<string>()];
       for (const { refersTo = [], startsOn = [], optional = [] } of pods) {
         for (const ref of refersTo) refs.add(sourceIn(ref));
-        for (const ref of startsOn) once.add(sourceIn(ref));
+        for (const ref of startsOn) readAtStartup.add(sourceIn(ref));
         for (const ref of new Set(refersTo).difference(new Set(optional))) required.add(sourceIn(ref));
-        await turn();
+        await yieldIfDue();
       }
       // A workload that is scaled to zero keeps its sources.
-      if (pods.length === 0) for (const { kind, name } of before) refs.add(`${kind}/${name}`);
+      if (pods.length === 0) for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
       const sources: Source[] = [];
       for (const ref of [...refs].toSorted()) {
-        await turn();
+        await yieldIfDue();
         const [kind, name] = ref.split('/') as [Source['kind'], string];
         if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
-        const last = before.find((it) => it.kind === kind && it.name === name);
+        const last = previousSources.find((it) => it.kind === kind && it.name === name);
         const isOptional = pods.length > 0 && !required.has(ref);
-        const category = await findCategory(kind, namespace, name, makers);
+        const category = await findCategory(kind, namespace, name, workloadUids);
         // A deleted renewed source is skipped, because a machine will create it again.
         if (category === null && policy.status?.renewed?.some(({ source }) => source === ref)) continue;
+        // A missing object is a source if it was one before, or if it is optional and may be created later.
         const isSource =
-          category === null ? last !== undefined || isOptional : category === 'config' || (category === 'certificate' && once.has(ref));
+          category === null
+            ? last !== undefined || isOptional
+            : category === 'config' || (category === 'certificate' && readAtStartup.has(ref));
         if (isSource) sources.push({ kind, name, keys: null, optional: isOptional || last?.optional !== false });
       }
       return sources;
@@ -107,22 +115,22 @@ export function createDiscovery(
     for (const ref of refs) {
       const [kind, pin] = ref.split('/') as [Source['kind'], string];
       if (!isPin(pin) || pinned.has(withoutDigest(ref)) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
-      const name = absentIn(pin) ?? (await copiedIn(kind, namespace, pin));
+      const name = absentIn(pin) ?? (await findCopiedSource(kind, namespace, pin));
       if (name !== null && isPinOf(name, pin)) pinned.set(withoutDigest(ref), `${kind}/${name}`);
     }
   }
 
   /** The name of the source that the object is a copy of, or null. */
-  async function copiedIn(kind: Source['kind'], namespace: string, pin: string): Promise<string | null> {
+  async function findCopiedSource(kind: Source['kind'], namespace: string, pin: string): Promise<string | null> {
     const key = `${kind}/${namespace}/${pin}`;
-    const last = copies.get(key);
+    const last = sourceNamesByCopy.get(key);
     if (last !== undefined) return last || null;
     if (versionOf(kind, namespace, pin) === null) return null;
     const object = await kube.get<SourceObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: pin }));
     const { labels = {}, annotations = {} } = object?.metadata ?? {};
     const annotated = labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
     const name = annotated.length <= LONGEST_NAME ? annotated : '';
-    copies.set(key, name, now() + CACHE.forMs);
+    sourceNamesByCopy.set(key, name, now() + CACHE.forMs);
     return name || null;
   }
 
@@ -131,26 +139,27 @@ export function createDiscovery(
     kind: Source['kind'],
     namespace: string,
     name: string,
-    makers: ReadonlySet<string>,
+    workloadUids: ReadonlySet<string>,
   ): Promise<Category | null> {
     const key = `${kind}/${namespace}/${name}`;
     if (versionOf(kind, namespace, name) === null) return null;
     // An object that the pods' own controller writes is no source. That controller delivers its changes itself.
-    const judge = ({ category, controller = '' }: { readonly category: Category; readonly controller: string | undefined }) =>
-      makers.has(controller) ? 'none of it' : category;
-    const last = known.get(key);
-    if (last !== undefined) return judge(last);
+    const effectiveCategory = ({ category, controller = '' }: { readonly category: Category; readonly controller: string | undefined }) =>
+      workloadUids.has(controller) ? 'none of it' : category;
+    const last = categories.get(key);
+    if (last !== undefined) return effectiveCategory(last);
     const object = await kube.get<SourceObject>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
     if (object === null) return null;
     const controller = controllerUid(object.metadata.ownerReferences);
     const found = { category: categorize(object), controller };
-    known.set(key, found, now() + CACHE.forMs);
-    return judge(found);
+    categories.set(key, found, now() + CACHE.forMs);
+    return effectiveCategory(found);
   }
 }
 
 function categorize({ type = '', metadata }: SourceObject): Category {
   const { labels = {}, annotations = {} } = metadata;
-  if (CREDENTIALS.has(type) || KEPT_LABEL in labels || BUNDLE in labels || LOCK in annotations) return 'none of it';
-  return type === TLS && !isRenewed(metadata) ? 'certificate' : 'config';
+  if (CREDENTIAL_TYPES.has(type) || KEPT_LABEL in labels || TRUST_BUNDLE_LABEL in labels || LEADER_LOCK_ANNOTATION in annotations)
+    return 'none of it';
+  return type === TLS_SECRET_TYPE && !isRenewed(metadata) ? 'certificate' : 'config';
 }

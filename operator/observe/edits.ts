@@ -1,3 +1,8 @@
+/**
+ * Tracks the edits of a policy's sources in memory. A "burst" is a series of edits that one rollout will cover. A source is "restless" if it changes too
+ * often to be config.
+ */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Millis, Progress, Revision, Situation } from '../plan/situation.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
@@ -24,13 +29,13 @@ export function editedSince(
 
 /** Returns the burst after the sources were read as `revision`. Null if that revision needs no new rollout. */
 export function burstOf(before: Burst | null, revision: Revision, progress: Progress | null, now: Millis): Burst | null {
-  if (isSettled(revision, progress)) return null;
+  if (needsNoRollout(revision, progress)) return null;
   if (before === null) return { revision, first: now, last: now };
   return before.revision === revision ? before : { ...before, revision, last: now };
 }
 
 /** The revision is stable, rolling out, undone, or in quarantine. */
-function isSettled(revision: Revision, progress: Progress | null): boolean {
+function needsNoRollout(revision: Revision, progress: Progress | null): boolean {
   if (progress === null) return false;
   const { stable, candidate, undone, quarantined } = progress;
   return [stable, candidate, undone].includes(revision) || quarantined.some((it) => it.revision === revision);
@@ -42,17 +47,17 @@ export type Changes = ReadonlyMap<string, { readonly digest: string | null; read
 const HOUR_MS: Millis = 3_600_000;
 const MAX_PER_HOUR = 20;
 
-/** Updates `known` (keyed by policy uid), and returns the sources that change too often to be config. A new leader starts with the list in the status. */
+/** Updates `changesByPolicy` (keyed by policy uid), and returns the sources that change too often to be config. A new leader starts with the list in the status. */
 export function restlessSources(
-  known: Map<string, Changes>,
+  changesByPolicy: Map<string, Changes>,
   { metadata: { uid }, status }: Pick<ReloadPolicy, 'metadata' | 'status'>,
   reading: Reading,
   now: Millis,
 ): readonly string[] {
-  const restless = { digest: null, times: Array<Millis>(MAX_PER_HOUR + 1).fill(now) };
-  const before: Changes = known.get(uid) ?? new Map((status?.restless ?? []).map((source) => [source, restless]));
+  const overLimit = { digest: null, times: Array<Millis>(MAX_PER_HOUR + 1).fill(now) };
+  const before: Changes = changesByPolicy.get(uid) ?? new Map((status?.restless ?? []).map((source) => [source, overLimit]));
   const changes = reading.kind === 'present' ? changesOf(before, [...reading.revision.sources, ...renewedSources(reading)], now) : before;
-  known.set(uid, changes);
+  changesByPolicy.set(uid, changes);
   return restlessIn(changes);
 }
 

@@ -44,29 +44,30 @@ export function observePods(
   const { selected, templates, workloadOf } = workloads;
   const pods = hasConflict ? [] : selected.filter(isTargetPod);
   const addresses = addressesIn(pods, policy);
-  const named: Naming = (content) => contents.find((it) => it.content === content)?.name;
+  const revisionNameOf: Naming = (content) => contents.find((it) => it.content === content)?.name;
   const reportOf = (pod: Pod) => context.link.report(addresses.get(pod.uid) ?? '');
   const runningOf = (pod: Pod) => {
     const running = reportOf(pod)?.running;
-    return running ? (named(running.content) ?? 'other') : undefined;
+    return running ? (revisionNameOf(running.content) ?? 'other') : undefined;
   };
 
   const isOurs = ownedBy(policy);
   const isLeaving = policy.spec.leave === true && (!pods.some(isOurs) || mayLeave(reading, progress));
   const running = pods.flatMap((pod) => runningOf(pod) ?? []);
-  const replacesFor = (revisions: readonly string[]) =>
+  // With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads at startup differs.
+  const needsReplacement = (revisions: readonly string[]) =>
     restartOn !== undefined && isReplacedNow(restartOn, { contents, progress, selected, running: revisions });
-  const isReplacing = replacesFor(running);
-  const isReplacingNext = !isReplacing && reading.kind === 'present' && replacesFor([...running, reading.revision.name]);
+  const isReplacing = needsReplacement(running);
+  const isReplacingNext = !isReplacing && reading.kind === 'present' && needsReplacement([...running, reading.revision.name]);
   const isObserving = policy.spec.mode === 'Observe';
-  const isRestarting = isObserving || isLeaving || restart !== undefined || isReplacing;
+  const usesReplacement = isObserving || isLeaving || restart !== undefined || isReplacing;
 
-  const spreads = spreadLabels(planned.waves);
-  const topologyIn = (pod: Pod) => topologyOf(pod, spreads, context.nodes.get);
+  const spreadKeys = spreadLabels(planned.waves);
+  const topologyIn = (pod: Pod) => topologyOf(pod, spreadKeys, context.nodes.get);
   const newest = newestTemplates(templates);
   const input: PodInput = {
     contents,
-    isLabelled: isRestarting && context.isLabelled(namespace),
+    isLabelled: usesReplacement && context.isLabelled(namespace),
     stable: progress?.stable ?? (progress?.candidate == null && reading.kind === 'present' ? reading.revision.name : null),
     editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
     ...(reading.renewed !== undefined && { renewed: reading.renewed }),
@@ -76,16 +77,16 @@ export function observePods(
     unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
     now,
   };
-  const signalled = signalTarget(policy.spec.handle)?.container;
+  const signalledContainer = signalTarget(policy.spec.handle)?.container;
   const convertPod = (pod: Pod): TargetPod => {
     // Pods need no label to be observed.
     if (isObserving) return { ...restartingPod(pod, input), managed: true };
-    if (isRestarting && ['kube-system', context.namespace].includes(namespace)) return systemPod(pod, input);
+    if (usesReplacement && ['kube-system', context.namespace].includes(namespace)) return systemPod(pod, input);
     if (isLeaving) return leavingPod(pod, isOurs(pod), input);
     const hasSidecar = addresses.has(pod.uid);
     if (isReplacing) return reloadedPod(pod, { hasSidecar, running: runningOf(pod), startedAt: progress?.startedAt ?? null }, input);
-    if (isRestarting) return restartingPod(pod, input);
-    return sidecarPod(pod, hasSidecar, reportOf(pod), topologyIn(pod), named, signalled);
+    if (usesReplacement) return restartingPod(pod, input);
+    return sidecarPod(pod, hasSidecar, reportOf(pod), topologyIn(pod), revisionNameOf, signalledContainer);
   };
   const templateOf = createTemplateLookup(templates);
   return {
@@ -93,8 +94,8 @@ export function observePods(
     isReplacing,
     situation: {
       pods: pods.map((pod) => ({ ...convertPod(pod), template: templateOf(pod) })),
-      budgets: isRestarting ? budgetsOver(pods, context.budgets.list(namespace)) : [],
-      ...(isRestarting && { owners: hasConflict ? [] : observeOwners(selected, input) }),
+      budgets: usesReplacement ? budgetsOver(pods, context.budgets.list(namespace)) : [],
+      ...(usesReplacement && { owners: hasConflict ? [] : observeOwners(selected, input) }),
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
       ...(isObserving && { isObserving }),
@@ -117,31 +118,31 @@ type RestartInput = {
 
 /** For `handle.restartOn`: true if pods are replaced now, false if they reload. */
 export function isReplacedNow(restartOn: RestartOn, { contents, progress, selected, running }: RestartInput): boolean {
-  const startIn = startReader(restartOn, selected);
-  const present = selected.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
+  const startupKeysOf = startReader(restartOn, selected);
+  const activePods = selected.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
   return replacesNow({
     startOf: (revision) => {
       const content = contents.find(({ name }) => name === revision);
-      return content && startIn(content);
+      return content && startupKeysOf(content);
     },
     progress,
     running,
-    hasDetached: present.some(({ isDetached }) => isDetached),
+    hasDetached: activePods.some(({ isDetached }) => isDetached),
   });
 }
 
 /** Returns a function that reduces a revision's startup keys to one comparable value. The value has digests of Secrets, so it must never be shown. */
 export function startReader({ keys = [], variables }: RestartOn, pods: readonly Pod[]): (content: RevisionContent) => string {
   const patterns = keys.map(compilePattern);
-  const variablesOf = createVariables(variables ? pods : []);
+  const variablesOf = createVariableTest(variables ? pods : []);
   return ({ sources, files }) => {
     const filesOf = Map.groupBy(files, ({ source }) => source);
-    const starts = sources.flatMap((source) => {
+    const startupFiles = sources.flatMap((source) => {
       const isVariable = variablesOf(source);
-      const own = filesOf.get(pathOfSource(source)) ?? [];
-      return own.filter(({ key }) => patterns.some((isLike) => isLike(key)) || isVariable(key));
+      const sourceFiles = filesOf.get(pathOfSource(source)) ?? [];
+      return sourceFiles.filter(({ key }) => patterns.some((matchesKey) => matchesKey(key)) || isVariable(key));
     });
-    return starts
+    return startupFiles
       .map(({ source, key, sha256 }) => `${source}/${key} ${sha256}`)
       .toSorted()
       .join('\n');
@@ -151,7 +152,7 @@ export function startReader({ keys = [], variables }: RestartOn, pods: readonly 
 type KeyTest = (key: string) => boolean;
 
 /** Returns a test for the keys of a source that pods use as environment variables. It uses sets, because there may be thousands of variables and keys. */
-function createVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
+function createVariableTest(pods: readonly Pod[]): (source: SourceContent) => KeyTest {
   const keysOf = new Map<string, Set<string>>();
   const add = (object: string, key: string) => keysOf.set(object, (keysOf.get(object) ?? new Set()).add(key));
   // Pods of one workload share one list.
@@ -162,8 +163,8 @@ function createVariables(pods: readonly Pod[]): (source: SourceContent) => KeyTe
     if (isPin(object)) add(`${kind}/${withoutDigest(object)}`, key);
   }
   return ({ kind, name }) => {
-    const own = [name, withoutDigest(pinnedName(name, null))].flatMap((object) => keysOf.get(`${kind}/${object}`) ?? []);
-    return (key) => own.some((taken) => taken.has('*') || taken.has(key));
+    const keySets = [name, withoutDigest(pinnedName(name, null))].flatMap((object) => keysOf.get(`${kind}/${object}`) ?? []);
+    return (key) => keySets.some((usedKeys) => usedKeys.has('*') || usedKeys.has(key));
   };
 }
 

@@ -1,4 +1,4 @@
-/** Observes the workloads of the selected pods: their templates, and the releases that are under way. */
+/** Observes the workloads of the selected pods: their pod templates, and their releases. A release is a workload's change to a new pod spec. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { provesReleases, replacesPods } from '../../lib/inject/claim.ts';
@@ -50,7 +50,7 @@ export async function observeWorkloads(policy: ReloadPolicy, progress: Progress 
 }
 
 /** A pod younger than this shows that its owner is still replacing pods. */
-const YOUNG_MS: Millis = 30_000;
+const RECENT_POD_MS: Millis = 30_000;
 /** An owner that creates no pod for this long is stuck, or was paused half way. */
 const STUCK_MS: Millis = 600_000;
 
@@ -91,13 +91,13 @@ export function changedTemplates(
       const [newest, ...older] = all.toSorted((a, b) => b.number - a.number);
       if (owner === '' || newest === undefined || ownPods.length === 0) return [];
       const { name: template, spec, isBack } = newest;
-      const changed = older.findIndex((it) => it.spec !== spec);
-      if (changed === -1) return [];
-      const changedAt = (older[changed - 1] ?? newest).since;
-      const present = new Set(ownPods.map((pod) => templateOf(pod)?.spec));
-      present.delete(spec);
+      const otherSpecIndex = older.findIndex((it) => it.spec !== spec);
+      if (otherSpecIndex === -1) return [];
+      const changedAt = (older[otherSpecIndex - 1] ?? newest).since;
+      const specsWithPods = new Set(ownPods.map((pod) => templateOf(pod)?.spec));
+      specsWithPods.delete(spec);
       // A spec leaves the set when it is found, so only its newest template is named.
-      const before = older.filter((it) => present.delete(it.spec)).map((it) => ({ template: it.name, spec: it.spec }));
+      const before = older.filter((it) => specsWithPods.delete(it.spec)).map((it) => ({ template: it.name, spec: it.spec }));
       const ranOn = progress?.templates.find((it) => it.owner === owner && it.spec === spec)?.revision ?? null;
       return [
         { owner, template, spec, isBack, changedAt, before, ranOn, until: before.length === 0 ? 0 : replacesUntil(ownPods, changedAt) },
@@ -108,10 +108,10 @@ export function changedTemplates(
 /** The time after which the owner counts as finished with replacing its pods, unless a pod changes again. */
 function replacesUntil(pods: readonly Pod[], changedAt: Millis): Millis {
   const youngest = pods.reduce((last, { bornAt }) => Math.max(last, bornAt), changedAt);
-  return youngest + (pods.some(isMoving) ? STUCK_MS : YOUNG_MS);
+  return youngest + (pods.some(isStartingOrEnding) ? STUCK_MS : RECENT_POD_MS);
 }
 
-function isMoving({ terminating, containers }: Pod): boolean {
+function isStartingOrEnding({ terminating, containers }: Pod): boolean {
   return terminating || containers.length === 0 || containers.some(({ ready }) => !ready);
 }
 
@@ -123,38 +123,40 @@ export function releasesUnderWay(
 ): Releases | undefined {
   if (!provesReleases(policy)) return undefined;
   const templateOf = createTemplateLookup(templates);
-  const present = selected.filter(({ phase, terminating, isJob }) => phase !== 'ended' && !terminating && isJob !== true);
-  const unproved = (policy.status?.releases ?? []).filter(({ state }) => state !== 'Passed');
-  const isUnproved = (pod: Pod) => unproved.some((it) => it.owner === pod.owner && it.spec === templateOf(pod)?.spec);
-  const unfitBy = new Map([...new Set(present.map(({ owner }) => owner))].flatMap((owner) => unfitness(owner, workloadOf)));
-  const podsByOwner = Map.groupBy(present, ({ owner }) => owner);
+  const activePods = selected.filter(({ phase, terminating, isJob }) => phase !== 'ended' && !terminating && isJob !== true);
+  const unpassedReleases = (policy.status?.releases ?? []).filter(({ state }) => state !== 'Passed');
+  const isOfUnpassedRelease = (pod: Pod) => unpassedReleases.some((it) => it.owner === pod.owner && it.spec === templateOf(pod)?.spec);
+  const adviceByUnfitOwner = new Map(
+    [...new Set(activePods.map(({ owner }) => owner))].flatMap((owner) => whyNotHoldable(owner, workloadOf)),
+  );
+  const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner);
   const underWay = newest.map(({ owner, template, spec, changedAt, isBack }): Release => {
     const isNew = (pod: Pod) => templateOf(pod)?.spec === spec;
     const pods = podsByOwner.get(owner) ?? [];
-    const own = pods.filter(isNew);
-    const others = pods.filter((pod) => !isNew(pod) && pod.isHeld !== true);
-    const proved = others.filter((pod) => !isUnproved(pod));
+    const newPods = pods.filter(isNew);
+    const olderPods = pods.filter((pod) => !isNew(pod) && pod.isHeld !== true);
+    const passedPods = olderPods.filter((pod) => !isOfUnpassedRelease(pod));
     // If one release follows another, there may be no other pods that serve.
-    const older = proved.length > 0 ? proved : others.filter(({ readySince }) => readySince !== undefined);
+    const older = passedPods.length > 0 ? passedPods : olderPods.filter(({ readySince }) => readySince !== undefined);
     return {
       owner,
       template,
       spec,
       changedAt,
       isBack,
-      isFit: !unfitBy.has(owner),
-      held: own.filter(({ isHeld }) => isHeld).map((pod) => heldPod(pod, input)),
-      started: own.filter(({ isHeld, isDetached }) => isHeld !== true && isDetached !== true).map(startedPod),
+      isFit: !adviceByUnfitOwner.has(owner),
+      held: newPods.filter(({ isHeld }) => isHeld).map((pod) => heldPod(pod, input)),
+      started: newPods.filter(({ isHeld, isDetached }) => isHeld !== true && isDetached !== true).map(startedPod),
       older: { pods: older.length, ready: older.filter(({ readySince }) => readySince !== undefined).length },
       wanted: workloadOf(owner)?.wanted ?? 0,
-      startupMs: Math.max(0, ...own.map(({ startupMs = 0 }) => startupMs)),
+      startupMs: Math.max(0, ...newPods.map(({ startupMs = 0 }) => startupMs)),
     };
   });
-  return { unfit: [...unfitBy.values()].filter((message) => message !== ''), underWay };
+  return { unfit: [...adviceByUnfitOwner.values()].filter((message) => message !== ''), underWay };
 }
 
 /** Returns an entry `[owner, advice]` if the workload's new pods cannot be held. The advice is '' if no setting would help. */
-function unfitness(owner: string | null, workloadOf: Workloads['workloadOf']): readonly (readonly [string, string])[] {
+function whyNotHoldable(owner: string | null, workloadOf: Workloads['workloadOf']): readonly (readonly [string, string])[] {
   if (owner === null) return [];
   const workload = workloadOf(owner);
   // A StatefulSet already waits for each pod. A Deployment with one pod has no other pod to serve during the wait.

@@ -1,3 +1,8 @@
+/**
+ * The first phase of a reconcile. It collects all that the planner needs for one policy, in this order: the workloads, the sources, the stored
+ * revisions, the problems that hold a rollout, and the pods.
+ */
+
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
@@ -21,7 +26,7 @@ import { observeWorkloads, releasesUnderWay } from './observe-workloads.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
-import { heldBy, heldByPreflight, sourceOf, unread, withSources } from './source-state.ts';
+import { heldBy, heldByPreflight, sourceOf, skippedReading, withSources } from './source-state.ts';
 import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
@@ -55,28 +60,33 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const entry = context.policies.get(key);
   if (entry?.kind !== 'policy' || entry.policy.metadata.deletionTimestamp !== undefined) return null;
   const newest = context.cache.newest(entry.policy);
-  const { policy, found, crowded } = await withSources(withOwnStatus(newest, context), context);
+  const { policy, found, crowded: tooManySources } = await withSources(resetStaleStatus(newest, context), context);
   const { uid, name, namespace, creationTimestamp } = policy.metadata;
 
-  const unserved =
+  // A problem that keeps the sources from being read at all, or null.
+  const holdBeforeRead =
     heldBy('PolicyTooLarge', entry.refused ?? null) ??
-    heldBy('SourceTooLarge', crowded) ??
+    heldBy('SourceTooLarge', tooManySources) ??
     heldBy('RightMissing', missingRight(policy, context.sees));
-  const before = progressOf(policy.status);
-  const workloads = await observeWorkloads(policy, before, context);
+  const recordedProgress = progressOf(policy.status);
+  const workloads = await observeWorkloads(policy, recordedProgress, context);
   // A new template's config was applied before the template, but the watch of the sources may lag. So the sources are read fresh.
-  const isFresh = before !== null && unknownTemplates({ newest: workloads.newest, progress: before, now: context.now() }).length > 0;
-  const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh };
-  const read = unserved === null ? await context.sources.read(key, sourcesOf(policy.spec.sources), readOptions) : unread(unserved, policy);
+  const needsFreshRead =
+    recordedProgress !== null && unknownTemplates({ newest: workloads.newest, progress: recordedProgress, now: context.now() }).length > 0;
+  const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh: needsFreshRead };
+  const read =
+    holdBeforeRead === null
+      ? await context.sources.read(key, sourcesOf(policy.spec.sources), readOptions)
+      : skippedReading(holdBeforeRead, policy);
   const reloads = context.reloads.list(namespace);
   const { requests, wanted } = observeRequests(policy, reloads, context);
-  const kept = wantedByWorkloads(policy, workloads, reloads, context);
-  const loaded = await loadContents(policy, read, new Map([...wanted, ...kept]), context);
+  const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
+  const loaded = await loadContents(policy, read, new Map([...wanted, ...neededByWorkloads]), context);
   const regrouped = regroup(policy, read, loaded.contents);
   const { reading, contents, isRenewal } = renewalFirst(policy, reloads, read, regrouped ?? loaded);
   const { gone, bootable, missing } = loaded;
-  const present = regrouped?.policy ?? policy;
-  const progress = progressOf(present.status);
+  const regroupedPolicy = regrouped?.policy ?? policy;
+  const progress = progressOf(regroupedPolicy.status);
   // The search for conflicts yields to the event loop. The code after it is synchronous, so it sees one consistent state.
   const isObserving = policy.spec.mode === 'Observe';
   const conflict = isObserving
@@ -86,25 +96,25 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const now = context.now();
   // A recreated policy, or a namespace that has just become visible, is treated like a leader change: its pods have not reported yet.
   const leaderSince = Math.max(context.lead.since, Date.parse(creationTimestamp ?? '') || 0, context.sees.policiesSince(namespace) ?? now);
-  const spec = toPlannerPolicy(policy.spec, maxFilesIn(contents));
+  const plannerPolicy = toPlannerPolicy(policy.spec, maxFilesIn(contents));
   const pods = workloads.selected.filter(isTargetPod);
   const isReleasing = workloads.newest.some((newest) => isNewTemplate(newest, now));
-  const heldEarlier =
+  const holdBeforePreflight =
     heldBy('PolicyConflict', conflict) ??
-    unserved ??
+    holdBeforeRead ??
     heldBy('RevisionGone', gone) ??
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
-  const isChecked = heldEarlier === null && !isObserving;
-  const edit = { policy: present, reading, contents, pods, isReleasing: isReleasing || isRenewal };
-  // Preflight keeps the edit that it checks until it is called without an edit.
-  if (!isChecked) context.checks.verdictOn(present, null, pods);
-  const held = isChecked ? heldByPreflight(edit, context) : heldEarlier;
+  const runsPreflight = holdBeforePreflight === null && !isObserving;
+  const edit = { policy: regroupedPolicy, reading, contents, pods, isReleasing: isReleasing || isRenewal };
+  // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
+  if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
+  const held = runsPreflight ? heldByPreflight(edit, context) : holdBeforePreflight;
   const restless = restlessSources(context.cache.changes, policy, reading, now);
   // Restless sources are left out, because each of their changes would replace all pods.
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
   const hasConflict = conflict !== null;
-  const known = { policy, planned: spec, progress, workloads, reading, contents, hasConflict, now };
-  const { addresses, isReplacing, situation } = context.cache.cpuCosts.count(uid, () => observePods(known, context));
+  const podInput = { policy, planned: plannerPolicy, progress, workloads, reading, contents, hasConflict, now };
+  const { addresses, isReplacing, situation } = context.cache.cpuCosts.count(uid, () => observePods(podInput, context));
   const { restart, restartOn } = policy.spec.handle;
   const releases = hasConflict
     ? undefined
@@ -126,7 +136,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
     addresses,
     situation: {
       ...situation,
-      policy: isReplacing && restartOn ? { ...spec, timeoutMs: millis(restartOn.timeout) } : spec,
+      policy: isReplacing && restartOn ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) } : plannerPolicy,
       edited: editedSince(context.cache.bursts, uid, reading, progress, now),
       source: (isObserving ? null : held) ?? sourceOf(reading, isRenewal),
       ...(renewed !== undefined && { renewed }),
@@ -141,7 +151,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
       requests: requests.map((request) => ({ ...request, missing: request.missing ?? missing.get(request.revision) ?? null })),
       freeze: freezeOf(namespace, context.namespace, context.freezes.get),
       window: windowNow(context.cache.windows, policy, now),
-      turn: held === null && !isRenewal ? waitForTurn(present, reading, context, now) : null,
+      turn: held === null && !isRenewal ? waitForTurn(regroupedPolicy, reading, context, now) : null,
       newest: workloads.newest.map((newest) => {
         const ranOn = newest.ranOn === null ? null : (regrouped?.nameOf(newest.ranOn) ?? newest.ranOn);
         return { ...newest, ranOn: isKept(ranOn) ? ranOn : null };
@@ -155,7 +165,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
 }
 
 /** Resets the status if it names revisions that are no longer kept. The policy then starts from the beginning. */
-function withOwnStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context, 'revisions' | 'log'>): ReloadPolicy {
+function resetStaleStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context, 'revisions' | 'log'>): ReloadPolicy {
   const { status, spec, metadata } = policy;
   const hasOtherKey = status !== undefined && isNamedByOther(status, revisions.digestKey);
   // The kept revisions of a policy are deleted when it has left.

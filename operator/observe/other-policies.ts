@@ -21,10 +21,10 @@ export async function findConflict(
   pods: readonly Pod[],
   { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
 ): Promise<string | null> {
-  const turn = createYielder();
+  const yieldIfDue = createYielder();
   // A namespace with 1,000 policies and 1,000 pods has a million pairs.
   for (const entry of policies.list(policy.metadata.namespace)) {
-    await turn();
+    await yieldIfDue();
     if (entry.kind !== 'policy' || !isOlder(entry.policy, policy)) continue;
     const message = conflictWith(entry.policy, policy, pods);
     if (message !== null) return message;
@@ -38,10 +38,10 @@ export async function sourcesOfYounger(
   pods: readonly Pod[],
   { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
 ): Promise<readonly Source[]> {
-  const turn = createYielder();
+  const yieldIfDue = createYielder();
   const found: Source[] = [];
   for (const entry of policies.list(policy.metadata.namespace)) {
-    await turn();
+    await yieldIfDue();
     if (entry.kind !== 'policy' || !isReplacing(entry.policy) || takesNoPods(entry.policy) || !isOlder(policy, entry.policy)) continue;
     const { targets, sources } = entry.policy.spec;
     if (pods.some(({ labels }) => matches(targets.selector, labels))) found.push(...sourcesOf(sources));
@@ -55,10 +55,10 @@ export async function reloadedIn(
   namespace: string,
   { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
 ): Promise<ReadonlySet<string>> {
-  const turn = createYielder();
+  const yieldIfDue = createYielder();
   const reloaded = new Set<string>();
   for (const entry of policies.list(namespace)) {
-    await turn();
+    await yieldIfDue();
     if (entry.kind !== 'policy' || isReplacing(entry.policy) || takesNoPods(entry.policy)) continue;
     const { metadata, spec } = entry.policy;
     if (metadata.deletionTimestamp !== undefined) continue;
@@ -69,7 +69,10 @@ export async function reloadedIn(
   return reloaded;
 }
 
-/** A claim lasts this long, which covers the time until the status shows the rollout. A held policy does not begin, and so loses its turn. */
+/**
+ * A policy's claim to go first with an edit lasts this long, which covers the time until its status shows the rollout. A held policy does not begin, and
+ * so loses its turn.
+ */
 const CLAIM_MS: Millis = 5_000;
 /** A policy keeps its turn this long while it waits for a second try, or is held with a pod on the edit. */
 const KEEPS_TURN_MS: Millis = 600_000;
@@ -97,45 +100,45 @@ export function waitForTurn(
   const others = context.policies
     .list(namespace)
     .flatMap((entry) => (entry.kind === 'policy' && entry.policy.metadata.uid !== uid ? [context.cache.newest(entry.policy)] : []));
-  const has = (sources: readonly SourceRef[] = []) => edited.some((source) => sources.some((it) => isSame(it, source)));
-  const readers = others.map((other) => ({ other, standing: editStanding(other, has, () => keptRevisions(other, reloads), now) }));
+  const containsEdit = (sources: readonly SourceRef[] = []) => edited.some((source) => sources.some((it) => isSame(it, source)));
+  const readers = others.map((other) => ({ other, standing: editStateOf(other, containsEdit, () => keptRevisions(other, reloads), now) }));
   if (readers.some(({ standing }) => standing === 'passed')) return null;
   const refused = readers.find(({ standing }) => standing === 'refused');
   if (refused !== undefined) return { kind: 'refused', policy: refused.other.metadata.name };
   const first = readers.find(({ standing }) => standing === 'begun');
   if (first !== undefined) return { kind: 'begun', policy: first.other.metadata.name };
-  return claim(policy, edited, others, context.cache.turns, now);
+  return claimTurn(policy, edited, others, context.cache.turns, now);
 }
 
 /** The policy's state for the edit. `begun`: its first wave has not passed. `away`: it has not begun, has been held for long, or has no pods. */
-function editStanding(
+function editStateOf(
   { status }: ReloadPolicy,
-  has: (sources: readonly SourceRef[] | undefined) => boolean,
-  kept: () => ReadonlyMap<string, readonly SourceRef[]>,
+  containsEdit: (sources: readonly SourceRef[] | undefined) => boolean,
+  loadHistory: () => ReadonlyMap<string, readonly SourceRef[]>,
   now: Millis,
 ): 'passed' | 'refused' | 'begun' | 'away' {
   const { stableRevision, candidateRevision, revisions = [], quarantined = [], waves = [], phase, pods } = status ?? {};
   const sourcesOf = (revision: string | undefined) =>
     revisions.find(({ name }) => name === revision)?.sources as readonly SourceRef[] | undefined;
   const hasPods = (pods?.managed ?? 0) > 0;
-  if (hasPods && has(sourcesOf(stableRevision))) return 'passed';
-  if (has(sourcesOf(candidateRevision))) {
+  if (hasPods && containsEdit(sourcesOf(stableRevision))) return 'passed';
+  if (containsEdit(sourcesOf(candidateRevision))) {
     if (waves[0]?.passedAt !== undefined) return 'passed';
     // A held pod that has the edit may still start, for example when a node becomes available.
     const isRecent = now < Date.parse(waves[0]?.openedAt ?? '') + KEEPS_TURN_MS;
     return hasPods && (phase === 'Progressing' || isRecent) ? 'begun' : 'away';
   }
   if (quarantined.length === 0) return 'away';
-  const history = kept();
+  const history = loadHistory();
   const failed = quarantined.filter(
-    ({ reason, revision }) => reason !== 'Undone' && reason !== 'ReleaseUndone' && has(history.get(revision)),
+    ({ reason, revision }) => reason !== 'Undone' && reason !== 'ReleaseUndone' && containsEdit(history.get(revision)),
   );
   if (failed.some(({ reason }) => reason !== 'Undecided')) return 'refused';
   return failed.some(({ at }) => now < Date.parse(at) + KEEPS_TURN_MS) ? 'begun' : 'away';
 }
 
 /** Claims the turn in memory. Reconciles run concurrently, and each writes its status only at its end. */
-function claim(
+function claimTurn(
   { metadata: { uid } }: ReloadPolicy,
   edited: readonly SourceRef[],
   others: readonly ReloadPolicy[],
@@ -143,8 +146,8 @@ function claim(
   now: Millis,
 ): Situation['turn'] {
   const keys = edited.map(({ kind, name, digest }) => `${kind}/${name}/${digest}`);
-  const taken = keys.flatMap((key) => turns.get(key) ?? []).find((turn) => turn.uid !== uid && now < turn.until);
-  const holder = others.find((other) => other.metadata.uid === taken?.uid);
+  const otherClaim = keys.flatMap((key) => turns.get(key) ?? []).find((turn) => turn.uid !== uid && now < turn.until);
+  const holder = others.find((other) => other.metadata.uid === otherClaim?.uid);
   if (holder !== undefined) return { kind: 'begun', policy: holder.metadata.name };
   for (const key of keys) {
     turns.delete(key);

@@ -1,3 +1,8 @@
+/**
+ * Converts pods and workloads for the planner, where pods get new config by being replaced. The webhook "pins" such a pod: it points the pod at
+ * immutable copies of its sources, and records a `slot` on it. A pod without a slot reads the live objects.
+ */
+
 import { MESSAGE_MAX } from '../../crds/status-fields.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -38,8 +43,8 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     uid: pod.uid,
     name: pod.name,
     bornAt: pod.bornAt,
-    managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && takesPart(pod, input))),
-    // Such a pod holds a slot from its creation on, so it is never `booting`.
+    managed: workload !== undefined && (slot !== undefined || (unpinnable === undefined && hasOptedIn(pod, input))),
+    // Such a pod has its revision from its creation on, so it is never `booting`.
     phase: 'running',
     ready: readyAt !== null && readyAt <= input.now,
     unreadySince: pod.unreadySince,
@@ -82,11 +87,11 @@ export function reloadedPod(pod: Pod, { hasSidecar, running, startedAt }: Reload
   const isLeftOut = pod.leftOut !== undefined || startedAt === null || !isSince(pod.bornAt, startedAt);
   if (!hasSidecar) return { ...converted, managed: converted.managed && !isLeftOut };
   const isStarting = pod.phase !== 'Running';
-  const madeOn = pod.slot === undefined ? null : pin.on;
+  const pinnedRevisions = pod.slot === undefined ? null : pin.on;
   // A running pod that has not reported to this leader may have reloaded since its creation. An unknown revision is no reason to replace it.
-  const assumed = isStarting || madeOn?.length ? madeOn : null;
+  const assumedRevisions = isStarting || pinnedRevisions?.length ? pinnedRevisions : null;
   const isManaged = pod.owner !== null && input.workloadOf(pod.owner) !== undefined;
-  return { ...converted, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? assumed : [running] } };
+  return { ...converted, managed: isManaged, pin: { ...pin, isStarting, on: running === undefined ? assumedRevisions : [running] } };
 }
 
 /** Converts a pod of a policy that leaves. The pod is `managed` while it has the policy's sidecar or pin. */
@@ -100,7 +105,7 @@ export function systemPod(pod: Pod, input: PodInput): TargetPod {
   return { ...restartingPod({ ...pod, unpinnable }, input), managed: false };
 }
 
-function takesPart({ labels }: Pod, { isLabelled }: PodInput): boolean {
+function hasOptedIn({ labels }: Pod, { isLabelled }: PodInput): boolean {
   return labels[INJECT_LABEL] === 'true' || (isLabelled && labels[INJECT_LABEL] !== 'false');
 }
 
@@ -110,18 +115,18 @@ function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod:
 }
 
 /** The renewed sources that the pod reads, each with the digest that the webhook recorded. A pod may also be pinned to a copy from before a machine took the object over. */
-function renewedIn({ refersTo = [], renewed: written = '' }: Pod, { renewed = [] }: PodInput): Partial<Pick<Pin, 'renewed'>> {
+function renewedIn({ refersTo = [], renewed: recordedDigests = '' }: Pod, { renewed = [] }: PodInput): Partial<Pick<Pin, 'renewed'>> {
   if (renewed.length === 0) return {};
-  const digests = new Map(written.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]));
+  const digests = new Map(recordedDigests.split(',').map((entry) => entry.split('=', 2) as [string, string | undefined]));
   const { isLive, pinsOf } = indexReferences(refersTo);
-  const read = renewed.flatMap(({ source }) => {
+  const readSources = renewed.flatMap(({ source }) => {
     const [kind, name] = source.split('/') as [SourceKind, string];
     const ref = isLive({ kind, name }) ? source : pinsOf({ kind, name })[0];
     if (ref === undefined) return [];
     const digest = digests.get(source) ?? null;
     return [{ source, digest: ref === source ? digest : (digestIn(ref) ?? 'absent') }];
   });
-  return read.length === 0 ? {} : { renewed: read };
+  return readSources.length === 0 ? {} : { renewed: readSources };
 }
 
 /** The revisions whose objects the pod refers to. A source that the pod reads live counts with its content in stable. Null if the pod has no pin and stable is unknown. */
@@ -129,16 +134,18 @@ export function podRevisions(
   { refersTo = [], slot }: Pod,
   { contents, stable }: Pick<PodInput, 'contents' | 'stable'>,
 ): readonly Revision[] | null {
-  const live = contents.find(({ name }) => name === stable)?.sources ?? [];
-  if (slot === undefined && live.length === 0) return null;
+  const stableSources = contents.find(({ name }) => name === stable)?.sources ?? [];
+  if (slot === undefined && stableSources.length === 0) return null;
   const { isLive, pinsOf } = indexReferences(refersTo);
-  const isOn = (source: SourceRef) => {
+  const matchesPod = (source: SourceRef) => {
     const { kind, name, digest } = source;
     // If stable does not have this source, the live object counts for every revision.
-    const read = isLive(source) ? live.find((it) => it.kind === kind && it.name === name) : undefined;
-    return (read === undefined || read.digest === digest) && pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`);
+    const inStable = isLive(source) ? stableSources.find((it) => it.kind === kind && it.name === name) : undefined;
+    return (
+      (inStable === undefined || inStable.digest === digest) && pinsOf(source).every((ref) => ref === `${kind}/${pinnedName(name, digest)}`)
+    );
   };
-  return contents.filter(({ sources }) => sources.every(isOn)).map(({ name }) => name);
+  return contents.filter(({ sources }) => sources.every(matchesPod)).map(({ name }) => name);
 }
 
 /** The pod reads a live object that was edited after the pod started. A pinned pod can do so if the object was added to the policy later. */
@@ -152,20 +159,20 @@ function isOlderThanEdit({ refersTo = [], begunAt, slot }: Pod, { editedAt, rene
 export function observeOwners(selected: readonly Pod[], { workloadOf, now }: Pick<PodInput, 'workloadOf' | 'now'>): readonly Owner[] {
   return [...Map.groupBy(selected, ({ owner }) => owner)].flatMap(([name, pods]): readonly Owner[] => {
     if (name === null) return [];
-    const present = pods.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
-    const detached = present.filter(({ isDetached }) => isDetached).toSorted((a, b) => a.bornAt - b.bornAt);
-    const { wanted, surge, unavailable, firstOrdinal, stuck, hasSidecar } = workloadOf(name) ?? GONE;
+    const activePods = pods.filter(({ phase, terminating }) => phase !== 'ended' && !terminating);
+    const detached = activePods.filter(({ isDetached }) => isDetached).toSorted((a, b) => a.bornAt - b.bornAt);
+    const { wanted, surge, unavailable, firstOrdinal, stuck, hasSidecar } = workloadOf(name) ?? DELETED_WORKLOAD;
     return [
       {
         name,
         wanted,
-        missing: Math.max(0, wanted - (present.length - detached.length)),
+        missing: Math.max(0, wanted - (activePods.length - detached.length)),
         surge,
         unavailable,
         firstOrdinal: name.startsWith('StatefulSet ') ? firstOrdinal : null,
         detached: detached.map(({ uid }) => uid),
         detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
-        stuck: stuck ?? waitsForEnd(name, pods, now),
+        stuck: stuck ?? whyBlockedByTermination(name, pods, now),
         ...(hasSidecar && { hasSidecar }),
       },
     ];
@@ -173,19 +180,19 @@ export function observeOwners(selected: readonly Pod[], { workloadOf, now }: Pic
 }
 
 /** Most pods terminate within this time. */
-const ENDING_MS: Millis = 60_000;
+const TERMINATION_MS: Millis = 60_000;
 
 /**
  * Returns a message if a terminating pod blocks its successor, as in a StatefulSet or a DaemonSet. If its node is down, the pod stays until a person deletes the
  * pod or the node.
  */
-function waitsForEnd(owner: string, pods: readonly Pod[], now: Millis): string | null {
+function whyBlockedByTermination(owner: string, pods: readonly Pod[], now: Millis): string | null {
   if (!/^(StatefulSet|DaemonSet) /.test(owner)) return null;
-  const pod = pods.find((it) => it.terminating && now >= (it.deletedAt ?? now) + ENDING_MS);
+  const pod = pods.find((it) => it.terminating && now >= (it.deletedAt ?? now) + TERMINATION_MS);
   return pod === undefined ? null : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;
 }
 
-const GONE: Pick<Workload, 'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'hasSidecar'> = {
+const DELETED_WORKLOAD: Pick<Workload, 'wanted' | 'surge' | 'unavailable' | 'firstOrdinal' | 'stuck' | 'hasSidecar'> = {
   wanted: 0,
   surge: 0,
   unavailable: 0,

@@ -1,3 +1,5 @@
+/** Finds the pods that a policy selects, and reads what the planner needs about them: their sidecars' reports, node labels and PodDisruptionBudgets. */
+
 import { MESSAGE_MAX } from '../../crds/status-fields.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -36,7 +38,7 @@ export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: 
   return { pods: found, workloads };
 }
 
-/** The pod counts in rollouts: it has not ended, and is not terminating, detached or held. A Job's pod has nothing to reload. */
+/** The pod counts in rollouts: it has not ended, and is not terminating, detached from its ReplicaSet, or held by our scheduling gate. A Job's pod has nothing to reload. */
 export function isTargetPod(pod: Pod): boolean {
   return isThere(pod) && pod.isDetached !== true && pod.isHeld !== true && pod.isJob !== true;
 }
@@ -62,6 +64,7 @@ export function whyLeftOut(
   return pin?.unpinnable ?? (pod === undefined ? null : whyWithoutSidecar(policy, pod));
 }
 
+/** The pod has not ended, and is not terminating. */
 export function isThere({ terminating, phase }: Pod): boolean {
   return !terminating && phase !== 'ended';
 }
@@ -78,7 +81,7 @@ export function sidecarPod(
   managed: boolean,
   report: Report | undefined,
   topology: TargetPod['topology'],
-  named: Naming,
+  revisionNameOf: Naming,
   signalled: string | undefined,
 ): TargetPod {
   const containers = appContainers(pod, signalled);
@@ -96,12 +99,12 @@ export function sidecarPod(
     topology,
     link: report?.link ?? UNREPORTED,
     running: report
-      ? { revision: runningRevision(report, named), at: report.running?.at ?? 0, proof: report.running?.proof ?? 'Booted' }
+      ? { revision: runningRevision(report, revisionNameOf), at: report.running?.at ?? 0, proof: report.running?.proof ?? 'Booted' }
       : null,
     asked: report?.asked
-      ? { revision: named(report.asked.content) ?? report.asked.revision, attempt: report.asked.attempt, at: report.asked.at }
+      ? { revision: revisionNameOf(report.asked.content) ?? report.asked.revision, attempt: report.asked.attempt, at: report.asked.at }
       : null,
-    refused: report?.refused ? readRefusal(report.refused, named(report.refused.content)) : null,
+    refused: report?.refused ? readRefusal(report.refused, revisionNameOf(report.refused.content)) : null,
   };
 }
 
@@ -122,8 +125,8 @@ function hasEnded({ endedAt }: Container): boolean {
   return endedAt !== null;
 }
 
-function runningRevision({ running }: Report, named: Naming): Revision | null {
-  return running === null ? null : (named(running.content) ?? 'other');
+function runningRevision({ running }: Report, revisionNameOf: Naming): Revision | null {
+  return running === null ? null : (revisionNameOf(running.content) ?? 'other');
 }
 
 type Labels = Readonly<Record<string, string>>;

@@ -1,3 +1,5 @@
+/** Finds out which sources (ConfigMaps and Secrets) a policy has, and whether they are "held": a problem keeps their content from rolling out. */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { entriesOf, type Source as SourceSpec, SOURCES_MAX, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -26,14 +28,14 @@ type WithSources = { readonly policy: ReloadPolicy; readonly found: ReadonlySet<
  */
 export async function withSources(policy: ReloadPolicy, context: Context): Promise<WithSources> {
   const { metadata, spec } = policy;
-  const withSourceList = (of: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(of) } });
+  const withSourceList = (list: readonly SourceSpec[]) => ({ ...policy, spec: { ...spec, sources: entriesOf(list) } });
   if (spec.handle.restart === undefined) return { policy, found: null, crowded: null };
   if (spec.sources.length > 0) {
     const own = sourcesOf(spec.sources);
     const younger = await sourcesOfYounger(policy, selectedPods(policy, context.pods.list(metadata.namespace)), context);
     // A younger policy's mistake must not hold this policy. So its sources are optional, and Secrets that the operator may not read are left out.
-    const seen = younger.filter(({ kind }) => kind !== 'Secret' || context.sees.secrets(metadata.namespace));
-    const all = new Map([...seen.map((it) => ({ ...it, optional: true })), ...own].map((it) => [`${it.kind}/${it.name}`, it]));
+    const readable = younger.filter(({ kind }) => kind !== 'Secret' || context.sees.secrets(metadata.namespace));
+    const all = new Map([...readable.map((it) => ({ ...it, optional: true })), ...own].map((it) => [`${it.kind}/${it.name}`, it]));
     const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(({ live }) => live !== true);
     return {
       policy: followed.every((it) => own.includes(it)) && followed.length === own.length ? policy : withSourceList(followed),
@@ -45,21 +47,21 @@ export async function withSources(policy: ReloadPolicy, context: Context): Promi
   const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
   const expected = new Set(context.slots.expected(metadata.uid));
   const found = collectReferences(pods, expected);
-  const crowdedBy = (count: string): WithSources => ({
+  const tooManySources = (count: string): WithSources => ({
     // The policy keeps the sources that it had: the API server refuses a status with more.
     policy: withSourceList(sourcesOfPolicy(policy)),
     found,
     crowded: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
   });
-  if (found.size > MAX_REFERENCES) return crowdedBy(`more than ${MAX_REFERENCES}`);
+  if (found.size > MAX_REFERENCES) return tooManySources(`more than ${MAX_REFERENCES}`);
   const workloads = [...new Set(pods.map(({ owner }) => owner ?? ''))].flatMap(
     (owner) => context.workloadOf(metadata.namespace, owner) ?? [],
   );
-  const makers = new Set(workloads.flatMap(({ uid, controller }) => [uid, controller]).filter((it) => it !== undefined));
-  const referred = await context.discovery.sourcesFor(policy, pods, expected, makers);
+  const workloadUids = new Set(workloads.flatMap(({ uid, controller }) => [uid, controller]).filter((it) => it !== undefined));
+  const referred = await context.discovery.sourcesFor(policy, pods, expected, workloadUids);
   const reloaded = await reloadedIn(pods, metadata.namespace, context);
   const sources = referred.filter(({ kind, name }) => !reloaded.has(`${kind}/${name}`));
-  return sources.length <= SOURCES_MAX ? { policy: withSourceList(sources), found, crowded: null } : crowdedBy(`${sources.length}`);
+  return sources.length <= SOURCES_MAX ? { policy: withSourceList(sources), found, crowded: null } : tooManySources(`${sources.length}`);
 }
 
 /** Above this limit, the operator does not look for sources. The limit is high because each of 10,000 pods may have its own certificate. */
@@ -76,7 +78,7 @@ function collectReferences(pods: readonly Pod[], expected: ReadonlySet<string>):
 }
 
 /** The reading for sources that were not read. It keeps the versions that the status has. */
-export function unread({ reason, message }: Held, { status }: ReloadPolicy): Reading {
+export function skippedReading({ reason, message }: Held, { status }: ReloadPolicy): Reading {
   return { kind: 'held', reason, message, observed: status?.observedSources ?? [] };
 }
 
@@ -105,10 +107,11 @@ export function heldByPreflight({ policy, reading, contents, pods, isReleasing }
   const { spec, status } = policy;
   const stable = contents.find(({ name }) => name === status?.stableRevision);
   const edit = reading.kind === 'present' && stable !== undefined && !isKnown(reading.revision.name, status) ? reading.revision : null;
-  const suspicious = edit && stable && !isReleasing ? compareWithStable(stable.sources, edit.sources, spec.preflight) : null;
-  const verdict = checks.verdictOn(policy, suspicious === null ? edit : null, pods);
+  // Preflight has two parts. The comparison with stable comes first, and the other checks run only if it finds no fault.
+  const comparisonFault = edit && stable && !isReleasing ? compareWithStable(stable.sources, edit.sources, spec.preflight) : null;
+  const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods);
   if (verdict.kind === 'running') return heldBy('PreflightRunning', 'preflight checks the edit before any pod gets it');
-  return heldBy('PreflightFailed', suspicious ?? (verdict.kind === 'failed' ? verdict.message : null));
+  return heldBy('PreflightFailed', comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null));
 }
 
 function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
