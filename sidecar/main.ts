@@ -24,19 +24,25 @@ import { answerStartup } from './runtime/startup-probe.ts';
 import { keepCa, keptCa, trusted } from './link/trusted-ca.ts';
 import { volumesByHand } from './files/read-volumes.ts';
 
-/** The sidecar owns the files that the app reads, and reloads the app when they change. */
+/**
+ * The sidecar owns the files that the app reads, and reloads the app when they change. It starts in this order:
+ * 1. Open the volumes.
+ * 2. Restore the journal (the persistent state), and start the state machine.
+ * 3. Connect to the operator, which sends assignments: the revisions to run.
+ * 4. Wait for the first files, and answer the startup probe.
+ */
 function main(): void {
   const log = jsonLog((line) => process.stdout.write(line));
   const options = optionsFrom(process.env);
   fs.mkdirSync(options.state, { recursive: true });
-  const byHand = () => ['volumes', 'files'].flatMap((below) => volumesByHand(path.join(options.root, below), options.optional));
-  const folders = createFolders(options.root, options.volumes ?? byHand());
+  const findMountedVolumes = () => ['volumes', 'files'].flatMap((below) => volumesByHand(path.join(options.root, below), options.optional));
+  const folders = createFolders(options.root, options.volumes ?? findMountedVolumes());
   if (folders.size === 0)
     throw new Error(`no source is mounted below ${options.root}/volumes: each one needs a volume at configmaps/NAME or secrets/NAME`);
 
   makeMountPoints(folders, (because) => log('error', because));
 
-  let link: Session | null = null;
+  let stream: Session | null = null;
   const context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'> = {
     proc: '/proc',
     self: process.pid,
@@ -44,8 +50,8 @@ function main(): void {
     wallClock: Date.now,
     kill: (pid, signal) => void process.kill(pid, signal),
     known: () => {
-      const { good, previous } = driver.pod().journal;
-      return [good, previous].filter((placed) => placed !== null);
+      const { good: lastGood, previous } = driver.pod().journal;
+      return [lastGood, previous].filter((placed) => placed !== null);
     },
     read: (placed, source, key) => readText(folders, placed, source, key),
     logins: options.logins,
@@ -57,7 +63,7 @@ function main(): void {
       logAck(frame);
       freeMemory();
     }
-    return link?.send(frame) ?? false;
+    return stream?.send(frame) ?? false;
   };
   const logAck = ({ revision, attempt, outcome, tookMs }: Ack): void => {
     if (outcome.kind === 'applied') log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
@@ -69,24 +75,25 @@ function main(): void {
     send,
     ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }),
   });
-  const timed = createStopwatch(monotonic);
+  const addStepTimes = createStopwatch(monotonic);
+  // Between reloads, the keeper loads the model again into a model server that has restarted.
   const keeper = createKeeper({ pod: () => driver.pod(), context, log });
   const journal = recover(readJournal(options.state), folders, (because) => log('warn', because));
   deleteOld(folders);
-  // The release build sets this variable to '', so it always uses `drive`.
-  const driving = process.env['FLEETRELOAD_FAILPOINT'] ? dyingAt(process.env['FLEETRELOAD_FAILPOINT']) : drive;
-  const driver = driving(resume(journal, monotonic()), {
+  // Tests use a failpoint to kill the sidecar at a chosen step. The release build sets this variable to ''.
+  const createDriver = process.env['FLEETRELOAD_FAILPOINT'] ? dyingAt(process.env['FLEETRELOAD_FAILPOINT']) : drive;
+  const driver = createDriver(resume(journal, monotonic()), {
     now: monotonic,
-    write: (kept) => inVolume(options.state, () => writeJournal(options.state, kept)),
+    write: (durableJournal) => inVolume(options.state, () => writeJournal(options.state, durableJournal)),
     run: (effect) => {
       if (effect.do === 'work') keeper.stop();
-      runner.run(timed(effect));
+      runner.run(addStepTimes(effect));
       if (effect.do === 'ack') setImmediate(() => keeper.start());
     },
   });
   keeper.start();
 
-  const sayHello = () => hello(driver.pod().journal, monotonic(), keptCa(options.state));
+  const buildHello = () => hello(driver.pod().journal, monotonic(), keptCa(options.state));
   const lists = fileLists(
     () => driver.pod().journal,
     ({ epoch }) => send({ type: 'want', epoch, files: 'list' }),
@@ -104,7 +111,7 @@ function main(): void {
         log('info', 'assigned', { event: 'Assigned', revision: frame.revision, attempt: frame.attempt });
         return onAssign(lists.complete(frame));
       case 'question':
-        return void answerFor(frame).then((answer) => link?.send(answer));
+        return void answerGateQuestion(frame).then((answer) => stream?.send(answer));
       case 'ca':
         try {
           return keepCa(options.state, frame.pem);
@@ -115,17 +122,17 @@ function main(): void {
     }
   };
   /** Sends a gate's request, because only the sidecar has the login. The app's answer may contain the login, so it is never quoted. */
-  const answerFor = async ({ id, port, path: at, access, timeoutMs }: GateQuestion): Promise<GateAnswer> => {
-    const request = { port, path: at, method: 'GET', headers: [], access };
+  const answerGateQuestion = async ({ id, port, path: urlPath, access, timeoutMs }: GateQuestion): Promise<GateAnswer> => {
+    const request = { port, path: urlPath, method: 'GET', headers: [], access };
     const answer = await ask(request, timeoutMs, new AbortController().signal, { quote: () => null, logins: options.logins });
     return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.because : null };
   };
-  link = session({
+  stream = session({
     operator: options.operator,
     container: options.container,
     token: () => fs.readFileSync(options.token, 'utf8').trim(),
     ca: () => trusted(options.ca, options.state),
-    hello: sayHello,
+    hello: buildHello,
     onFrame,
     onBytes: (piece) => (lists.isWaiting() ? onAssign(lists.take(piece)) : runner.take(piece)),
     onLost: () => {
@@ -136,30 +143,32 @@ function main(): void {
     random: Math.random,
   });
 
-  const waiting = awaitFiles({
+  const firstFiles = awaitFiles({
     folders,
     bootstrapRoot: options.bootstrap,
     pod: () => driver.pod(),
     post: (event) => {
       driver.post(event);
-      // The last hello reported no files.
-      link?.send(sayHello());
+      // The pod now has the bootstrap files. The last hello reported no files, so the operator needs a new one.
+      stream?.send(buildHello());
     },
     log,
   });
-  const startup = () => {
+  const checkStartup = () => {
     if (!driver.pod().journal.booted && mayStart(driver.pod().journal)) driver.post({ kind: 'started' });
-    const { booted, good } = driver.pod().journal;
-    return { ready: booted && good !== null, because: waiting.because() };
+    const { booted, good: lastGood } = driver.pod().journal;
+    return { ready: booted && lastGood !== null, because: firstFiles.because() };
   };
-  const started = (port?: number) => log('info', 'started', { volumes: [...folders.keys()], healthPort: port });
+  const logStarted = (port?: number) => log('info', 'started', { volumes: [...folders.keys()], healthPort: port });
   const { healthPort } = options;
-  answerStartup(path.join(options.state, 'startup.sock'), startup, () => healthPort === null && started());
+  answerStartup(path.join(options.state, 'startup.sock'), checkStartup, () => healthPort === null && logStarted());
   if (healthPort !== null)
-    health(healthPort, startup, started, (error) => log('error', `the health port cannot be listened on yet: ${errorSummary(error)}`));
+    health(healthPort, checkStartup, logStarted, (error) =>
+      log('error', `the health port cannot be listened on yet: ${errorSummary(error)}`),
+    );
 
   const stop = (): void => {
-    link?.close();
+    stream?.close();
     process.exit(0);
   };
   process.on('SIGTERM', stop);

@@ -12,13 +12,15 @@ export type SidecarOptions = {
   readonly volumes: readonly Volume[] | null;
   /** FLEETRELOAD_ROOT: the parent folder of the volumes, and of all paths below. */
   readonly root: string;
-  /** `<source>-stable`, mounted by the kubelet. */
+  /** The folder where the kubelet mounts the stable copy of each source. The pod starts with it if the operator does not answer. */
   readonly bootstrap: string;
   /** The folder for the journal. It survives a restart of the container. */
   readonly state: string;
+  /** The file with the ServiceAccount token for the operator. */
   readonly token: string;
   /** Logins and certificates for requests to the app, by `secrets/NAME/KEY`. */
   readonly logins: string;
+  /** The file with the CA of the operator's certificate. */
   readonly ca: string;
   /** The volume for downloaded models. */
   readonly models: string;

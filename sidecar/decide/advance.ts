@@ -1,81 +1,110 @@
+/**
+ * Moves a try from one step to the next. The functions are pure: they return the new state and the effects.
+ * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this pod to run.
+ * - Success: stage → receive → precheck (find the app) → swap (switch the files) → fire (reload the app) → verify.
+ * - Failure after the swap: back (restore the last good files) → precheckBack → fireBack → verifyBack.
+ * - A newer assignment (`state.next`) after the swap: leave (restore the last good files, and send no ack).
+ * `journal.booted` means that the app may have started. `journal.unsure` means that the app may not run the last good files.
+ */
+
 import { endAsApplied, beginTry, endAsRefused, isReloadedBySwap } from './tries.ts';
 import type { Journal, Placed, Process, Seen, Try } from '../state/journal.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
 import { enter, type Decision, type WorkResult, stay, type SidecarState } from '../state/work.ts';
 
 /** Handles the result of a step's work: enters the next step, or ends the try with an ack. */
-export function advance(pod: SidecarState, t: Try, result: WorkResult, now: number): Decision {
+export function advance(state: SidecarState, currentTry: Try, result: WorkResult, now: number): Decision {
   if (result.kind === 'failed') {
-    if (result.absent && !t.assign.appRuns) return onAppAbsent(pod, t, result.because, now);
-    return failTry(pod, t, result.because, result.appReached, now);
+    if (result.absent && !currentTry.assign.appRuns) return onAppAbsent(state, currentTry, result.because, now);
+    return failTry(state, currentTry, result.because, result.appReached, now);
   }
-  const { journal } = pod;
-  switch (t.step) {
+  const { journal } = state;
+  switch (currentTry.step) {
     case 'stage':
-      if (result.kind !== 'staged') return stay(pod);
-      if (result.lacking.length > 0) return enter(pod, { ...t, step: 'receive', placed: result.placed, lacking: result.lacking }, now);
-      return afterStaging(pod, t.assign, result.placed, now);
+      if (result.kind !== 'staged') return stay(state);
+      if (result.lacking.length > 0)
+        return enter(state, { ...currentTry, step: 'receive', placed: result.placed, lacking: result.lacking }, now);
+      return afterStaging(state, currentTry.assign, result.placed, now);
     case 'receive':
-      return afterStaging(pod, t.assign, t.placed, now);
+      return afterStaging(state, currentTry.assign, currentTry.placed, now);
     case 'precheck':
-      if (pod.next !== null) return leaveTry(pod, t, false, now);
+      if (state.next !== null) return leaveTry(state, currentTry, false, now);
       return enter(
-        isReloadedBySwap(journal, t.assign) ? withFired(pod, t.assign) : pod,
+        isReloadedBySwap(journal, currentTry.assign) ? recordReload(state, currentTry.assign) : state,
         {
           step: 'swap',
-          assign: shortenTimeout(t.assign, now - t.since),
-          placed: t.placed,
+          assign: shortenTimeout(currentTry.assign, now - currentTry.since),
+          placed: currentTry.placed,
           before: result.kind === 'seen' ? separateDraining(journal, result.before) : null,
         },
         now,
       );
     case 'swap':
-      if (pod.next !== null) return leaveTry(pod, t, isReloadedBySwap(journal, t.assign), now);
-      if (!journal.booted || t.absent) return startNext(endAsApplied(pod, t, 'Booted', null, null, now), now);
-      return enter(withFired(pod, t.assign), { ...t, step: 'fire', since: now }, now);
+      if (state.next !== null) return leaveTry(state, currentTry, isReloadedBySwap(journal, currentTry.assign), now);
+      if (!journal.booted || currentTry.absent) return startNext(endAsApplied(state, currentTry, 'Booted', null, null, now), now);
+      return enter(recordReload(state, currentTry.assign), { ...currentTry, step: 'fire', since: now }, now);
     case 'fire': {
       const firedAt = result.kind === 'fired' ? result.at : null;
-      if (pod.next !== null) return leaveTry(pod, t, true, now);
-      if (t.assign.handle.verify === null) {
+      if (state.next !== null) return leaveTry(state, currentTry, true, now);
+      if (currentTry.assign.handle.verify === null) {
         const proof = result.kind === 'fired' && result.proved ? 'Confirmed' : 'Delivered';
-        return startNext(endAsApplied(pod, t, proof, firedAt, now - t.since, now), now);
+        return startNext(endAsApplied(state, currentTry, proof, firedAt, now - currentTry.since, now), now);
       }
-      return enter(pod, { ...t, step: 'verify', firedAt, resumed: false }, now);
+      return enter(state, { ...currentTry, step: 'verify', firedAt, resumed: false }, now);
     }
     case 'verify':
-      return startNext(endAsApplied(markDraining(pod, t.before), t, 'Confirmed', t.firedAt, t.resumed ? null : now - t.since, now), now);
+      return startNext(
+        endAsApplied(
+          markDraining(state, currentTry.before),
+          currentTry,
+          'Confirmed',
+          currentTry.firedAt,
+          currentTry.resumed ? null : now - currentTry.since,
+          now,
+        ),
+        now,
+      );
     case 'back':
-      if (!t.fired) return startNext(endAsRefused(pod, t, `the files are those of ${lastGood(journal)} again`, journal.unsure, now), now);
+      if (!currentTry.fired)
+        return startNext(
+          endAsRefused(state, currentTry, `the files are those of ${describeLastGood(journal)} again`, journal.unsure, now),
+          now,
+        );
       // The next assignment reloads the app anyway.
-      if (pod.next !== null) return startNext(endAsRefused(pod, t, `the files are those of ${lastGood(journal)} again`, true, now), now);
-      return enter(pod, { ...t, step: 'precheckBack' }, now);
+      if (state.next !== null)
+        return startNext(endAsRefused(state, currentTry, `the files are those of ${describeLastGood(journal)} again`, true, now), now);
+      return enter(state, { ...currentTry, step: 'precheckBack' }, now);
     case 'precheckBack':
       return enter(
-        pod,
-        { ...t, step: 'fireBack', before: result.kind === 'seen' ? separateDraining(journal, result.before) : null, since: now },
+        state,
+        { ...currentTry, step: 'fireBack', before: result.kind === 'seen' ? separateDraining(journal, result.before) : null, since: now },
         now,
       );
     case 'fireBack':
-      if (t.assign.handle.verify !== null) return enter(pod, { ...t, step: 'verifyBack' }, now);
-      return startNext(endAsRefused(pod, t, `told the app to go back to ${lastGood(journal)}`, false, now), now);
+      if (currentTry.assign.handle.verify !== null) return enter(state, { ...currentTry, step: 'verifyBack' }, now);
+      return startNext(endAsRefused(state, currentTry, `told the app to go back to ${describeLastGood(journal)}`, false, now), now);
     case 'verifyBack':
-      return startNext(endAsRefused(markDraining(pod, t.before), t, `back on ${lastGood(journal)}`, false, now), now);
+      return startNext(
+        endAsRefused(markDraining(state, currentTry.before), currentTry, `back on ${describeLastGood(journal)}`, false, now),
+        now,
+      );
     case 'leave':
-      return startNext(endLeaving(pod, t.fired), now);
+      return startNext(endLeaving(state, currentTry.fired), now);
   }
 }
 
 /** The app was not found, and the operator knows that it is not running. It will start with the files that are in place. */
-function onAppAbsent(pod: SidecarState, t: Try, because: string, now: number): Decision {
-  switch (t.step) {
+function onAppAbsent(state: SidecarState, currentTry: Try, because: string, now: number): Decision {
+  switch (currentTry.step) {
     case 'precheck':
-      return enter(pod, { step: 'swap', assign: t.assign, placed: t.placed, before: null, absent: true }, now);
+      return enter(state, { step: 'swap', assign: currentTry.assign, placed: currentTry.placed, before: null, absent: true }, now);
     case 'fire':
-      return startNext(endAsApplied(pod, t, 'Booted', null, null, now), now);
+      return startNext(endAsApplied(state, currentTry, 'Booted', null, null, now), now);
     case 'verify':
       // The app was down until the timeout.
-      if (isReloadedBySwap(pod.journal, t.assign)) return startNext(endAsApplied(pod, t, 'Booted', null, null, now), now);
-      return failTry(pod, t, because, false, now);
+      if (isReloadedBySwap(state.journal, currentTry.assign))
+        return startNext(endAsApplied(state, currentTry, 'Booted', null, null, now), now);
+      return failTry(state, currentTry, because, false, now);
     case 'stage':
     case 'receive':
     case 'swap':
@@ -84,94 +113,109 @@ function onAppAbsent(pod: SidecarState, t: Try, because: string, now: number): D
     case 'fireBack':
     case 'verifyBack':
     case 'leave':
-      return failTry(pod, t, because, false, now);
+      return failTry(state, currentTry, because, false, now);
   }
 }
 
-export function failTry(pod: SidecarState, t: Try, because: string, appReached: boolean, now: number): Decision {
-  switch (t.step) {
+/** Handles a failed step. Before the swap it only refuses the assignment. After the swap it also restores the last good files. */
+export function failTry(state: SidecarState, currentTry: Try, because: string, appReached: boolean, now: number): Decision {
+  switch (currentTry.step) {
     case 'stage':
     case 'receive':
-      return startNext(endAsRefused(pod, { assign: t.assign, because, firedAt: null }, null, pod.journal.unsure, now), now);
+      return startNext(endAsRefused(state, { assign: currentTry.assign, because, firedAt: null }, null, state.journal.unsure, now), now);
     case 'precheck':
-      if (t.swapped) return goBack(pod, t, { because, firedAt: null, fired: isReloadedBySwap(pod.journal, t.assign) }, now);
-      return startNext(endAsRefused(pod, { assign: t.assign, because, firedAt: null }, null, pod.journal.unsure, now), now);
+      if (currentTry.swapped)
+        return goBack(state, currentTry, { because, firedAt: null, fired: isReloadedBySwap(state.journal, currentTry.assign) }, now);
+      return startNext(endAsRefused(state, { assign: currentTry.assign, because, firedAt: null }, null, state.journal.unsure, now), now);
     case 'swap':
       // With several volumes, the first ones may already be swapped.
-      return goBack(pod, t, { because, firedAt: null, fired: isReloadedBySwap(pod.journal, t.assign) }, now);
+      return goBack(state, currentTry, { because, firedAt: null, fired: isReloadedBySwap(state.journal, currentTry.assign) }, now);
     case 'fire':
-      return goBack(pod, t, { because, firedAt: null, fired: appReached || isReloadedBySwap(pod.journal, t.assign) }, now);
+      return goBack(
+        state,
+        currentTry,
+        { because, firedAt: null, fired: appReached || isReloadedBySwap(state.journal, currentTry.assign) },
+        now,
+      );
     case 'verify': {
-      const isUnknown = t.resumed && !isReloadedBySwap(pod.journal, t.assign);
-      const unknown = `unknown: the sidecar was restarted while it told the app, and ${because}`;
-      return goBack(pod, t, { because: isUnknown ? unknown : because, firedAt: t.firedAt, fired: true }, now);
+      const isUnknown = currentTry.resumed && !isReloadedBySwap(state.journal, currentTry.assign);
+      const unknownMessage = `unknown: the sidecar was restarted while it told the app, and ${because}`;
+      return goBack(state, currentTry, { because: isUnknown ? unknownMessage : because, firedAt: currentTry.firedAt, fired: true }, now);
     }
     case 'back':
     case 'precheckBack':
     case 'fireBack':
     case 'verifyBack':
-      return startNext(endAsRefused(pod, t, `going back to ${lastGood(pod.journal)} failed: ${because}`, true, now), now);
+      return startNext(
+        endAsRefused(state, currentTry, `going back to ${describeLastGood(state.journal)} failed: ${because}`, true, now),
+        now,
+      );
     case 'leave':
-      return startNext(endLeaving(pod, true), now);
+      return startNext(endLeaving(state, true), now);
   }
 }
 
 /** The sidecar checks the app before it changes any file. An app that has not started needs no check and no reload. */
-function afterStaging(pod: SidecarState, assign: Assign, placed: Placed, now: number): Decision {
-  if (!pod.journal.booted) return enter(pod, { step: 'swap', assign, placed, before: null }, now);
-  return enter(pod, { step: 'precheck', assign, placed, swapped: false, since: now }, now);
+function afterStaging(state: SidecarState, assign: Assign, placed: Placed, now: number): Decision {
+  if (!state.journal.booted) return enter(state, { step: 'swap', assign, placed, before: null }, now);
+  return enter(state, { step: 'precheck', assign, placed, swapped: false, since: now }, now);
 }
 
 /** The step `precheck` may take long, for example to load a model. Later steps get the rest of the timeout. */
 function shortenTimeout(assign: Assign, tookMs: number): Assign {
-  return tookMs < LONG_MS ? assign : { ...assign, timeoutMs: Math.max(LONG_MS, assign.timeoutMs - tookMs) };
+  return tookMs < MIN_TIMEOUT_MS ? assign : { ...assign, timeoutMs: Math.max(MIN_TIMEOUT_MS, assign.timeoutMs - tookMs) };
 }
 
-const LONG_MS = 1000;
-const FIRED_KEPT = 64;
+const MIN_TIMEOUT_MS = 1000;
+const MAX_FIRED_TRIES = 64;
 
-function withFired(pod: SidecarState, { content, attempt }: Assign): SidecarState {
-  const { fired } = pod.journal;
+/** Records that this try reloads the app, so that the same try never reloads it twice. */
+function recordReload(state: SidecarState, { content, attempt }: Assign): SidecarState {
+  const { fired } = state.journal;
   const tryId = `${content} ${attempt}`;
-  if (fired.includes(tryId)) return pod;
-  return { ...pod, journal: { ...pod.journal, fired: [...fired, tryId].slice(-FIRED_KEPT) } };
+  if (fired.includes(tryId)) return state;
+  return { ...state, journal: { ...state.journal, fired: [...fired, tryId].slice(-MAX_FIRED_TRIES) } };
 }
 
 type Swapped = { readonly assign: Assign; readonly placed: Placed };
 type Refusal = { readonly because: string; readonly firedAt: number | null; readonly fired: boolean };
 
-function goBack(pod: SidecarState, { assign, placed }: Swapped, refusal: Refusal, now: number): Decision {
-  const { good } = pod.journal;
-  const t = { ...refusal, assign };
-  if (good === null) return startNext(endAsRefused(pod, t, 'there was nothing to go back to', refusal.fired, now), now);
-  if (good.content !== assign.content) return enter(pod, { ...t, step: 'back' }, now);
+/** Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused files. */
+function goBack(state: SidecarState, { assign, placed }: Swapped, refusal: Refusal, now: number): Decision {
+  const { good: lastGood } = state.journal;
+  const refusedTry = { ...refusal, assign };
+  if (lastGood === null) return startNext(endAsRefused(state, refusedTry, 'there was nothing to go back to', refusal.fired, now), now);
+  if (lastGood.content !== assign.content) return enter(state, { ...refusedTry, step: 'back' }, now);
   // The app refused the last good config itself. Another reload would only repeat the failure.
-  if (!isReloadedBySwap(pod.journal, assign)) return enter(pod, { ...t, step: 'back', fired: false }, now);
-  const journal = { ...pod.journal, good: { ...good, ...placed } };
-  return startNext(endAsRefused({ ...pod, journal }, t, 'its files stay in place', true, now), now);
+  if (!isReloadedBySwap(state.journal, assign)) return enter(state, { ...refusedTry, step: 'back', fired: false }, now);
+  const journal = { ...state.journal, good: { ...lastGood, ...placed } };
+  return startNext(endAsRefused({ ...state, journal }, refusedTry, 'its files stay in place', true, now), now);
 }
 
-/** A newer assignment came after the swap. Restores the last good files, and then starts it. `fired`: the app may have reloaded. */
-export function leaveTry(pod: SidecarState, { assign }: Try, fired: boolean, now: number): Decision {
-  if (pod.journal.good === null) return startNext(endLeaving(pod, fired), now);
-  const next = enter(pod, { step: 'leave', assign, fired }, now);
-  return { ...next, effects: [{ do: 'abandon' }, ...next.effects] };
+/**
+ * A newer assignment came after the swap. Restores the last good files, and then starts the newer one.
+ * `fired`: the app may have reloaded.
+ */
+export function leaveTry(state: SidecarState, { assign }: Try, fired: boolean, now: number): Decision {
+  if (state.journal.good === null) return startNext(endLeaving(state, fired), now);
+  const leaving = enter(state, { step: 'leave', assign, fired }, now);
+  return { ...leaving, effects: [{ do: 'abandon' }, ...leaving.effects] };
 }
 
-function endLeaving(pod: SidecarState, fired: boolean): Decision {
-  return stay({ ...pod, journal: { ...pod.journal, try: null, unsure: pod.journal.unsure || fired } });
+function endLeaving(state: SidecarState, fired: boolean): Decision {
+  return stay({ ...state, journal: { ...state.journal, try: null, unsure: state.journal.unsure || fired } });
 }
 
 /** After a try has ended, starts the assignment that arrived in the meantime. */
-function startNext(ending: Decision, now: number): Decision {
-  const { next } = ending.pod;
-  if (next === null) return ending;
-  const begun = beginTry({ ...ending.pod, next: null }, next, now);
-  return { pod: begun.pod, effects: [...ending.effects, ...begun.effects] };
+function startNext(ended: Decision, now: number): Decision {
+  const { next } = ended.pod;
+  if (next === null) return ended;
+  const started = beginTry({ ...ended.pod, next: null }, next, now);
+  return { pod: started.pod, effects: [...ended.effects, ...started.effects] };
 }
 
-function lastGood({ good }: Journal): string {
-  return good?.revision ?? 'the files it booted on';
+function describeLastGood({ good: lastGood }: Journal): string {
+  return lastGood?.revision ?? 'the files it booted on';
 }
 
 /*
@@ -182,16 +226,16 @@ function lastGood({ good }: Journal): string {
 /** Moves the workers that the journal knows as draining from `workers` to `draining`. */
 export function separateDraining({ draining }: Journal, found: Seen | null): Seen | null {
   if (found === null) return null;
-  const drains = (worker: Process) => draining.some(({ pid, startTime }) => pid === worker.pid && startTime === worker.startTime);
+  const isDraining = (worker: Process) => draining.some(({ pid, startTime }) => pid === worker.pid && startTime === worker.startTime);
   return {
     ...found,
-    workers: found.workers.filter((worker) => !drains(worker)),
-    draining: [...(found.draining ?? []), ...found.workers.filter(drains)],
+    workers: found.workers.filter((worker) => !isDraining(worker)),
+    draining: [...(found.draining ?? []), ...found.workers.filter(isDraining)],
   };
 }
 
 /** After a verified reload, all earlier workers count as draining. */
-export function markDraining(pod: SidecarState, before: Seen | null): SidecarState {
-  if (before === null) return pod;
-  return { ...pod, journal: { ...pod.journal, draining: [...before.workers, ...(before.draining ?? [])] } };
+export function markDraining(state: SidecarState, before: Seen | null): SidecarState {
+  if (before === null) return state;
+  return { ...state, journal: { ...state.journal, draining: [...before.workers, ...(before.draining ?? [])] } };
 }

@@ -1,3 +1,9 @@
+/**
+ * The entry points of the sidecar's state machine. All functions are pure.
+ * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this pod to run.
+ * The journal is the persistent state. `journal.unsure` means that the app may not run the last good files.
+ */
+
 import { advance, failTry, leaveTry } from './advance.ts';
 import { ack, endAsApplied, beginTry, isSameTry, endAsRefused, isReloadedBySwap } from './tries.ts';
 import { isUntouched, type Journal, type Placed } from '../state/journal.ts';
@@ -23,70 +29,86 @@ export type SidecarEvent =
  * A try has these steps: stage → receive → precheck (find the app) → swap → fire (reload the app) → verify → ack.
  * A refusal after the swap restores the last good files, and reloads the app once more.
  */
-export function step(pod: SidecarState, event: SidecarEvent, now: number): Decision {
+export function step(state: SidecarState, event: SidecarEvent, now: number): Decision {
   switch (event.kind) {
     case 'assign':
-      return onAssign(pod, event.assign, now);
+      return onAssign(state, event.assign, now);
     case 'done':
-      return event.ticket === pod.ticket && pod.journal.try !== null ? advance(pod, pod.journal.try, event.result, now) : stay(pod);
+      return event.ticket === state.ticket && state.journal.try !== null
+        ? advance(state, state.journal.try, event.result, now)
+        : stay(state);
     case 'linkLost':
       // No files can arrive without the link. The operator sends the assignment again after the reconnect.
-      return pod.journal.try?.step === 'receive' ? dropTry(pod, null, now) : stay(pod);
+      return state.journal.try?.step === 'receive' ? dropTry(state, null, now) : stay(state);
     case 'started':
-      return stay({ ...pod, journal: { ...pod.journal, booted: true } });
+      return stay({ ...state, journal: { ...state.journal, booted: true } });
     case 'bootstrapped':
-      return stay(onBootstrapped(pod, event.placed, now));
+      return stay(onBootstrapped(state, event.placed, now));
     case 'unwritable':
-      return onUnwritable(pod, event.because, event.lost, now);
+      return onUnwritable(state, event.because, event.lost, now);
   }
 }
 
 /** The startup probe may pass if files are in place. Before the app's first start, it also waits for a running swap. */
-export function mayStart({ good, booted, try: t }: Journal): boolean {
-  return good !== null && (booted || t === null || isUntouched(t));
+export function mayStart({ good: lastGood, booted, try: currentTry }: Journal): boolean {
+  return lastGood !== null && (booted || currentTry === null || isUntouched(currentTry));
 }
 
-function onAssign(pod: SidecarState, assign: Assign, now: number): Decision {
-  const { epoch, try: t } = pod.journal;
-  if (epoch !== null && isLower(assign.epoch, epoch)) {
+/**
+ * Refuses an assignment from a former leader. Otherwise the assignment starts at once if the current try has changed nothing yet.
+ * A repeat of the current try only updates its epoch. Any other assignment is stored in `next`.
+ */
+function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
+  const { epoch, try: currentTry } = state.journal;
+  if (epoch !== null && isOlderEpoch(assign.epoch, epoch)) {
     const because = `epoch ${assign.epoch.join('.')} is lower than ${epoch.join('.')}, which this pod has seen: the assignment is from a former leader`;
-    return { pod, effects: [ack(pod.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })] };
+    return { pod: state, effects: [ack(state.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })] };
   }
-  const seen: SidecarState = { ...pod, next: null, journal: { ...pod.journal, epoch: assign.epoch } };
-  if (t === null) return beginTry(seen, assign, now);
-  if (isUntouched(t)) return dropTry(seen, assign, now);
-  if (t.step !== 'leave' && isSameTry(t.assign, assign)) {
-    return stay({ ...seen, journal: { ...seen.journal, try: { ...t, assign: { ...t.assign, epoch: assign.epoch } } } });
+  const withNewEpoch: SidecarState = { ...state, next: null, journal: { ...state.journal, epoch: assign.epoch } };
+  if (currentTry === null) return beginTry(withNewEpoch, assign, now);
+  if (isUntouched(currentTry)) return dropTry(withNewEpoch, assign, now);
+  if (currentTry.step !== 'leave' && isSameTry(currentTry.assign, assign)) {
+    return stay({
+      ...withNewEpoch,
+      journal: { ...withNewEpoch.journal, try: { ...currentTry, assign: { ...currentTry.assign, epoch: assign.epoch } } },
+    });
   }
   // The step `verify` changes nothing, so it can stop at any time. Other steps must end first.
-  if (t.step === 'verify') return leaveTry({ ...seen, next: assign }, t, true, now);
-  return stay({ ...seen, next: assign });
+  if (currentTry.step === 'verify') return leaveTry({ ...withNewEpoch, next: assign }, currentTry, true, now);
+  return stay({ ...withNewEpoch, next: assign });
 }
 
-function isLower(a: Epoch, b: Epoch): boolean {
+function isOlderEpoch(a: Epoch, b: Epoch): boolean {
   return a[0] < b[0] || (a[0] === b[0] && a[1] < b[1]);
 }
 
 /** Drops a try that has changed nothing, and starts the next assignment. */
-function dropTry(pod: SidecarState, next: Assign | null, now: number): Decision {
-  const idle: SidecarState = { ...pod, ticket: pod.ticket + 1, journal: { ...pod.journal, try: null } };
+function dropTry(state: SidecarState, next: Assign | null, now: number): Decision {
+  const idle: SidecarState = { ...state, ticket: state.ticket + 1, journal: { ...state.journal, try: null } };
   const after = next === null ? stay(idle) : beginTry(idle, next, now);
   return { ...after, effects: [{ do: 'abandon' }, ...after.effects] };
 }
 
-function onBootstrapped(pod: SidecarState, placed: Placed, now: number): SidecarState {
-  const { journal } = pod;
-  if (journal.good !== null || journal.try !== null) return pod;
-  const good = { ...placed, proof: 'Booted', at: now, attempt: null, firedAt: null, tookMs: null } as const;
-  return { ...pod, journal: { ...journal, good, unsure: journal.booted } };
+function onBootstrapped(state: SidecarState, placed: Placed, now: number): SidecarState {
+  const { journal } = state;
+  if (journal.good !== null || journal.try !== null) return state;
+  const lastGood = { ...placed, proof: 'Booted', at: now, attempt: null, firedAt: null, tookMs: null } as const;
+  return { ...state, journal: { ...journal, good: lastGood, unsure: journal.booted } };
 }
 
-function onUnwritable(pod: SidecarState, because: string, lost: SidecarEvent, now: number): Decision {
-  const sentence = `the sidecar could not write its journal: ${because}`;
-  if (lost.kind === 'assign') return { pod, effects: [ack(pod.journal, lost.assign, { kind: 'refused', because: sentence, agoMs: 0 })] };
-  const t = pod.journal.try;
-  if (lost.kind !== 'done' || lost.ticket !== pod.ticket || t === null) return stay(pod);
-  return failTry(pod, t, sentence, lost.result.kind === 'fired' || (lost.result.kind === 'failed' && lost.result.appReached), now);
+function onUnwritable(state: SidecarState, because: string, lostEvent: SidecarEvent, now: number): Decision {
+  const message = `the sidecar could not write its journal: ${because}`;
+  if (lostEvent.kind === 'assign')
+    return { pod: state, effects: [ack(state.journal, lostEvent.assign, { kind: 'refused', because: message, agoMs: 0 })] };
+  const currentTry = state.journal.try;
+  if (lostEvent.kind !== 'done' || lostEvent.ticket !== state.ticket || currentTry === null) return stay(state);
+  return failTry(
+    state,
+    currentTry,
+    message,
+    lostEvent.result.kind === 'fired' || (lostEvent.result.kind === 'failed' && lostEvent.result.appReached),
+    now,
+  );
 }
 
 /**
@@ -95,38 +117,39 @@ function onUnwritable(pod: SidecarState, because: string, lost: SidecarEvent, no
  * the try is refused as unknown.
  */
 export function resume(journal: Journal, now: number): Decision {
-  const { try: t, good } = journal;
-  const pod: SidecarState = { journal, next: null, ticket: 0 };
+  const { try: currentTry, good: lastGood } = journal;
+  const state: SidecarState = { journal, next: null, ticket: 0 };
   // While the sidecar was down, the app may have started with the files that must be replaced.
-  const unsure: SidecarState = { ...pod, journal: { ...journal, unsure: journal.unsure || journal.booted } };
-  const idle: Decision = { pod: { ...pod, journal: { ...journal, try: null } }, effects: [] };
-  if (t === null) return idle;
-  switch (t.step) {
+  const unsureState: SidecarState = { ...state, journal: { ...journal, unsure: journal.unsure || journal.booted } };
+  const idle: Decision = { pod: { ...state, journal: { ...journal, try: null } }, effects: [] };
+  if (currentTry === null) return idle;
+  switch (currentTry.step) {
     case 'stage':
     case 'receive':
     case 'precheck':
       return idle;
     case 'swap':
       // The app may have restarted with the old or the new files. Check it again, and complete the swap.
-      if (!journal.booted) return enter(pod, t, now);
-      return enter(unsure, { step: 'precheck', assign: t.assign, placed: t.placed, swapped: true, since: now }, now);
+      if (!journal.booted) return enter(state, currentTry, now);
+      return enter(unsureState, { step: 'precheck', assign: currentTry.assign, placed: currentTry.placed, swapped: true, since: now }, now);
     case 'fire':
     case 'verify':
       // The swap was done, and this policy has nothing to verify.
-      if (t.assign.handle.verify === null && isReloadedBySwap(journal, t.assign)) return endAsApplied(pod, t, 'Delivered', null, null, now);
-      return enter(pod, { ...t, step: 'verify', firedAt: null, resumed: true }, now);
+      if (currentTry.assign.handle.verify === null && isReloadedBySwap(journal, currentTry.assign))
+        return endAsApplied(state, currentTry, 'Delivered', null, null, now);
+      return enter(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
     case 'back':
     case 'precheckBack':
-      if (good === null) return endAsRefused(pod, t, 'there was nothing to go back to', true, now);
-      return enter(unsure, { ...t, step: 'back', fired: t.step === 'precheckBack' || t.fired }, now);
+      if (lastGood === null) return endAsRefused(state, currentTry, 'there was nothing to go back to', true, now);
+      return enter(unsureState, { ...currentTry, step: 'back', fired: currentTry.step === 'precheckBack' || currentTry.fired }, now);
     case 'fireBack':
     case 'verifyBack': {
-      if (t.assign.handle.verify !== null) return enter(unsure, { ...t, step: 'verifyBack', since: now }, now);
-      const after = `the sidecar was restarted on the way back to ${good?.revision ?? 'the files it booted on'}, so whether the app is back is unknown`;
-      return endAsRefused(pod, t, after, true, now);
+      if (currentTry.assign.handle.verify !== null) return enter(unsureState, { ...currentTry, step: 'verifyBack', since: now }, now);
+      const after = `the sidecar was restarted on the way back to ${lastGood?.revision ?? 'the files it booted on'}, so whether the app is back is unknown`;
+      return endAsRefused(state, currentTry, after, true, now);
     }
     case 'leave':
-      if (good === null) return idle;
-      return enter(unsure, t, now);
+      if (lastGood === null) return idle;
+      return enter(unsureState, currentTry, now);
   }
 }

@@ -1,76 +1,84 @@
+/**
+ * Starts and ends a try, and builds the ack that reports its result to the operator.
+ * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this pod to run.
+ * `content` is the digest of a revision's files. `unsure` means that the app may not run the last good files.
+ */
+
 import type { Ack, Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
 import { type Effect, enter, type Decision, stay, type SidecarState } from '../state/work.ts';
 import type { Journal, Placed } from '../state/journal.ts';
 import { kindOf } from '../handles/index.ts';
 
 /** Handles an assignment while the sidecar is idle: repeats an earlier ack, adopts the current files, or starts a try. */
-export function beginTry(pod: SidecarState, assign: Assign, now: number): Decision {
-  const { journal } = pod;
-  const { good, refused, unsure } = journal;
+export function beginTry(state: SidecarState, assign: Assign, now: number): Decision {
+  const { journal } = state;
+  const { good: lastGood, refused, unsure } = journal;
   if (refused !== null && isSameTry(refused, assign)) {
     const outcome = { kind: 'refused', because: refused.because, agoMs: now - refused.at } as const;
-    return { pod, effects: [ack(journal, assign, outcome, refused.firedAt)] };
+    return { pod: state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
   }
-  if (good !== null && good.content === assign.content && !unsure) return adopt(pod, assign, now);
+  if (lastGood !== null && lastGood.content === assign.content && !unsure) return adopt(state, assign, now);
+  // This try has reloaded the app before, and must not reload it twice.
   if (journal.fired.includes(`${assign.content} ${assign.attempt}`)) {
     const because = `attempt ${assign.attempt} of revision ${assign.revision} was made before, and it is not what runs: ask with a new attempt`;
-    return { pod, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
+    return { pod: state, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
   }
-  return enter(pod, { step: 'stage', assign }, now);
+  return enter(state, { step: 'stage', assign }, now);
 }
 
 /** The assigned files are already in place, so the app is not reloaded. Files from the bootstrap volume get their revision name. */
-function adopt(pod: SidecarState, assign: Assign, now: number): Decision {
-  const { good } = pod.journal;
-  if (good === null) return stay(pod);
-  const { handle: _before, ...bare } = good;
-  const kept = { ...bare, ...handleToKeep(assign) };
-  const named = good.revision === null ? { ...kept, revision: assign.revision, proof: 'Adopted' as const } : kept;
-  const journal = { ...pod.journal, good: named };
-  const { firedAt, tookMs } = named.attempt === assign.attempt ? named : { firedAt: null, tookMs: null };
-  const outcome = { kind: 'applied', proof: named.proof, agoMs: Math.max(0, now - named.at) } as const;
-  return { pod: { ...pod, journal }, effects: [ack(journal, assign, outcome, firedAt, tookMs)] };
+function adopt(state: SidecarState, assign: Assign, now: number): Decision {
+  const { good: lastGood } = state.journal;
+  if (lastGood === null) return stay(state);
+  const { handle: _oldHandle, ...withoutHandle } = lastGood;
+  const withCurrentHandle = { ...withoutHandle, ...handleToKeep(assign) };
+  const adopted =
+    lastGood.revision === null ? { ...withCurrentHandle, revision: assign.revision, proof: 'Adopted' as const } : withCurrentHandle;
+  const journal = { ...state.journal, good: adopted };
+  const { firedAt, tookMs } = adopted.attempt === assign.attempt ? adopted : { firedAt: null, tookMs: null };
+  const outcome = { kind: 'applied', proof: adopted.proof, agoMs: Math.max(0, now - adopted.at) } as const;
+  return { pod: { ...state, journal }, effects: [ack(journal, assign, outcome, firedAt, tookMs)] };
 }
 
-type Tried = Pick<Assign, 'content' | 'attempt'>;
+type TryId = Pick<Assign, 'content' | 'attempt'>;
 
-export function isSameTry(a: Tried, b: Tried): boolean {
+export function isSameTry(a: TryId, b: TryId): boolean {
   return a.content === b.content && a.attempt === b.attempt;
 }
 
-type Applying = { readonly assign: Assign; readonly placed: Placed };
+type AppliedTry = { readonly assign: Assign; readonly placed: Placed };
 
 /** Ends a successful try. Its files become the last good files. */
 export function endAsApplied(
-  pod: SidecarState,
-  t: Applying,
+  state: SidecarState,
+  currentTry: AppliedTry,
   proof: Proof,
   firedAt: number | null,
   tookMs: number | null,
   now: number,
 ): Decision {
-  const { assign, placed } = t;
-  const { good, previous } = pod.journal;
+  const { assign, placed } = currentTry;
+  const { good: lastGood, previous } = state.journal;
   const journal: Journal = {
-    ...pod.journal,
+    ...state.journal,
     good: { ...placed, proof, at: now, attempt: assign.attempt, firedAt, tookMs, ...handleToKeep(assign) },
-    previous: good === null || good.content === placed.content ? previous : toPlaced(good),
+    previous: lastGood === null || lastGood.content === placed.content ? previous : toPlaced(lastGood),
     unsure: false,
     try: null,
     refused: null,
   };
-  return end(pod, journal, ack(journal, assign, { kind: 'applied', proof, agoMs: 0 }, firedAt, tookMs));
+  return endTry(state, journal, ack(journal, assign, { kind: 'applied', proof, agoMs: 0 }, firedAt, tookMs));
 }
 
-type Refusing = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
+type RefusedTry = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
 
 /** Ends a try with a refusal. `after` describes what happened to the files and the app, or is null if nothing changed. */
-export function endAsRefused(pod: SidecarState, t: Refusing, after: string | null, unsure: boolean, now: number): Decision {
-  const { assign, firedAt } = t;
-  const because = after === null ? t.because : `${t.because}; ${after}`;
+export function endAsRefused(state: SidecarState, currentTry: RefusedTry, after: string | null, unsure: boolean, now: number): Decision {
+  const { assign, firedAt } = currentTry;
+  const because = after === null ? currentTry.because : `${currentTry.because}; ${after}`;
   const { content, revision, attempt } = assign;
-  const journal: Journal = { ...pod.journal, try: null, unsure, refused: { content, revision, attempt, because, at: now, firedAt } };
-  return end(pod, journal, ack(journal, assign, { kind: 'refused', because, agoMs: 0 }, firedAt));
+  const journal: Journal = { ...state.journal, try: null, unsure, refused: { content, revision, attempt, because, at: now, firedAt } };
+  return endTry(state, journal, ack(journal, assign, { kind: 'refused', because, agoMs: 0 }, firedAt));
 }
 
 export function ack(
@@ -87,9 +95,10 @@ export function ack(
   return { do: 'ack', ack: message };
 }
 
-function end(pod: SidecarState, journal: Journal, answer: Effect): Decision {
+/** Sends the ack, and deletes all files but those of the last two applied revisions. */
+function endTry(state: SidecarState, journal: Journal, ackEffect: Effect): Decision {
   const keep = [journal.good, journal.previous].filter((placed) => placed !== null);
-  return { pod: { ...pod, journal }, effects: [answer, { do: 'collect', keep }] };
+  return { pod: { ...state, journal }, effects: [ackEffect, { do: 'collect', keep }] };
 }
 
 function toPlaced({ content, revision, files, folders }: Placed): Placed {

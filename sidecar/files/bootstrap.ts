@@ -14,50 +14,56 @@ import { volumesByHand } from './read-volumes.ts';
 
 /**
  * Puts the files of the bootstrap volume in place. A pod starts with them if the operator does not answer.
- * The kubelet mounts each `<source>-stable` below `root`. Throws in the kubelet's words if a required source is missing.
+ * The kubelet mounts the stable copy of each source (a ConfigMap or Secret) below `root`.
+ * Throws in the kubelet's words if a required source is missing.
  */
 export function bootstrap(folders: Folders, root: string, now: Date): Placed {
   const volumes = [...folders.values()];
   const sources = listSources(folders, root);
   const mounts = sources.flatMap((source) => findMount(source, root, isRequired(volumes, source)));
-  const open = new Map(mounts.map(({ source, at }) => [source, openFolder(at)]));
+  const sourceFolders = new Map(mounts.map(({ source, at: resolvedPath }) => [source, openFolder(resolvedPath)]));
   try {
-    const files = mounts.flatMap(({ source, keys }) => keys.map((key) => readEntry(source, folderFor(open, source), key)));
-    return layOut(folders, open, { content: contentOf(files), revision: null, files, sources }, now);
+    const files = mounts.flatMap(({ source, keys }) => keys.map((key) => readEntry(source, folderFor(sourceFolders, source), key)));
+    return copyAndSwap(folders, sourceFolders, { content: contentOf(files), revision: null, files, sources }, now);
   } finally {
-    for (const { fd } of open.values()) fs.closeSync(fd);
+    for (const { fd } of sourceFolders.values()) fs.closeSync(fd);
   }
 }
 
 /** Lists the sources of the volumes. An injected pod adds the policy's sources that no volume shows, because they count for the digest. */
 function listSources(folders: Folders, root: string): SourcePath[] {
   const volumes = [...folders.values()];
-  const shown = volumes.flatMap(({ sources }) => sources.map(({ source }) => source));
+  const volumeSources = volumes.flatMap(({ sources }) => sources.map(({ source }) => source));
   const mounted = volumes.every(isByHand)
     ? []
     : volumesByHand(root, new Set()).flatMap(({ sources }) => sources.map(({ source }) => source));
-  return [...new Set([...shown, ...mounted])];
+  return [...new Set([...volumeSources, ...mounted])];
 }
 
 type Mount = { readonly source: SourcePath; readonly at: string; readonly keys: readonly string[] };
-type Open = ReadonlyMap<SourcePath, Folder>;
+type SourceFolders = ReadonlyMap<SourcePath, Folder>;
 
 function findMount(source: SourcePath, root: string, required: boolean): Mount[] {
   const mounted = path.join(root, source);
   const data = path.join(mounted, '..data');
   // The kubelet may swap `..data` during the read, so the symlink is resolved only once.
-  const at = fs.existsSync(data) ? fs.realpathSync(data) : mounted;
-  const keys = fs.existsSync(at) ? fs.readdirSync(at).filter((key) => wrongKey(key) === null) : [];
-  if (keys.length > 0) return [{ source, at, keys }];
+  const resolvedPath = fs.existsSync(data) ? fs.realpathSync(data) : mounted;
+  const keys = fs.existsSync(resolvedPath) ? fs.readdirSync(resolvedPath).filter((key) => wrongKey(key) === null) : [];
+  if (keys.length > 0) return [{ source, at: resolvedPath, keys }];
   if (!required) return [];
   throw new Error(`${notFound(source)}: ${mounted} has no files`);
 }
 
-function layOut(folders: Folders, from: Open, wanted: Omit<Placed, 'folders'> & { sources: readonly SourcePath[] }, now: Date): Placed {
+function copyAndSwap(
+  folders: Folders,
+  sourceFolders: SourceFolders,
+  wanted: Omit<Placed, 'folders'> & { sources: readonly SourcePath[] },
+  now: Date,
+): Placed {
   const { placed, lacking } = stage(folders, wanted, [], now);
   const receiver = receive(folders, placed, lacking);
   try {
-    for (const { source, key } of lacking) eachPiece(folderFor(from, source), key, (piece) => void receiver.write(piece));
+    for (const { source, key } of lacking) eachPiece(folderFor(sourceFolders, source), key, (piece) => void receiver.write(piece));
     swap(folders, placed);
     return placed;
   } catch (error) {
@@ -68,8 +74,8 @@ function layOut(folders: Folders, from: Open, wanted: Omit<Placed, 'folders'> & 
   }
 }
 
-function folderFor(open: Open, source: SourcePath): Folder {
-  const folder = open.get(source);
+function folderFor(sourceFolders: SourceFolders, source: SourcePath): Folder {
+  const folder = sourceFolders.get(source);
   if (folder === undefined) throw new Error(`${source} is not mounted`);
   return folder;
 }

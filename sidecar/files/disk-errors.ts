@@ -1,6 +1,6 @@
 import { isCode } from './folder.ts';
 
-const MEDDLED = 'something else in the pod changes what the sidecar makes there: let it mount the volume readOnly';
+const CHANGED_BY_OTHER_CONTAINER = 'something else in the pod changes what the sidecar makes there: let it mount the volume readOnly';
 
 const ADVICE: Readonly<Record<string, string>> = {
   ENOSPC: 'its sizeLimit or its inodes are used up: restart the pod, or make it larger',
@@ -8,12 +8,12 @@ const ADVICE: Readonly<Record<string, string>> = {
   EROFS: 'the sidecar must mount it without readOnly',
   EACCES: "give the pod an fsGroup, or the sidecar the volume's uid",
   EPERM: 'a file or folder in the volume may be immutable: remove that flag with chattr -i',
-  ENOENT: MEDDLED,
-  EEXIST: MEDDLED,
-  ENOTDIR: MEDDLED,
-  EISDIR: MEDDLED,
-  ENOTEMPTY: MEDDLED,
-  ELOOP: MEDDLED,
+  ENOENT: CHANGED_BY_OTHER_CONTAINER,
+  EEXIST: CHANGED_BY_OTHER_CONTAINER,
+  ENOTDIR: CHANGED_BY_OTHER_CONTAINER,
+  EISDIR: CHANGED_BY_OTHER_CONTAINER,
+  ENOTEMPTY: CHANGED_BY_OTHER_CONTAINER,
+  ELOOP: CHANGED_BY_OTHER_CONTAINER,
 };
 
 /** Runs `work`, and adds the volume's name and advice to a file system error. It drops the path below /proc/self/fd, which does not help a user. */

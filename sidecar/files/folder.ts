@@ -1,3 +1,5 @@
+/** File operations that are safe in a volume that other containers can write to. Below an open folder, they follow no symlink. */
+
 import fs from 'node:fs';
 import { createHash } from 'node:crypto';
 import { MAX_REVISION_BYTES } from '../../lib/protocol/protocol.ts';
@@ -44,10 +46,10 @@ export function alongPath<T>(folder: Folder, path: string, work: (inner: Folder,
 }
 
 /** Reads the names one by one, because the app may have created very many files. */
-export function eachName(folder: Folder, take: (name: string) => void): void {
+export function eachName(folder: Folder, visit: (name: string) => void): void {
   const dir = fs.opendirSync(pathIn(folder, '.'));
   try {
-    for (let entry = dir.readSync(); entry !== null; entry = dir.readSync()) take(entry.name);
+    for (let entry = dir.readSync(); entry !== null; entry = dir.readSync()) visit(entry.name);
   } finally {
     dir.closeSync();
   }
@@ -83,8 +85,8 @@ export function removeAll(folder: Folder, name: string, depth = 0): void {
     return remove(folder, name);
   } catch (error) {
     // unlink fails on a folder with EISDIR or EPERM, depending on the file system. An immutable file gives EPERM, too.
-    const isOfFolders = isCode(error, 'EISDIR') || isCode(error, 'EPERM');
-    if (!isOfFolders || !isFolder(folder, name)) throw error;
+    const mayBeFolder = isCode(error, 'EISDIR') || isCode(error, 'EPERM');
+    if (!mayBeFolder || !isFolder(folder, name)) throw error;
   }
   if (depth > MAX_DEPTH) throw new Error(`${name} lies deeper than ${MAX_DEPTH} folders`);
   within(folder, name, (inner) => eachName(inner, (each) => removeAll(inner, each, depth + 1)));
@@ -122,14 +124,14 @@ export function writeWhole(folder: Folder, name: string, mode: number, fill: (wr
 }
 
 /** Reads a regular file in pieces. Throws if it is larger than a revision may be: the app may have put an endless file there. */
-export function eachPiece(folder: Folder, name: string, take: (piece: Buffer) => void): void {
+export function eachPiece(folder: Folder, name: string, visit: (piece: Buffer) => void): void {
   withFile(folder, name, (fd, size) => {
     const piece = Buffer.allocUnsafe(Math.min(size + 1, 64 * 1024));
-    let rest = MAX_REVISION_BYTES;
+    let bytesLeft = MAX_REVISION_BYTES;
     for (let length = fs.readSync(fd, piece); length > 0; length = fs.readSync(fd, piece)) {
-      rest -= length;
-      if (rest < 0) throw new Error(`${name} is longer than a revision may be`);
-      take(piece.subarray(0, length));
+      bytesLeft -= length;
+      if (bytesLeft < 0) throw new Error(`${name} is longer than a revision may be`);
+      visit(piece.subarray(0, length));
     }
   });
 }

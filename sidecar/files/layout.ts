@@ -1,3 +1,8 @@
+/**
+ * Computes where the files of a revision belong in the pod's volumes, by the kubelet's rules. It does no I/O.
+ * A source is a ConfigMap or a Secret, such as `configmaps/web`.
+ */
+
 import type { FileEntry, Handle, SourcePath } from '../../lib/protocol/protocol.ts';
 import { wrongKey } from './key-rules.ts';
 
@@ -36,8 +41,8 @@ export function locateFiles(volumes: readonly Volume[], files: readonly FileEntr
   const bySource = Map.groupBy(files, ({ source }) => source);
   return volumes.flatMap(({ name, sources }) => {
     const locations = new Map<string, FileLocation>();
-    for (const shown of sources)
-      for (const location of locateSourceFiles(shown, bySource.get(shown.source) ?? []))
+    for (const volumeSource of sources)
+      for (const location of locateSourceFiles(volumeSource, bySource.get(volumeSource.source) ?? []))
         locations.set(location.path, { volume: name, ...location });
     return [...locations.values()];
   });
@@ -68,7 +73,7 @@ export function parentFolders(locations: readonly FileLocation[]): string[] {
 
 /** A pod cannot start while a required source is missing. */
 export function isRequired(volumes: readonly Volume[], source: SourcePath): boolean {
-  return volumes.some(({ sources }) => sources.some((shown) => shown.source === source && !shown.optional));
+  return volumes.some(({ sources }) => sources.some((volumeSource) => volumeSource.source === source && !volumeSource.optional));
 }
 
 /** Uses the kubelet's words: `configmap "web" not found`. */
@@ -93,15 +98,18 @@ export type RevisionFiles = {
   readonly handle?: Handle;
 };
 
-/** Explains why the pod's volumes cannot hold these files, or returns null. `concerned` are the volumes that will change. */
-export function findMismatch(volumes: readonly Volume[], concerned: readonly Volume[], wanted: RevisionFiles): string | null {
+/** Explains why the pod's volumes cannot hold these files, or returns null. `changingVolumes` are the volumes that will change. */
+export function findMismatch(volumes: readonly Volume[], changingVolumes: readonly Volume[], wanted: RevisionFiles): string | null {
   const locations = locateFiles(volumes, wanted.files);
   return (
-    wrongFile(volumes, wanted) ?? findMissing(concerned, wanted) ?? findPathConflict(locations) ?? findUnmountedProof(locations, wanted)
+    findInvalidFile(volumes, wanted) ??
+    findMissing(changingVolumes, wanted) ??
+    findPathConflict(locations) ??
+    findUnmountedVerifyKey(locations, wanted)
   );
 }
 
-function wrongFile(volumes: readonly Volume[], { files, sources }: RevisionFiles): string | null {
+function findInvalidFile(volumes: readonly Volume[], { files, sources }: RevisionFiles): string | null {
   const seen = new Set<string>();
   for (const { source, key } of files) {
     const wrong = wrongKey(key);
@@ -119,11 +127,11 @@ function wrongFile(volumes: readonly Volume[], { files, sources }: RevisionFiles
 function findMissing(volumes: readonly Volume[], { files, sources }: RevisionFiles): string | null {
   const keys = new Set(files.map(({ source, key }) => `${source}/${key}`));
   for (const volume of volumes.filter((each) => !isByHand(each))) {
-    const at = `volume ${JSON.stringify(volume.name)}:`;
+    const prefix = `volume ${JSON.stringify(volume.name)}:`;
     for (const { source, items } of volume.sources.filter(({ optional }) => !optional)) {
-      if (!sources.includes(source)) return `${at} ${notFound(source)} among the sources of the policy`;
+      if (!sources.includes(source)) return `${prefix} ${notFound(source)} among the sources of the policy`;
       const missing = items?.find(({ key }) => !keys.has(`${source}/${key}`));
-      if (missing !== undefined) return `${at} ${noKey(source, missing.key)}`;
+      if (missing !== undefined) return `${prefix} ${noKey(source, missing.key)}`;
     }
   }
   return null;
@@ -132,18 +140,18 @@ function findMissing(volumes: readonly Volume[], { files, sources }: RevisionFil
 /** One path cannot be a file and a folder. */
 function findPathConflict(locations: readonly FileLocation[]): string | null {
   const folders = new Set(locations.flatMap((location) => parentFolders([location]).map((folder) => `${location.volume}/${folder}`)));
-  const both = locations.find(({ volume, path }) => folders.has(`${volume}/${path}`));
-  return both === undefined
+  const conflict = locations.find(({ volume, path }) => folders.has(`${volume}/${path}`));
+  return conflict === undefined
     ? null
-    : `volume ${JSON.stringify(both.volume)}: ${JSON.stringify(both.path)} is a file, and a folder of another one`;
+    : `volume ${JSON.stringify(conflict.volume)}: ${JSON.stringify(conflict.path)} is a file, and a folder of another one`;
 }
 
-/** The app cannot report a key that no volume shows. */
-function findUnmountedProof(locations: readonly FileLocation[], { files, handle }: RevisionFiles): string | null {
+/** `verify` may expect the app to answer with the value of a key. The app cannot do that if no volume has the key. */
+function findUnmountedVerifyKey(locations: readonly FileLocation[], { files, handle }: RevisionFiles): string | null {
   const verify = handle?.verify;
   if (verify?.kind !== 'http' || verify.equals === 'Revision' || verify.equals === null) return null;
   const { source, key } = verify.equals;
-  const isIt = (file: FileEntry) => file.source === source && file.key === key;
-  if (!files.some(isIt) || locations.some(({ file }) => isIt(file))) return null;
+  const isVerifyKey = (file: FileEntry) => file.source === source && file.key === key;
+  if (!files.some(isVerifyKey) || locations.some(({ file }) => isVerifyKey(file))) return null;
   return `verify compares with ${source}/${key}, which no volume of this pod shows: name the key in a volume's items`;
 }

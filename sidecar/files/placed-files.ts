@@ -1,3 +1,8 @@
+/**
+ * Reads, checks and deletes revisions that are on the disk. Such a revision (`Placed`) has a timestamped folder in each volume.
+ * The symlink `..data` points at the folder that the app sees. A swap moves that symlink.
+ */
+
 import { readBytes, digestOf, eachName, type Folder, isCode, linkTarget, removeAll, sizeOf } from './folder.ts';
 import { asAppSees, atLocation, DATA, DATA_TMP, type Folders, isTimestamped, locatePlaced } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
@@ -13,26 +18,26 @@ export function hasFiles(folders: Folders): boolean {
 export function collectGarbage(folders: Folders, keep: readonly Placed[]): void {
   for (const [volume, folder] of folders) {
     const kept = keep.flatMap((placed) => placed.folders).filter((each) => each.volume === volume);
-    const names = new Set([...kept.map(({ name }) => name), linkTarget(folder.app, DATA)]);
-    clear(folder, (name) => isHalfDone(name) || (isTimestamped(name) && !names.has(name)));
-    clear(folder.app, isHalfDone);
+    const namesInUse = new Set([...kept.map(({ name }) => name), linkTarget(folder.app, DATA)]);
+    removeMatching(folder, (name) => isTemporaryLink(name) || (isTimestamped(name) && !namesInUse.has(name)));
+    removeMatching(folder.app, isTemporaryLink);
   }
 }
 
 /** Deletes the files that the app saw before the last swap. This sends the event to apps that watch a single file. */
 export function deleteOld(folders: Folders): void {
   for (const folder of folders.values()) {
-    const shown = linkTarget(folder.app, DATA);
-    if (shown !== null) clear(folder.app, (name) => isTimestamped(name) && name !== shown);
+    const currentFolder = linkTarget(folder.app, DATA);
+    if (currentFolder !== null) removeMatching(folder.app, (name) => isTimestamped(name) && name !== currentFolder);
   }
 }
 
 /** An interrupted swap leaves symlinks with these temporary names. */
-function isHalfDone(name: string): boolean {
+function isTemporaryLink(name: string): boolean {
   return name === DATA_TMP || /^\.\.key\d+_tmp$/.test(name);
 }
 
-function clear(folder: Folder, isGarbage: (name: string) => boolean): void {
+function removeMatching(folder: Folder, isGarbage: (name: string) => boolean): void {
   eachName(folder, (name) => {
     try {
       if (isGarbage(name)) removeAll(folder, name);
@@ -50,8 +55,8 @@ export function readText(folders: Folders, placed: Placed, source: SourcePath, k
 
 /** Describes the first file of a revision that is missing or changed on the disk. Returns null if all are intact. */
 export function findDamage(folders: Folders, placed: Placed): string | null {
-  const lost = placed.folders.find(({ volume }) => !folders.has(volume));
-  if (lost !== undefined) return `volume ${JSON.stringify(lost.volume)} is not in this pod any more`;
+  const missingVolume = placed.folders.find(({ volume }) => !folders.has(volume));
+  if (missingVolume !== undefined) return `volume ${JSON.stringify(missingVolume.volume)} is not in this pod any more`;
   for (const location of locatePlaced(folders, placed)) {
     const damage = damageAt(folders, placed, location);
     if (damage !== null) return `volume ${JSON.stringify(location.volume)}: ${JSON.stringify(location.path)} ${damage}`;

@@ -1,3 +1,5 @@
+/** Finds out which volumes the sidecar fills: from an environment variable in an injected pod, or else from the mounted folders. */
+
 import fs from 'node:fs';
 import path from 'node:path';
 import { cleanPath, isSourcePath, wrongKey, wrongPath } from './key-rules.ts';
@@ -17,87 +19,88 @@ function namesIn(folder: string): string[] {
 
 /** Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not start with only some of its files. */
 export function volumesFrom(text: string): Volume[] {
-  const volumes = list(parsed(text), 'volumes').map(volumeFrom);
+  const volumes = requireList(parseJson(text), 'volumes').map(volumeFrom);
   const names = volumes.map(({ name }) => name);
-  const twice = names.find((name, i) => names.indexOf(name) < i);
-  if (twice !== undefined) throw wrong(`volume ${twice} is there twice`);
-  if (volumes.length === 0) throw wrong('it names no volume');
+  const duplicate = names.find((name, i) => names.indexOf(name) < i);
+  if (duplicate !== undefined) throw invalidVolumes(`volume ${duplicate} is there twice`);
+  if (volumes.length === 0) throw invalidVolumes('it names no volume');
   return volumes;
 }
 
-function parsed(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw wrong('it is no JSON');
+    throw invalidVolumes('it is no JSON');
   }
 }
 
 function volumeFrom(value: unknown): Volume {
-  const { name, sources, mountPoints, alone } = fields(value, 'a volume');
-  if (typeof name !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name)) throw wrong(`a volume has the name ${shown(name)}`);
-  const all = list(sources, `the sources of volume ${name}`).map((each) => sourceFrom(each, name));
-  if (all.length === 0) throw wrong(`volume ${name} has no sources`);
+  const { name, sources, mountPoints, alone } = requireObject(value, 'a volume');
+  if (typeof name !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
+    throw invalidVolumes(`a volume has the name ${describeValue(name)}`);
+  const parsedSources = requireList(sources, `the sources of volume ${name}`).map((each) => sourceFrom(each, name));
+  if (parsedSources.length === 0) throw invalidVolumes(`volume ${name} has no sources`);
   const pathsFrom = (value: unknown, what: string) =>
-    list(value, `the ${what}s of volume ${name}`).map((each) => pathFrom(each, `volume ${name}: ${what}`));
+    requireList(value, `the ${what}s of volume ${name}`).map((each) => pathFrom(each, `volume ${name}: ${what}`));
   return {
     name,
-    sources: all,
+    sources: parsedSources,
     ...(mountPoints !== undefined && { mountPoints: pathsFrom(mountPoints, 'mount point') }),
     ...(alone !== undefined && { alone: pathsFrom(alone, 'subPath') }),
   };
 }
 
-function pathFrom(value: unknown, at: string): string {
+function pathFrom(value: unknown, where: string): string {
   const because = typeof value === 'string' ? wrongPath(value) : 'it is no path';
-  if (typeof value !== 'string' || because !== null) throw wrong(`${at} ${shown(value)}: ${because}`);
+  if (typeof value !== 'string' || because !== null) throw invalidVolumes(`${where} ${describeValue(value)}: ${because}`);
   return cleanPath(value);
 }
 
 function sourceFrom(value: unknown, volume: string): VolumeSource {
-  const { source, optional = false, mode, items } = fields(value, `a source of volume ${volume}`);
-  const at = `volume ${volume}: source ${shown(source)}`;
-  if (typeof source !== 'string' || !isSourcePath(source)) throw wrong(`${at} is no configmaps/NAME or secrets/NAME`);
-  if (typeof optional !== 'boolean') throw wrong(`${at} has optional ${shown(optional)}`);
-  const every = items === undefined || items === null ? null : list(items, `${at}: its items`);
+  const { source, optional = false, mode, items } = requireObject(value, `a source of volume ${volume}`);
+  const where = `volume ${volume}: source ${describeValue(source)}`;
+  if (typeof source !== 'string' || !isSourcePath(source)) throw invalidVolumes(`${where} is no configmaps/NAME or secrets/NAME`);
+  if (typeof optional !== 'boolean') throw invalidVolumes(`${where} has optional ${describeValue(optional)}`);
+  const itemList = items === undefined || items === null ? null : requireList(items, `${where}: its items`);
   // An empty list of items means all keys, as it does for the kubelet.
   return {
     source,
     optional,
-    mode: modeFrom(mode, at) ?? 0o644,
-    items: every === null || every.length === 0 ? null : every.map((each) => itemFrom(each, at)),
+    mode: modeFrom(mode, where) ?? 0o644,
+    items: itemList === null || itemList.length === 0 ? null : itemList.map((each) => itemFrom(each, where)),
   };
 }
 
-function itemFrom(value: unknown, at: string): Item {
-  const { key, path: to, mode } = fields(value, `${at}: an item`);
-  if (typeof key !== 'string' || typeof to !== 'string') throw wrong(`${at}: an item needs a key and a path`);
-  const because = wrongKey(key) ?? wrongPath(to);
-  if (because !== null) throw wrong(`${at}: ${because}`);
-  return { key, path: cleanPath(to), mode: modeFrom(mode, at) };
+function itemFrom(value: unknown, where: string): Item {
+  const { key, path: itemPath, mode } = requireObject(value, `${where}: an item`);
+  if (typeof key !== 'string' || typeof itemPath !== 'string') throw invalidVolumes(`${where}: an item needs a key and a path`);
+  const because = wrongKey(key) ?? wrongPath(itemPath);
+  if (because !== null) throw invalidVolumes(`${where}: ${because}`);
+  return { key, path: cleanPath(itemPath), mode: modeFrom(mode, where) };
 }
 
-function modeFrom(mode: unknown, at: string): number | null {
+function modeFrom(mode: unknown, where: string): number | null {
   if (mode === undefined || mode === null) return null;
   if (typeof mode !== 'number' || !Number.isInteger(mode) || mode < 0 || mode > 0o777)
-    throw wrong(`${at}: mode ${shown(mode)} must be 0 to 511`);
+    throw invalidVolumes(`${where}: mode ${describeValue(mode)} must be 0 to 511`);
   return mode;
 }
 
-function fields(value: unknown, what: string): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw wrong(`${what} is ${shown(value)}`);
+function requireObject(value: unknown, what: string): Record<string, unknown> {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw invalidVolumes(`${what} is ${describeValue(value)}`);
   return value as Record<string, unknown>;
 }
 
-function list(value: unknown, what: string): unknown[] {
-  if (!Array.isArray(value)) throw wrong(`${what} must be a list, not ${shown(value)}`);
+function requireList(value: unknown, what: string): unknown[] {
+  if (!Array.isArray(value)) throw invalidVolumes(`${what} must be a list, not ${describeValue(value)}`);
   return value;
 }
 
-function shown(value: unknown): string {
+function describeValue(value: unknown): string {
   return (JSON.stringify(value) ?? 'nothing').slice(0, 80);
 }
 
-function wrong(because: string): Error {
+function invalidVolumes(because: string): Error {
   return new Error(`FLEETRELOAD_VOLUMES cannot be used: ${because}. Injection writes it: make the pod anew`);
 }

@@ -1,3 +1,8 @@
+/**
+ * Writes the files of a new revision into its folders (`placed`), while their bytes arrive in pieces.
+ * The app cannot see these folders yet.
+ */
+
 import { createHash, type Hash } from 'node:crypto';
 import fs from 'node:fs';
 import { createFile, finishFile, writePiece } from './folder.ts';
@@ -16,26 +21,30 @@ export type Receiver = {
   close(): void;
 };
 
-type Open = { readonly file: FileEntry; readonly location: FileLocation; readonly fd: number; readonly hash: Hash; rest: number };
+/** The file that is being written. `rest` is the number of bytes that are still to come. */
+type OpenFile = { readonly file: FileEntry; readonly location: FileLocation; readonly fd: number; readonly hash: Hash; rest: number };
 
-/** Writes incoming bytes to the disk in the order of `lacking`, and checks their digests. A file with several locations is copied to each. */
-export function receive(folders: Folders, placed: Placed, lacking: readonly FileEntry[]): Receiver {
-  const waiting = [...lacking];
+/**
+ * Writes incoming bytes to the disk in the order of `missingFiles`, and checks their digests.
+ * A file with several locations is copied to each.
+ */
+export function receive(folders: Folders, placed: Placed, missingFiles: readonly FileEntry[]): Receiver {
+  const remainingFiles = [...missingFiles];
   const locations = Map.groupBy(locatePlaced(folders, placed), ({ file }) => nameOf(file));
-  let open: Open | null = null;
+  let openFile: OpenFile | null = null;
   const close = () => {
-    if (open !== null) fs.closeSync(open.fd);
-    open = null;
+    if (openFile !== null) fs.closeSync(openFile.fd);
+    openFile = null;
   };
-  const next = (): Open => {
-    const file = waiting.shift();
+  const openNextFile = (): OpenFile => {
+    const file = remainingFiles.shift();
     if (file === undefined) throw new Error('more bytes came than were asked for');
     const location = locations.get(nameOf(file))?.[0];
     if (location === undefined) throw new Error(`${nameOf(file)} is shown by no volume of this pod`);
     const fd = atLocation(folders, placed, location, createFile);
     return { file, location, fd, hash: createHash('sha256'), rest: file.bytes };
   };
-  const copy = ({ file, location }: Open): void => {
+  const copyToOtherLocations = ({ file, location }: OpenFile): void => {
     for (const to of locations.get(nameOf(file)) ?? []) {
       if (to !== location && !reuseFile(folders, { placed, location }, { placed, location: to }))
         throw new Error(`${nameOf(file)} was changed on the disk while it was copied to ${to.volume}`);
@@ -43,35 +52,35 @@ export function receive(folders: Folders, placed: Placed, lacking: readonly File
   };
   const write = (piece: Uint8Array): boolean => {
     if (piece.length === 0) return false;
-    open ??= next();
-    const now = open;
-    inVolume(now.location.volume, () => add(now, piece));
-    if (now.rest > 0) return false;
+    openFile ??= openNextFile();
+    const current = openFile;
+    inVolume(current.location.volume, () => appendPiece(current, piece));
+    if (current.rest > 0) return false;
     close();
-    copy(now);
-    if (waiting.length > 0) return false;
+    copyToOtherLocations(current);
+    if (remainingFiles.length > 0) return false;
     syncFolders(folders, placed);
     return true;
   };
   const writeShared = (piece: Uint8Array): boolean => {
-    let isWhole = false;
+    let isComplete = false;
     for (let at = 0; at < piece.length; ) {
-      const to = at + (open?.rest ?? waiting[0]?.bytes ?? piece.length);
-      isWhole = write(piece.subarray(at, to));
+      const to = at + (openFile?.rest ?? remainingFiles[0]?.bytes ?? piece.length);
+      isComplete = write(piece.subarray(at, to));
       at = to;
     }
-    return isWhole;
+    return isComplete;
   };
   return { write, writeShared, close };
 }
 
-function add(open: Open, piece: Uint8Array): void {
-  const { file, location, fd, hash } = open;
-  open.rest -= piece.length;
-  if (open.rest < 0) throw new Error(`${nameOf(file)} came with more than its ${file.bytes} bytes`);
+function appendPiece(openFile: OpenFile, piece: Uint8Array): void {
+  const { file, location, fd, hash } = openFile;
+  openFile.rest -= piece.length;
+  if (openFile.rest < 0) throw new Error(`${nameOf(file)} came with more than its ${file.bytes} bytes`);
   hash.update(piece);
   writePiece(fd, piece);
-  if (open.rest > 0) return;
+  if (openFile.rest > 0) return;
   if (hash.digest('hex') !== file.sha256) throw new Error(`${nameOf(file)} came with other bytes than were announced`);
   finishFile(fd, location.mode);
 }

@@ -1,12 +1,14 @@
+/** Staging prepares the files of a new revision on the disk, before the app can see them. A later swap makes them visible. */
+
 import fs from 'node:fs';
 import { alongPath, digestOf, eachPiece, type Folder, linkTarget, pathIn, remove, removeAll, within, writeWhole } from './folder.ts';
 import { inVolume, isDiskFailure } from './disk-errors.ts';
-import { parentFolders, isByHand, type FileLocation, findMismatch, type Volume, type RevisionFiles as Fitting } from './layout.ts';
+import { parentFolders, isByHand, type FileLocation, findMismatch, type Volume, type RevisionFiles as FilesAndSources } from './layout.ts';
 import { atLocation, DATA, type OpenVolume, getVolume, type Folders, inFolder, locatePlaced } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
 import type { FileEntry } from '../../lib/protocol/protocol.ts';
 
-export type RevisionFiles = Omit<Placed, 'folders'> & Fitting;
+export type RevisionFiles = Omit<Placed, 'folders'> & FilesAndSources;
 /** `lacking`: the files that must be fetched from the operator. */
 export type Staged = { readonly placed: Placed; readonly lacking: readonly FileEntry[] };
 
@@ -14,20 +16,21 @@ export type Staged = { readonly placed: Placed; readonly lacking: readonly FileE
 export const REVISION_FILE = '..revision';
 
 /**
- * Creates a timestamped folder in each volume, and fills it with the files that `reuse` already has. The app cannot see these folders yet.
+ * Creates a timestamped folder in each volume, and fills it with the files that `storedRevisions` already have.
+ * The app cannot see these folders yet.
  * On an error it removes the folders, and throws.
  */
-export function stage(folders: Folders, wanted: RevisionFiles, reuse: readonly Placed[], now: Date): Staged {
+export function stage(folders: Folders, wanted: RevisionFiles, storedRevisions: readonly Placed[], now: Date): Staged {
   const volumes = [...folders.values()].filter((volume) => isAffected(volume, wanted));
-  const because = findMismatch([...folders.values()], volumes, wanted);
-  if (because !== null) throw new Error(because);
+  const mismatch = findMismatch([...folders.values()], volumes, wanted);
+  if (mismatch !== null) throw new Error(mismatch);
   const { content, revision, files } = wanted;
-  const made: { volume: string; name: string }[] = [];
-  const placed: Placed = { content, revision, files, folders: made };
+  const createdFolders: { volume: string; name: string }[] = [];
+  const placed: Placed = { content, revision, files, folders: createdFolders };
   try {
-    for (const volume of volumes) made.push({ volume: volume.name, name: makeFolder(volume, now) });
+    for (const volume of volumes) createdFolders.push({ volume: volume.name, name: makeFolder(volume, now) });
     for (const volume of volumes) prepareFolder(folders, placed, volume);
-    const lacking = reuseFiles(folders, placed, reuse);
+    const lacking = reuseFiles(folders, placed, storedRevisions);
     if (lacking.length === 0) syncFolders(folders, placed);
     return { placed, lacking };
   } catch (error) {
@@ -58,7 +61,7 @@ function prepareFolder(folders: Folders, placed: Placed, volume: Volume & Folder
     for (const path of parentFolders(locatePlaced(folders, placed, volume.name))) {
       alongPath(inner, path, (into, name) => {
         fs.mkdirSync(pathIn(into, name), 0o700);
-        within(into, name, (made) => fs.fchmodSync(made.fd, mode));
+        within(into, name, (subfolder) => fs.fchmodSync(subfolder.fd, mode));
       });
     }
   });
@@ -91,23 +94,27 @@ export function discard(folders: Folders, placed: Placed): void {
 export type StoredFile = { readonly placed: Placed; readonly location: FileLocation };
 
 /** Fills each location from equal files that are already on the disk. Returns the files that must be fetched, each one once. */
-export function reuseFiles(folders: Folders, placed: Placed, reuse: readonly Placed[]): FileEntry[] {
-  const twins = Map.groupBy(
-    reuse.flatMap((from) => locatePlaced(folders, from).map((location) => ({ placed: from, location }))),
+export function reuseFiles(folders: Folders, placed: Placed, storedRevisions: readonly Placed[]): FileEntry[] {
+  const storedByDigest = Map.groupBy(
+    storedRevisions.flatMap((from) => locatePlaced(folders, from).map((location) => ({ placed: from, location }))),
     ({ location }) => location.file.sha256,
   );
   const locations = Map.groupBy(locatePlaced(folders, placed), ({ file }) => file);
-  return [...locations].flatMap(([file, at]) => {
+  return [...locations].flatMap(([file, fileLocations]) => {
     if (file.bytes === 0) {
-      for (const location of at)
+      for (const location of fileLocations)
         atLocation(folders, placed, location, (into, name) => writeWhole(into, name, location.mode, () => undefined));
       return [];
     }
-    const known = twins.get(file.sha256) ?? [];
-    if (at.every((location) => known.toSorted(linksFirst(location)).some((twin) => reuseFile(folders, twin, { placed, location }))))
+    const equalFiles = storedByDigest.get(file.sha256) ?? [];
+    if (
+      fileLocations.every((location) =>
+        equalFiles.toSorted(linksFirst(location)).some((stored) => reuseFile(folders, stored, { placed, location })),
+      )
+    )
       return [];
     // A fetched file is written to all its locations, so none may exist yet.
-    for (const location of at) atLocation(folders, placed, location, remove);
+    for (const location of fileLocations) atLocation(folders, placed, location, remove);
     return [file];
   });
 }
@@ -115,14 +122,15 @@ export function reuseFiles(folders: Folders, placed: Placed, reuse: readonly Pla
 /** Hard-links a file, or copies it if the volume or the mode differs. Returns false if the stored file is damaged. */
 export function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean {
   try {
-    atLocation(folders, from.placed, from.location, (inner, twin) =>
+    atLocation(folders, from.placed, from.location, (inner, stored) =>
       atLocation(folders, to.placed, to.location, (into, name) => {
-        if (isLinkable(from.location, to.location)) fs.linkSync(pathIn(inner, twin), pathIn(into, name));
-        else writeWhole(into, name, to.location.mode, (write) => eachPiece(inner, twin, write));
+        if (isLinkable(from.location, to.location)) fs.linkSync(pathIn(inner, stored), pathIn(into, name));
+        else writeWhole(into, name, to.location.mode, (write) => eachPiece(inner, stored, write));
       }),
     );
     if (atLocation(folders, to.placed, to.location, digestOf) === to.location.file.sha256) return true;
   } catch (error) {
+    // Any other error means that the stored file cannot be used.
     if (isDiskFailure(error)) throw error;
   }
   atLocation(folders, to.placed, to.location, remove);

@@ -12,17 +12,17 @@ import type { FileLocation } from './layout.ts';
  */
 
 /** The folder for these files. It is in the volume, beside the app's folder. */
-const ALONE = 'alone';
+const SUBPATH_FOLDER = 'alone';
 
 /** Writes the files that differ. The file of a removed key stays, because it cannot be unmounted from a running container. */
 export function writeSubPathFiles(folders: Folders, placed: Placed): void {
   for (const location of subPathLocations(folders, placed)) {
     const volume = getVolume(folders, location.volume);
     inVolume(location.volume, () =>
-      alongNewPath(volume, `${ALONE}/${location.path}`, (into, name) => {
+      withParentFolders(volume, `${SUBPATH_FOLDER}/${location.path}`, (into, name) => {
         if (digestAt(into, name) === location.file.sha256) return;
-        atLocation(folders, placed, location, (from, kept) =>
-          writeInPlace(into, name, location.mode, (write) => eachPiece(from, kept, write)),
+        atLocation(folders, placed, location, (from, storedName) =>
+          writeInPlace(into, name, location.mode, (write) => eachPiece(from, storedName, write)),
         );
       }),
     );
@@ -32,8 +32,9 @@ export function writeSubPathFiles(folders: Folders, placed: Placed): void {
 export function areSubPathFilesCurrent(folders: Folders, placed: Placed): boolean {
   return subPathLocations(folders, placed).every(({ volume, path, file }) => {
     try {
-      return alongPath(getVolume(folders, volume), `${ALONE}/${path}`, digestAt) === file.sha256;
+      return alongPath(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`, digestAt) === file.sha256;
     } catch {
+      // A file that cannot be read must be written again.
       return false;
     }
   });
@@ -44,7 +45,7 @@ function subPathLocations(folders: Folders, placed: Placed): FileLocation[] {
   return locatePlaced(folders, placed).filter(({ volume, path }) => folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)));
 }
 
-function alongNewPath<T>(folder: Folder, path: string, work: (into: Folder, name: string) => T): T {
+function withParentFolders<T>(folder: Folder, path: string, work: (into: Folder, name: string) => T): T {
   const names = path.split('/');
   for (let i = 1; i < names.length; i++)
     alongPath(folder, names.slice(0, i).join('/'), (into, name) => {

@@ -1,3 +1,8 @@
+/**
+ * A swap makes a staged revision (`Placed`) visible to the app. The root of each volume stores the revisions, and the app mounts only a
+ * subfolder. The swap copies the revision into that subfolder, and then renames symlinks, which is atomic.
+ */
+
 import fs from 'node:fs';
 import { areSubPathFilesCurrent, writeSubPathFiles } from './subpath-files.ts';
 import { findDamage } from './placed-files.ts';
@@ -17,28 +22,28 @@ type Link = { readonly folder: Volume & Folder; readonly temporary: string; read
  * A volume that already shows these files is not touched, because an app that watches it would reload twice.
  */
 export function swap(folders: Folders, placed: Placed): void {
-  const seen = asAppSees(folders);
+  const appFolders = asAppSees(folders);
   const volumes = placed.folders.map((each) => ({
     name: each.name,
     kept: getVolume(folders, each.volume),
-    folder: getVolume(seen, each.volume),
+    folder: getVolume(appFolders, each.volume),
     tops: namesToLink(folders, placed, each.volume),
-    isShown: isShown(seen, placed, each),
+    isShown: isShown(appFolders, placed, each),
   }));
-  const copied = volumes.filter(({ isShown }) => !isShown);
-  const data = volumes
+  const outdated = volumes.filter(({ isShown }) => !isShown);
+  const dataLinks = volumes
     .filter(({ folder, name }) => linkTarget(folder, DATA) !== name)
     .map(({ folder, name }) => ({ folder, temporary: DATA_TMP, name: DATA, target: name }));
-  const keys = volumes.flatMap(({ folder, tops }) => inVolume(folder.name, () => keyLinks(folder, tops)));
+  const newKeyLinks = volumes.flatMap(({ folder, tops: linkNames }) => inVolume(folder.name, () => keyLinks(folder, linkNames)));
   // Everything that can fail on a full disk happens before the first rename.
-  for (const { kept, name } of copied) inVolume(kept.name, () => copyForApp(kept, name));
-  createLinks([...data, ...keys]);
-  for (const { kept, name } of copied) inVolume(kept.name, () => moveCopyToApp(kept, name));
+  for (const { kept: volumeRoot, name } of outdated) inVolume(volumeRoot.name, () => copyForApp(volumeRoot, name));
+  createLinks([...dataLinks, ...newKeyLinks]);
+  for (const { kept: volumeRoot, name } of outdated) inVolume(volumeRoot.name, () => moveCopyToApp(volumeRoot, name));
   // The keys come last, so that no key points at a missing file.
-  for (const link of [...data, ...keys]) inVolume(link.folder.name, () => renameLink(link));
-  for (const { folder, tops } of volumes) {
+  for (const link of [...dataLinks, ...newKeyLinks]) inVolume(link.folder.name, () => renameLink(link));
+  for (const { folder, tops: linkNames } of volumes) {
     inVolume(folder.name, () => {
-      removeOld(folder, tops);
+      removeStaleLinks(folder, linkNames);
       fs.fsyncSync(folder.fd);
     });
   }
@@ -47,48 +52,51 @@ export function swap(folders: Folders, placed: Placed): void {
 
 /** True if every volume shows these files, undamaged. */
 export function areInPlace(folders: Folders, placed: Placed): boolean {
-  const seen = asAppSees(folders);
-  return placed.folders.every((each) => isShown(seen, placed, each)) && areSubPathFilesCurrent(folders, placed);
+  const appFolders = asAppSees(folders);
+  return placed.folders.every((each) => isShown(appFolders, placed, each)) && areSubPathFilesCurrent(folders, placed);
 }
 
-function isShown(seen: Folders, placed: Placed, each: Placed['folders'][number]): boolean {
-  const folder = seen.get(each.volume);
+function isShown(appFolders: Folders, placed: Placed, each: Placed['folders'][number]): boolean {
+  const folder = appFolders.get(each.volume);
   if (folder === undefined) return false;
-  return inVolume(each.volume, () => linkTarget(folder, DATA) === each.name && findDamage(seen, { ...placed, folders: [each] }) === null);
+  return inVolume(
+    each.volume,
+    () => linkTarget(folder, DATA) === each.name && findDamage(appFolders, { ...placed, folders: [each] }) === null,
+  );
 }
 
 function namesToLink(folders: Folders, placed: Placed, volume: string): ReadonlySet<string> {
   const shown = topLevelNames(locatePlaced(folders, placed, volume).map(({ path }) => path));
   // A mount point hides the file of the same name, as with the kubelet.
-  const tops = shown.difference(topLevelNames(getVolume(folders, volume).mountPoints ?? []));
-  return placed.revision === null ? tops : tops.add(REVISION_FILE);
+  const linkNames = shown.difference(topLevelNames(getVolume(folders, volume).mountPoints ?? []));
+  return placed.revision === null ? linkNames : linkNames.add(REVISION_FILE);
 }
 
-function keyLinks(folder: Volume & Folder, tops: ReadonlySet<string>): Link[] {
-  const present = new Set<string>();
-  eachName(folder, (name) => present.add(name));
-  return [...tops]
+function keyLinks(folder: Volume & Folder, linkNames: ReadonlySet<string>): Link[] {
+  const existingNames = new Set<string>();
+  eachName(folder, (name) => existingNames.add(name));
+  return [...linkNames]
     .map((name) => ({ folder, name, target: `${DATA}/${name}` }))
-    .filter(({ name, target }) => !present.has(name) || linkTarget(folder, name) !== target)
+    .filter(({ name, target }) => !existingNames.has(name) || linkTarget(folder, name) !== target)
     .map((link, i) => ({ ...link, temporary: `..key${i}_tmp` }));
 }
 
 function createLinks(links: readonly Link[]): void {
-  const made: Link[] = [];
+  const created: Link[] = [];
   try {
     for (const link of links) {
       inVolume(link.folder.name, () => createLink(link));
-      made.push(link);
+      created.push(link);
     }
   } catch (error) {
-    for (const { folder, temporary } of made) removeAll(folder, temporary);
+    for (const { folder, temporary } of created) removeAll(folder, temporary);
     throw error;
   }
 }
 
 function createLink(link: Link): void {
   const { folder, temporary, target } = link;
-  clearFolder(link);
+  removeBlockingFolder(link);
   const at = pathIn(folder, temporary);
   try {
     fs.symlinkSync(target, at);
@@ -104,7 +112,7 @@ function renameLink({ folder, temporary, name }: Link): void {
 }
 
 /** A rename cannot replace a folder. A folder named `..something` is removed, because no key has such a name. Any other folder may hold the app's data. */
-function clearFolder({ folder, name }: Link): void {
+function removeBlockingFolder({ folder, name }: Link): void {
   if (!isFolder(folder, name)) return;
   if (name.startsWith('..')) return removeAll(folder, name);
   throw new Error(
@@ -112,9 +120,9 @@ function clearFolder({ folder, name }: Link): void {
   );
 }
 
-function removeOld(folder: Folder, tops: ReadonlySet<string>): void {
+function removeStaleLinks(folder: Folder, linkNames: ReadonlySet<string>): void {
   eachName(folder, (name) => {
-    if (!tops.has(name) && linkTarget(folder, name) === `${DATA}/${name}`) remove(folder, name);
+    if (!linkNames.has(name) && linkTarget(folder, name) === `${DATA}/${name}`) remove(folder, name);
   });
 }
 
@@ -123,11 +131,11 @@ function removeOld(folder: Folder, tops: ReadonlySet<string>): void {
  * So a program that walks the folder finds each file once. A program that watches a file gets a delete event, as with the kubelet.
  */
 
-const COPY = '_copy';
+const COPY_SUFFIX = '_copy';
 
 /** Copies the files, and makes no hard links: a watcher gets no delete event for a file that still has another link. */
 export function copyForApp(volume: OpenVolume, name: string): void {
-  const copy = name + COPY;
+  const copy = name + COPY_SUFFIX;
   removeAll(volume, copy);
   try {
     fs.mkdirSync(pathIn(volume, copy), 0o700);
@@ -152,5 +160,5 @@ function copyAll(from: Folder, to: Folder): void {
 /** Moves the copy into the app's folder. No symlink points at it yet, unless it replaces a damaged copy. */
 export function moveCopyToApp(volume: OpenVolume, name: string): void {
   removeAll(volume.app, name);
-  fs.renameSync(pathIn(volume, name + COPY), pathIn(volume.app, name));
+  fs.renameSync(pathIn(volume, name + COPY_SUFFIX), pathIn(volume.app, name));
 }

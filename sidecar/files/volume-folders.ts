@@ -1,3 +1,8 @@
+/**
+ * Opens the volumes that the sidecar fills, and finds files in them.
+ * A revision on the disk (`Placed`) has a timestamped folder in each volume.
+ */
+
 import fs from 'node:fs';
 import path from 'node:path';
 import { inVolume } from './disk-errors.ts';
@@ -17,7 +22,7 @@ export type OpenVolume = Volume &
   };
 
 /** The app mounts this subfolder by subPath. The root of a tmpfs is sticky, so only a symlink's owner could follow it there. */
-const APP = 'files';
+const APP_FOLDER = 'files';
 
 /** The symlink to the current timestamped folder. */
 export const DATA = '..data';
@@ -34,20 +39,21 @@ export function createFolders(root: string, volumes: readonly Volume[]): Folders
 }
 
 function openVolume(name: string, root: string): Folder & { readonly app: Folder } {
-  const at = path.join(root, 'volumes', name);
+  const mountPath = path.join(root, 'volumes', name);
   try {
-    const folder = openFolder(at);
+    const folder = openFolder(mountPath);
     return { ...folder, app: inVolume(name, () => appFolder(folder)) };
   } catch (error) {
-    if (isCode(error, 'ENOENT')) throw new Error(`volume ${name} is not mounted in the sidecar: it belongs at ${at}`, { cause: error });
+    if (isCode(error, 'ENOENT'))
+      throw new Error(`volume ${name} is not mounted in the sidecar: it belongs at ${mountPath}`, { cause: error });
     throw error;
   }
 }
 
 /** The folder must exist before the app's container starts. Otherwise the kubelet creates it, with root as its owner. */
 function appFolder(volume: Folder): Folder {
-  fs.mkdirSync(pathIn(volume, APP), { recursive: true });
-  const app = openBelow(volume, APP);
+  fs.mkdirSync(pathIn(volume, APP_FOLDER), { recursive: true });
+  const app = openBelow(volume, APP_FOLDER);
   const { uid, mode } = fs.fstatSync(app.fd);
   if (uid === process.getuid?.()) fs.fchmodSync(app.fd, 0o755 | (mode & 0o2000));
   return app;

@@ -1,3 +1,5 @@
+/** A handle is the policy's way to make the app reload, such as a signal. A runner is the sidecar's code for one kind of handle. */
+
 import type { HandleName } from '../../crds/handles/handle.ts';
 import type { Fields } from './frame-fields.ts';
 import { type Handle, TOO_OLD, type Verify } from '../../lib/protocol/protocol.ts';
@@ -18,30 +20,30 @@ const RUNNERS = {
 } as const satisfies Record<HandleName, unknown>;
 
 /** The compiler cannot match a runner to the fields of a parsed frame. `readHandle` guarantees that they match. */
-type AnyKind = HandleRunner<object>;
-type Acting = Pick<AnyKind, 'name' | 'precheck' | 'fire' | 'swapTells' | 'keep'>;
+type AnyRunner = HandleRunner<object>;
+type RunnerActions = Pick<AnyRunner, 'name' | 'precheck' | 'fire' | 'swapTells' | 'keep'>;
 
 /** Parses the `handle` of a frame. An unknown kind keeps only its name, and `kindOf` returns a runner that refuses it. */
 export function readHandle(frame: Fields, verify: Verify | null): Handle {
   const kind = String(frame['kind']).slice(0, 64);
-  return { ...known(kind)?.read(frame), kind, verify };
+  return { ...findRunner(kind)?.read(frame), kind, verify };
 }
 
-export function kindOf({ kind }: Handle): Acting {
-  return known(kind) ?? UNKNOWN;
+export function kindOf({ kind }: Handle): RunnerActions {
+  return findRunner(kind) ?? UNKNOWN_KIND_RUNNER;
 }
 
-function known(kind: string): AnyKind | null {
-  return Object.hasOwn(RUNNERS, kind) ? (RUNNERS[kind as HandleName] as unknown as AnyKind) : null;
+function findRunner(kind: string): AnyRunner | null {
+  return Object.hasOwn(RUNNERS, kind) ? (RUNNERS[kind as HandleName] as unknown as AnyRunner) : null;
 }
 
 /** The runner for a kind that only a newer operator knows. A new pod gets a newer sidecar. */
-const UNKNOWN: Acting = {
+const UNKNOWN_KIND_RUNNER: RunnerActions = {
   name: () => 'nothing',
-  precheck: tooOld,
-  fire: tooOld,
+  precheck: failAsTooOld,
+  fire: failAsTooOld,
 };
 
-function tooOld() {
+function failAsTooOld() {
   return { kind: 'failed', because: TOO_OLD, appReached: false } as const;
 }

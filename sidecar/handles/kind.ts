@@ -1,3 +1,8 @@
+/**
+ * The interface that each kind of handle implements. A handle is the policy's way to make the app reload, such as a signal.
+ * The sidecar calls `precheck`, swaps the app's files, and then calls `fire`.
+ */
+
 import type { Fields } from './frame-fields.ts';
 import type { Placed, Seen } from '../state/journal.ts';
 import type { SourcePath, Verify } from '../../lib/protocol/protocol.ts';
@@ -23,6 +28,7 @@ export type HandleContext = {
   readonly known: () => readonly Placed[];
   /** Reads the text of one file of a revision. */
   readonly read: (placed: Placed, source: SourcePath, key: string) => string;
+  /** Filters text from the app before it goes into a message, because the text may contain a Secret. */
   readonly quote: Quote;
   /** The folder where logins and certificates are mounted. */
   readonly logins: string;
@@ -37,7 +43,7 @@ export type Fired = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
 export type HandleRunner<Spec extends object> = {
   /** True if the app watches its files, so that the swap itself starts the reload. */
   readonly swapTells?: true;
-  /** Parses the fields that the kind's `tell` put into the frame. Throws if one is invalid. */
+  /** Parses the fields of this kind in the operator's frame. Throws if one is invalid. */
   readonly read: (fields: Fields) => Spec;
   /** Names the reload in messages, such as `SIGHUP`. */
   readonly name: (handle: Spec) => string;
@@ -49,6 +55,7 @@ export type HandleRunner<Spec extends object> = {
     timeoutMs: number,
     signal: AbortSignal,
   ) => Found | Promise<Found>;
+  /** Tells the app to reload. `before` has the processes that `precheck` found, or is null. */
   readonly fire: (
     handle: Spec,
     before: Seen | null,

@@ -1,3 +1,5 @@
+/** The sidecar's HTTP and gRPC clients for the app in the same pod. */
+
 import http from 'node:http';
 import https from 'node:https';
 import { isCode } from '../files/folder.ts';
@@ -37,21 +39,20 @@ export type AppAnswer =
  * An unexpected answer is returned as a failure. The message includes the app's text only if `quote` allows it.
  */
 export async function ask(request: AppRequest, timeoutMs: number, signal: AbortSignal, { quote, logins }: AskContext): Promise<AppAnswer> {
-  const since = performance.now();
+  const startedAt = performance.now();
   const { access = PLAIN_HTTP } = request;
-  const dial = dialFor(access, logins);
-  if (typeof dial === 'string')
-    return { kind: 'failed', because: `${describeRequest('127.0.0.1', request)} was not sent: ${dial}`, appReached: false };
-  // An app may repeat the login that it was sent.
-  const judge: JudgeOptions = {
+  const connectOptions = readConnectOptions(access, logins);
+  if (typeof connectOptions === 'string')
+    return { kind: 'failed', because: `${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions}`, appReached: false };
+  const judgeOptions: JudgeOptions = {
     quote: quotingFor(access, quote),
     login: access.auth?.secret ?? null,
     match: createMatcher(access.expect.matches),
   };
-  const answer = await askAt('127.0.0.1', request, timeoutMs, signal, dial, judge);
+  const answer = await askAt('127.0.0.1', request, timeoutMs, signal, connectOptions, judgeOptions);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
   // The app got nothing. It may listen only on IPv6.
-  const overIpv6 = await askAt('::1', request, timeoutMs - (performance.now() - since), signal, dial, judge);
+  const overIpv6 = await askAt('::1', request, timeoutMs - (performance.now() - startedAt), signal, connectOptions, judgeOptions);
   return overIpv6.kind === 'failed' && !overIpv6.appReached ? answer : overIpv6;
 }
 
@@ -61,10 +62,10 @@ export function quotingFor({ auth }: Access = PLAIN_HTTP, quote: Quote): Quote {
 }
 
 /** The TLS options (null for HTTP), and the name and value of the Authorization header. */
-type Dial = { readonly tls: https.RequestOptions | null; readonly login: readonly string[] };
+type ConnectOptions = { readonly tls: https.RequestOptions | null; readonly login: readonly string[] };
 
 /** Returns an error message if the login or the CA certificate is missing. */
-function dialFor({ scheme, ca, auth }: Access, logins: string): Dial | string {
+function readConnectOptions({ scheme, ca, auth }: Access, logins: string): ConnectOptions | string {
   const certificates = ca === null ? null : readMountedKeys(logins, [ca]);
   if (typeof certificates === 'string') return certificates;
   const login = auth === null ? null : readMountedKeys(logins, loginKeys(auth));
@@ -97,15 +98,15 @@ function askAt(
   request: AppRequest,
   timeoutMs: number,
   signal: AbortSignal,
-  { tls, login }: Dial,
-  judge: JudgeOptions,
+  { tls, login }: ConnectOptions,
+  judgeOptions: JudgeOptions,
 ): Promise<AppAnswer> {
   const { port, path, method, headers, body = '', access = PLAIN_HTTP } = request;
   const authority = hostAndPort(host, port);
-  const asked = describeRequest(host, request);
+  const description = describeRequest(host, request);
   return new Promise((resolve) => {
     const fail = (what: string, appReached: boolean, absent = false) =>
-      end({ kind: 'failed', because: `${asked} ${what}`, appReached, ...(absent && { absent }) });
+      end({ kind: 'failed', because: `${description} ${what}`, appReached, ...(absent && { absent }) });
     const options = {
       host,
       port,
@@ -115,37 +116,37 @@ function askAt(
       headers: [...headers.flatMap((each) => [each.name, each.value]), ...login, ...standardHeaders(method, authority, body)],
     };
     let connected = false;
-    const late = () => {
+    const onTimeout = () => {
       const what = connected ? 'did not answer' : 'could not be connected';
-      end({ kind: 'failed', because: `${asked} ${what} within ${seconds(timeoutMs)}`, appReached: connected, late: true });
+      end({ kind: 'failed', because: `${description} ${what} within ${seconds(timeoutMs)}`, appReached: connected, late: true });
     };
-    const deadline = setTimeout(late, Math.max(0, timeoutMs));
+    const deadline = setTimeout(onTimeout, Math.max(0, timeoutMs));
     const abort = () => fail('was left', connected);
     const end = (answer: AppAnswer) => {
       clearTimeout(deadline);
       signal.removeEventListener('abort', abort);
-      sent?.destroy();
+      clientRequest?.destroy();
       resolve(answer);
     };
-    let sent: http.ClientRequest | undefined;
+    let clientRequest: http.ClientRequest | undefined;
     try {
-      sent = tls === null ? http.request(options) : https.request({ ...options, ...tls });
+      clientRequest = tls === null ? http.request(options) : https.request({ ...options, ...tls });
     } catch (error) {
       return fail(`cannot be asked: ${errorSummary(error)}`, false);
     }
     signal.addEventListener('abort', abort);
     // The app reads nothing of the request before the TLS handshake ends.
-    sent.on('socket', (socket) => socket.on(tls === null ? 'connect' : 'secureConnect', () => (connected = true)));
-    sent.on('error', (error) =>
+    clientRequest.on('socket', (socket) => socket.on(tls === null ? 'connect' : 'secureConnect', () => (connected = true)));
+    clientRequest.on('error', (error) =>
       connected
         ? fail(explainResponseError(error), true)
         : fail(`could not be connected: ${explainConnectError(error)}`, false, isCode(error, 'ECONNREFUSED')),
     );
-    sent.on('upgrade', (_, socket) => {
+    clientRequest.on('upgrade', (_, socket) => {
       socket.destroy();
       fail('answered 101: that is another protocol', true);
     });
-    sent.on('response', (response) => {
+    clientRequest.on('response', (response) => {
       const pieces: Buffer[] = [];
       let bytes = 0;
       response.on('data', (piece: Buffer) => {
@@ -157,16 +158,16 @@ function askAt(
       response.on('end', () => {
         const body = Buffer.concat(pieces);
         const answered = { status: response.statusCode ?? 0, body: body.toString('utf8') };
-        wrongWith(answered, access.expect, judge).then(
-          (wrong) => {
-            if (wrong !== null) return fail(wrong, true);
-            end({ kind: 'answer', asked, body, encoding: response.headers['content-encoding'] });
+        wrongWith(answered, access.expect, judgeOptions).then(
+          (mismatch) => {
+            if (mismatch !== null) return fail(mismatch, true);
+            end({ kind: 'answer', asked: description, body, encoding: response.headers['content-encoding'] });
           },
           (error: unknown) => fail(`answered what cannot be judged: ${errorSummary(error)}`, true),
         );
       });
     });
-    sent.end(body);
+    clientRequest.end(body);
   });
 }
 
@@ -196,13 +197,13 @@ export async function callGrpc(port: number, path: string, message: Buffer, time
   const http2 = await import('node:http2');
   const name = path.slice(path.lastIndexOf('/') + 1);
   const session = http2.connect(`http://127.0.0.1:${port}`);
-  const over = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs)))]);
+  const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs)))]);
   try {
     await new Promise<void>((resolve, reject) => {
       const fail = (what: string) => reject(new Error(`${name} at port ${port} ${what}`));
-      const late = () => fail(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
-      if (over.aborted) return late();
-      over.addEventListener('abort', late, { once: true });
+      const onTimeout = () => fail(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
+      if (abortedOrTimedOut.aborted) return onTimeout();
+      abortedOrTimedOut.addEventListener('abort', onTimeout, { once: true });
       let isConnected = false;
       session.on('connect', () => (isConnected = true));
       // The call gets the same error, and reports it.

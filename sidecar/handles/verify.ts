@@ -1,3 +1,8 @@
+/**
+ * After a reload, checks that the app really runs the new config. The policy's `verify` selects one of two checks:
+ * `workers` (a master process, as in nginx, has replaced its workers), or `http` (the app answers with the expected value).
+ */
+
 import { isUtf8 } from 'node:buffer';
 import type { Placed, Process, Seen } from '../state/journal.ts';
 import type { Verify } from '../../lib/protocol/protocol.ts';
@@ -9,23 +14,23 @@ import type { Quote } from '../log/json-log.ts';
 import { atPath } from '../../lib/http/expect.ts';
 import { type AppAnswer, ask, type AskContext, quotingFor } from './loopback.ts';
 
-type Verifying = Extract<Work, { kind: 'verify' }>;
+type VerifyWork = Extract<Work, { kind: 'verify' }>;
 type NotYet = Extract<Check, { kind: 'not yet' }>;
 
 /** The first checks come quickly, so that a fast reload is confirmed early. Later checks are less frequent. */
 const FIRST_PAUSE_MS = 5;
-const LAST_PAUSE_MS = 50;
+const MAX_PAUSE_MS = 50;
 /** A request near the deadline may time out although the app does not hang. "Near" is the smaller of this time and this share. */
-const MOMENT_MS = 1000;
-const MOMENT_PART = 1 / 5;
+const NEAR_DEADLINE_MS = 1000;
+const NEAR_DEADLINE_SHARE = 1 / 5;
 
 /** Polls until the app proves that it runs the new files, or until the timeout. */
-export async function verify(work: Verifying, context: HandleContext, signal: AbortSignal): Promise<WorkResult> {
+export async function verify(work: VerifyWork, context: HandleContext, signal: AbortSignal): Promise<WorkResult> {
   const { handle } = work.assign;
   if (handle.verify === null) return failed('the policy has no `verify` that could tell whether the app took it');
   const start = context.now();
   let previous: NotYet | null = null;
-  for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, LAST_PAUSE_MS)) {
+  for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, MAX_PAUSE_MS)) {
     await sleep(Math.min(pause, work.timeoutMs - (context.now() - start)), signal);
     const tookMs = context.now() - start;
     // On a busy machine the last check is late. The message still shows the policy's timeout.
@@ -33,26 +38,26 @@ export async function verify(work: Verifying, context: HandleContext, signal: Ab
     if (check.kind === 'proved') return check;
     if (check.kind === 'never') return failed(check.because);
     // The last request may time out on a busy app. Then the previous answer is the better message.
-    const known: NotYet = check.late && isNearDeadline(work, tookMs) && previous !== null && !previous.absent ? previous : check;
-    if (signal.aborted || tookMs >= work.timeoutMs) return failed(known.because, known.absent);
-    previous = known;
+    const bestResult: NotYet = check.late && isNearDeadline(work, tookMs) && previous !== null && !previous.absent ? previous : check;
+    if (signal.aborted || tookMs >= work.timeoutMs) return failed(bestResult.because, bestResult.absent);
+    previous = bestResult;
   }
 }
 
-async function checkOnce(kind: Verify, work: Verifying, tookMs: number, context: HandleContext, signal: AbortSignal): Promise<Check> {
-  switch (kind.kind) {
+async function checkOnce(method: Verify, work: VerifyWork, tookMs: number, context: HandleContext, signal: AbortSignal): Promise<Check> {
+  switch (method.kind) {
     case 'workers': {
       if (work.before === null) return { kind: 'never', because: 'its workers before the reload are not known' };
       return checkWorkers(work.before, kindOf(work.assign.handle).name(work.assign.handle), tookMs, context.proc);
     }
     case 'http': {
       const { placed } = work;
-      const expected = expectedValue(kind.equals, placed, context);
-      if (expected === null && kind.equals !== null)
+      const expected = expectedValue(method.equals, placed, context);
+      if (expected === null && method.equals !== null)
         return { kind: 'never', because: 'the files it booted on have no name that it could answer with' };
       // Near the deadline this may be the last answer, so its message shows the full timeout.
       const reportedMs = isNearDeadline(work, tookMs) ? work.timeoutMs : tookMs;
-      return checkOverHttp(kind, expected, reportedMs, Math.max(LAST_PAUSE_MS, work.timeoutMs - tookMs), signal, context);
+      return checkOverHttp(method, expected, reportedMs, Math.max(MAX_PAUSE_MS, work.timeoutMs - tookMs), signal, context);
     }
   }
 }
@@ -63,8 +68,8 @@ function expectedValue(equals: Extract<Verify, { kind: 'http' }>['equals'], plac
   return equals === 'Revision' ? placed.revision : read(placed, equals.source, equals.key).trim();
 }
 
-function isNearDeadline({ timeoutMs }: Verifying, tookMs: number): boolean {
-  return timeoutMs - tookMs < Math.min(MOMENT_MS, timeoutMs * MOMENT_PART);
+function isNearDeadline({ timeoutMs }: VerifyWork, tookMs: number): boolean {
+  return timeoutMs - tookMs < Math.min(NEAR_DEADLINE_MS, timeoutMs * NEAR_DEADLINE_SHARE);
 }
 
 function failed(because: string, absent = false): WorkResult {
@@ -83,6 +88,7 @@ function sleep(ms: number, signal: AbortSignal): Promise<void> {
   });
 }
 
+/** The result of one check. After `not yet` the polling continues. `never` ends it as a failure. */
 export type Check =
   | { readonly kind: 'proved' }
   /** `absent`: the port is closed. `late`: the request timed out. */
@@ -90,7 +96,7 @@ export type Check =
   | { readonly kind: 'never'; readonly because: string };
 
 /** A master starts all new workers together. If it has fewer workers after this time, the new config has fewer. */
-const START_MS = 1000;
+const WORKER_START_MS = 1000;
 
 /**
  * Checks whether a master has replaced its workers, which proves that it accepted the config.
@@ -98,32 +104,36 @@ const START_MS = 1000;
  * crashed worker does not raise the total.
  * Old workers may drain for a long time. But no old worker may still serve, because it could accept a connection with the old config.
  */
-export function checkWorkers(before: Seen, what: string, tookMs: number, proc: string): Check {
+export function checkWorkers(before: Seen, reloadName: string, tookMs: number, proc: string): Check {
   const { name, pid } = before;
   const master = readProcess(proc, pid);
   if (master === null || !isSame(master, before))
-    return { kind: 'never', because: `${name} ${pid} was gone ${seconds(tookMs)} after ${what}` };
+    return { kind: 'never', because: `${name} ${pid} was gone ${seconds(tookMs)} after ${reloadName}` };
   const isDraining = (child: Process) => before.draining.some((worker) => isSame(child, worker));
   const children = listProcesses(proc).filter(
     (child) => child.parent === pid && (!before.sameName || child.name === name) && !isDraining(child),
   );
   const isOld = (child: Process) => before.workers.some((worker) => isSame(child, worker));
-  const old = children.filter((child) => isOld(child) && !isQuitting(readTitle(proc, child.pid)));
-  const renewed = children.filter((child) => !isOld(child));
-  const hasFewer = tookMs >= START_MS && old.length + renewed.length > before.workers.length;
-  const isRenewed = renewed.length >= 1 && (renewed.length >= before.workers.length || old.length === 0 || hasFewer);
-  if (isRenewed && !old.some((child) => serves(readTitle(proc, child.pid)))) return { kind: 'proved' };
-  return { kind: 'not yet', because: `${name} master ${pid} ${shown(old, renewed)} for ${seconds(tookMs)} after ${what}` };
+  const oldWorkers = children.filter((child) => isOld(child) && !isQuitting(readTitle(proc, child.pid)));
+  const newWorkers = children.filter((child) => !isOld(child));
+  const newConfigHasFewerWorkers = tookMs >= WORKER_START_MS && oldWorkers.length + newWorkers.length > before.workers.length;
+  const hasEnoughNewWorkers =
+    newWorkers.length >= 1 && (newWorkers.length >= before.workers.length || oldWorkers.length === 0 || newConfigHasFewerWorkers);
+  if (hasEnoughNewWorkers && !oldWorkers.some((child) => isServing(readTitle(proc, child.pid)))) return { kind: 'proved' };
+  return {
+    kind: 'not yet',
+    because: `${name} master ${pid} ${describeWorkers(oldWorkers, newWorkers)} for ${seconds(tookMs)} after ${reloadName}`,
+  };
 }
 
 /** nginx renames a worker that is shutting down, so a worker with this title still serves. Other programs' titles never match. */
-function serves(title: string): boolean {
+function isServing(title: string): boolean {
   return title.endsWith(': worker process');
 }
 
-function shown(old: readonly Process[], renewed: readonly Process[]): string {
-  if (old.length === 0) return 'had no workers';
-  return `kept its workers ${pids(old)}${renewed.length === 0 ? '' : ` beside the new ${pids(renewed)}`}`;
+function describeWorkers(oldWorkers: readonly Process[], newWorkers: readonly Process[]): string {
+  if (oldWorkers.length === 0) return 'had no workers';
+  return `kept its workers ${pids(oldWorkers)}${newWorkers.length === 0 ? '' : ` beside the new ${pids(newWorkers)}`}`;
 }
 
 function pids(processes: readonly Process[]): string {
@@ -149,8 +159,8 @@ export async function checkOverHttp(
   if (expected === null) return { kind: 'proved' };
   const reported = valueIn(answer, jsonPath, quotingFor(access, context.quote));
   if (reported.value === expected) return { kind: 'proved' };
-  const secret = typeof equals === 'object' && equals?.source.startsWith('secrets/') === true;
-  if (secret) return { kind: 'not yet', because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}` };
+  const isFromSecret = typeof equals === 'object' && equals?.source.startsWith('secrets/') === true;
+  if (isFromSecret) return { kind: 'not yet', because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}` };
   return {
     kind: 'not yet',
     because: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
@@ -166,7 +176,7 @@ function valueIn({ body, encoding }: Extract<AppAnswer, { kind: 'answer' }>, jso
   // Invalid bytes could decode to the expected text.
   if (!isUtf8(body)) return { value: null, shown: 'bytes that are no UTF-8' };
   const text = body.toString('utf8');
-  if (jsonPath === null) return plain(text, quote);
+  if (jsonPath === null) return reportText(text, quote);
   let value: unknown;
   try {
     value = JSON.parse(text);
@@ -177,11 +187,11 @@ function valueIn({ body, encoding }: Extract<AppAnswer, { kind: 'answer' }>, jso
   }
   const found = atPath(value, jsonPath);
   if (found === undefined) return { value: null, shown: `nothing at ${jsonPath}` };
-  return plain(typeof found === 'string' ? found : written(found), quote);
+  return reportText(typeof found === 'string' ? found : stringifySafely(found), quote);
 }
 
 /** JSON.stringify throws on very deep nesting. Such a value is never the expected one. */
-function written(value: unknown): string {
+function stringifySafely(value: unknown): string {
   try {
     return JSON.stringify(value);
   } catch {
@@ -189,7 +199,7 @@ function written(value: unknown): string {
   }
 }
 
-function plain(text: string, quote: Quote): Reported {
+function reportText(text: string, quote: Quote): Reported {
   return { value: text.trim(), shown: quoteOr(text, quote, 'something else') };
 }
 

@@ -1,3 +1,8 @@
+/**
+ * An assignment tells the sidecar which files to run. If their list is too long for one frame, the assignment has only the size and the
+ * digest of the list. The sidecar then requests the list, and the operator sends it in binary frames.
+ */
+
 import { hash } from 'node:crypto';
 import type { Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 import type { Journal } from '../state/journal.ts';
@@ -14,40 +19,40 @@ export type FileLists = {
   readonly drop: () => void;
 };
 
-type Waiting = { readonly assign: Assign; readonly list: NonNullable<Assign['list']>; readonly pieces: Uint8Array[]; rest: number };
+type PendingList = { readonly assign: Assign; readonly list: NonNullable<Assign['list']>; readonly pieces: Uint8Array[]; rest: number };
 
-export function fileLists(journal: () => Journal, want: (assign: Assign) => void): FileLists {
-  let waiting: Waiting | null = null;
+export function fileLists(journal: () => Journal, requestList: (assign: Assign) => void): FileLists {
+  let pending: PendingList | null = null;
   return {
     complete: (assign) => {
       const { list } = assign;
-      waiting = null;
+      pending = null;
       if (list === undefined) return assign;
       const files = knownFiles(journal(), assign.content);
       if (files !== null) return { ...assign, files };
-      waiting = { assign, list, pieces: [], rest: list.bytes };
-      want(assign);
+      pending = { assign, list, pieces: [], rest: list.bytes };
+      requestList(assign);
       return null;
     },
-    isWaiting: () => waiting !== null,
+    isWaiting: () => pending !== null,
     take: (piece) => {
-      if (waiting === null) return null;
-      const { assign, list, pieces } = waiting;
+      if (pending === null) return null;
+      const { assign, list, pieces } = pending;
       pieces.push(piece);
-      waiting.rest -= piece.length;
-      if (waiting.rest > 0) return null;
-      waiting = null;
+      pending.rest -= piece.length;
+      if (pending.rest > 0) return null;
+      pending = null;
       const bytes = Buffer.concat(pieces);
       if (hash('sha256', bytes) !== list.sha256) throw new Error('the list of files is not the one that was announced');
       return { ...assign, files: filesIn(bytes.toString('utf8'), assign.content) };
     },
     drop: () => {
-      waiting = null;
+      pending = null;
     },
   };
 }
 
-/** Searches the current revision, the previous one, and the running try. */
-function knownFiles({ good, previous, try: t }: Journal, content: string): readonly FileEntry[] | null {
-  return [good, previous, t?.assign].find((it) => it?.content === content)?.files ?? null;
+/** Finds the files with the digest `content`: in the current revision, the previous one, or the assignment that is being applied. */
+function knownFiles({ good: lastGood, previous, try: currentTry }: Journal, content: string): readonly FileEntry[] | null {
+  return [lastGood, previous, currentTry?.assign].find((revision) => revision?.content === content)?.files ?? null;
 }

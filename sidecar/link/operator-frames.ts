@@ -1,3 +1,8 @@
+/**
+ * Validates the JSON frames that the operator sends to the sidecar: `assign` (the revision to run), `question` (an HTTP check of the app,
+ * for a gate), and `ca` (the CA of the operator's next certificate).
+ */
+
 import { type Fields, integer, list, object, path, sourcePath, string } from '../handles/frame-fields.ts';
 import { PLAIN_HTTP, readAccess } from '../handles/access.ts';
 import { readHandle } from '../handles/index.ts';
@@ -22,12 +27,12 @@ import {
  */
 export function fromOperator(text: string): FromOperator | null {
   if (text.length > MAX_TEXT_BYTES) throw new Error(`a text frame of more than ${MAX_TEXT_BYTES} bytes`);
-  const frame = object(json(text), 'frame');
+  const frame = object(parseJson(text), 'frame');
   switch (frame['type']) {
     case 'assign':
-      return assign(frame);
+      return readAssign(frame);
     case 'question':
-      return question(frame);
+      return readQuestion(frame);
     case 'ca':
       return { type: 'ca', pem: string(frame['pem'], 'pem', MAX_TEXT_BYTES) };
   }
@@ -35,7 +40,7 @@ export function fromOperator(text: string): FromOperator | null {
 }
 
 /** Node's own error message would quote the frame. */
-function json(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -43,20 +48,20 @@ function json(text: string): unknown {
   }
 }
 
-function assign(frame: Fields): Assign {
+function readAssign(frame: Fields): Assign {
   const content = string(frame['content'], 'content', 128);
   const files = frame['list'] === undefined ? readFiles(frame['files'], content) : [];
   return {
     type: 'assign',
-    epoch: epoch(frame['epoch']),
+    epoch: readEpoch(frame['epoch']),
     revision: string(frame['revision'], 'revision', 253),
     content,
     attempt: string(frame['attempt'], 'attempt', 64),
     sources: list(frame['sources'], 'sources', 64).map(sourcePath),
     files,
-    ...(frame['list'] !== undefined && { list: whereListed(object(frame['list'], 'list')) }),
-    ...(frame['enclosed'] !== undefined && { enclosed: enclosed(object(frame['enclosed'], 'enclosed')) }),
-    handle: handle(object(frame['handle'], 'handle')),
+    ...(frame['list'] !== undefined && { list: readListReference(object(frame['list'], 'list')) }),
+    ...(frame['enclosed'] !== undefined && { enclosed: readEnclosed(object(frame['enclosed'], 'enclosed')) }),
+    handle: readHandleAndVerify(object(frame['handle'], 'handle')),
     timeoutMs: integer(frame['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
     containerId: frame['containerId'] === null ? null : string(frame['containerId'], 'containerId', 256),
     appRuns: frame['appRuns'] !== false,
@@ -65,26 +70,26 @@ function assign(frame: Fields): Assign {
 
 /** Parses a list of files that came separately from its assignment. */
 export function filesIn(text: string, content: string): readonly FileEntry[] {
-  return readFiles(json(text), content);
+  return readFiles(parseJson(text), content);
 }
 
 function readFiles(value: unknown, content: string): readonly FileEntry[] {
-  const files = list(value, 'files', MAX_REVISION_FILES).map(file);
+  const files = list(value, 'files', MAX_REVISION_FILES).map(readFileEntry);
   if (contentOf(files) !== content) throw new Error('content is not that of the files');
   return files;
 }
 
-function whereListed(fields: Fields): NonNullable<Assign['list']> {
-  return { sha256: digest(fields), bytes: integer(fields['bytes'], 'bytes', 1, MAX_LIST_BYTES) };
+function readListReference(fields: Fields): NonNullable<Assign['list']> {
+  return { sha256: readDigest(fields), bytes: integer(fields['bytes'], 'bytes', 1, MAX_LIST_BYTES) };
 }
 
-function digest(fields: Fields): string {
+function readDigest(fields: Fields): string {
   const sha256 = string(fields['sha256'], 'sha256', 64);
   if (!/^[0-9a-f]{64}$/.test(sha256)) throw new Error('sha256 is not 64 hex digits');
   return sha256;
 }
 
-function question(frame: Fields): GateQuestion {
+function readQuestion(frame: Fields): GateQuestion {
   return {
     type: 'question',
     id: integer(frame['id'], 'id', 0, Number.MAX_SAFE_INTEGER),
@@ -95,24 +100,24 @@ function question(frame: Fields): GateQuestion {
   };
 }
 
-function file(value: unknown): FileEntry {
+function readFileEntry(value: unknown): FileEntry {
   const fields = object(value, 'file');
   return {
     source: sourcePath(fields['source']),
     key: string(fields['key'], 'key', 1024),
-    sha256: digest(fields),
+    sha256: readDigest(fields),
     bytes: integer(fields['bytes'], 'bytes', 0, MAX_REVISION_BYTES),
     mode: integer(fields['mode'], 'mode', 0, 0o777),
   };
 }
 
-/** The digests are checked later, when the files are written. */
-function enclosed(fields: Fields): Assign['enclosed'] {
+/** Parses file contents that came inside the frame, as base64 by sha256. The digests are checked later, when the files are written. */
+function readEnclosed(fields: Fields): Assign['enclosed'] {
   return Object.fromEntries(Object.entries(fields).map(([sha256, bytes]) => [sha256, string(bytes, 'enclosed', MAX_TEXT_BYTES)]));
 }
 
 /** An unknown kind of `verify` does not close the stream. The assignment is refused with advice. */
-function handle(fields: Fields): Handle {
+function readHandleAndVerify(fields: Fields): Handle {
   const verify = fields['verify'] === null ? null : readVerify(object(fields['verify'], 'verify'));
   return verify === 'unknown' ? { kind: verify, verify: null } : readHandle(fields, verify);
 }
@@ -123,13 +128,16 @@ function readVerify(fields: Fields): Verify | 'unknown' {
       return { kind: 'workers' };
     case 'http': {
       const equals = fields['equals'];
-      const from = equals === 'Revision' || equals === null ? equals : object(equals, 'equals');
+      const expected = equals === 'Revision' || equals === null ? equals : object(equals, 'equals');
       return {
         kind: 'http',
         port: integer(fields['port'], 'port', 1, 65535),
         path: path(fields['path']),
         jsonPath: fields['jsonPath'] === null ? null : string(fields['jsonPath'], 'jsonPath', 1024),
-        equals: from === 'Revision' || from === null ? from : { source: sourcePath(from['source']), key: string(from['key'], 'key', 253) },
+        equals:
+          expected === 'Revision' || expected === null
+            ? expected
+            : { source: sourcePath(expected['source']), key: string(expected['key'], 'key', 253) },
         ...readAccess(fields),
       };
     }
@@ -137,7 +145,7 @@ function readVerify(fields: Fields): Verify | 'unknown' {
   return 'unknown';
 }
 
-function epoch(value: unknown): Epoch {
+function readEpoch(value: unknown): Epoch {
   const [transitions, sequence] = list(value, 'epoch', 2);
   return [integer(transitions, 'epoch', 0, Number.MAX_SAFE_INTEGER), integer(sequence, 'epoch', 0, Number.MAX_SAFE_INTEGER)];
 }

@@ -1,3 +1,5 @@
+/** The sidecar's WebSocket connection to the operator, called the stream. Text frames carry JSON, and binary frames carry files. */
+
 import { isIP } from 'node:net';
 import { type ConnectionOptions, connect as connectByTls, type TLSSocket } from 'node:tls';
 import { type ClientOptions, WebSocket } from 'ws';
@@ -50,67 +52,67 @@ const CONNECT_MS = 4_000;
  */
 const SILENCE_MS = PING_MS + 20_000;
 /** A stream that ends sooner counts as a failed try. */
-const LASTED_MS = 15_000;
+const MIN_HEALTHY_STREAM_MS = 15_000;
 
 /** Keeps one stream to the operator open, and reconnects until `close` is called. */
 export function session(link: Link): Session {
   let socket: WebSocket | null = null;
-  let waiting: NodeJS.Timeout | null = null;
+  let reconnectTimer: NodeJS.Timeout | null = null;
   let failedTries = 0;
   let lastLogged = '';
   let closed = false;
 
   const dial = (): void => {
-    waiting = null;
+    reconnectTimer = null;
     try {
       socket = connect(link);
     } catch (error) {
       return redialAfter(errorSummary(error), pauseBefore(failedTries++, link.random()));
     }
-    follow(socket);
+    watchSocket(socket);
   };
-  const follow = (current: WebSocket): void => {
-    let problem = '';
+  const watchSocket = (current: WebSocket): void => {
+    let closeReason = '';
     let connected = false;
     let isNotLeader = false;
     const silenceMs = link.silenceMs ?? SILENCE_MS;
-    const since = performance.now();
-    let silence: NodeJS.Timeout | undefined;
-    const alive = () => {
-      silence?.refresh();
+    const dialedAt = performance.now();
+    let silenceTimer: NodeJS.Timeout | undefined;
+    const markAlive = () => {
+      silenceTimer?.refresh();
       lastLogged = '';
       if (!connected) link.log('info', 'connected to the operator', { event: 'Connected', operator: link.operator });
       connected = true;
     };
     current.on('open', () => {
-      silence = setTimeout(() => {
-        problem = `the operator was silent for ${seconds(silenceMs)}`;
+      silenceTimer = setTimeout(() => {
+        closeReason = `the operator was silent for ${seconds(silenceMs)}`;
         current.terminate();
       }, silenceMs);
       current.send(JSON.stringify(link.hello()));
     });
-    current.on('ping', alive);
-    current.on('error', (error) => (problem ||= summaryLine(error.message)));
+    current.on('ping', markAlive);
+    current.on('error', (error) => (closeReason ||= summaryLine(error.message)));
     current.on('unexpected-response', (_, response) => {
       response.once(
         'data',
-        (body: Buffer) => (problem = `the operator answered ${response.statusCode}: ${summaryLine(body.toString('utf8'))}`),
+        (body: Buffer) => (closeReason = `the operator answered ${response.statusCode}: ${summaryLine(body.toString('utf8'))}`),
       );
       response.once('close', () => current.terminate());
       response.once('end', () => current.terminate());
-      problem = `the operator answered ${response.statusCode}`;
+      closeReason = `the operator answered ${response.statusCode}`;
       isNotLeader = response.statusMessage === NOT_LEADER;
     });
     current.on('message', (data: Buffer, isBinary) => {
-      alive();
+      markAlive();
       receive(link, current, data, isBinary);
     });
     current.on('close', (code, reason) => {
-      clearTimeout(silence);
+      clearTimeout(silenceTimer);
       socket = null;
       link.onLost();
-      if (performance.now() - since > LASTED_MS) failedTries = 0;
-      const because = summaryLine(reason.toString()) || problem || `closed with code ${code}`;
+      if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
+      const because = summaryLine(reason.toString()) || closeReason || `closed with code ${code}`;
       if (isNotLeader) return redialAfter(because, pauseForLeader(link.random()));
       redialAfter(because, pauseBefore(failedTries++, link.random()));
     });
@@ -121,7 +123,7 @@ export function session(link: Link): Session {
     if (because !== lastLogged)
       link.log('warn', `not connected to the operator: ${because}`, { event: 'Disconnected', operator: link.operator });
     lastLogged = because;
-    waiting = setTimeout(dial, ms);
+    reconnectTimer = setTimeout(dial, ms);
   };
 
   dial();
@@ -133,7 +135,7 @@ export function session(link: Link): Session {
     },
     close() {
       closed = true;
-      if (waiting !== null) clearTimeout(waiting);
+      if (reconnectTimer !== null) clearTimeout(reconnectTimer);
       socket?.terminate();
     },
   };
@@ -160,9 +162,9 @@ function connectWithin(ms: number, options: ConnectionOptions): TLSSocket {
   const { host = '' } = options;
   const socket = connectByTls({ ...options, path: undefined, servername: isIP(host) ? '' : host });
   socket.once('connectionAttempt', () => {
-    const late = setTimeout(() => socket.destroy(new Error(`nobody answers there within ${seconds(ms)}`)), ms);
-    socket.once('connect', () => clearTimeout(late));
-    socket.once('close', () => clearTimeout(late));
+    const timeout = setTimeout(() => socket.destroy(new Error(`nobody answers there within ${seconds(ms)}`)), ms);
+    socket.once('connect', () => clearTimeout(timeout));
+    socket.once('close', () => clearTimeout(timeout));
   });
   return socket;
 }
@@ -181,19 +183,19 @@ function receive({ onFrame, onBytes, log }: Link, socket: WebSocket, data: Buffe
 }
 
 /** All sidecars lose the operator at the same moment. Their first reconnects are spread over this time. */
-const FIRST_MS = 2_000;
-const LAST_MS = 10_000;
+const MIN_BACKOFF_MS = 2_000;
+const MAX_BACKOFF_MS = 10_000;
 /** A new leader needs a second or two, and the Service a little longer. So the backoff does not grow during the first tries. */
 const EARLY_TRIES = 4;
 /** The pause after a replica answered that it is not the leader. The Service will soon point at the leader. */
-const SOON_MS = 400;
+const NOT_LEADER_PAUSE_MS = 400;
 
 /** Exponential backoff with full jitter, in ms, so that the sidecars do not reconnect together. `random` is in [0, 1). */
 export function pauseBefore(failedTries: number, random: number): number {
-  return random * Math.min(LAST_MS, FIRST_MS * 2 ** Math.max(0, failedTries - EARLY_TRIES));
+  return random * Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.max(0, failedTries - EARLY_TRIES));
 }
 
 /** The pause in ms after a connection to a replica that is not the leader. */
 export function pauseForLeader(random: number): number {
-  return SOON_MS / 4 + random * SOON_MS;
+  return NOT_LEADER_PAUSE_MS / 4 + random * NOT_LEADER_PAUSE_MS;
 }

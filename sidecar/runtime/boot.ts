@@ -1,3 +1,8 @@
+/**
+ * The start of the sidecar: it checks its journal (the persistent state) against the disk, and waits for the pod's first files.
+ * They come from an assignment of the operator, or from the bootstrap volume, where the kubelet mounts the stable revision.
+ */
+
 import { bootstrap } from '../files/bootstrap.ts';
 import { findDamage, hasFiles } from '../files/placed-files.ts';
 import type { Folders } from '../files/volume-folders.ts';
@@ -10,30 +15,31 @@ import type { SidecarState } from '../state/work.ts';
 
 /** The sidecar waits this long for an assignment. Then it uses the bootstrap volume. */
 export const TIMEOUT_MS = 3000;
-const RETRY_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 const LOG_EVERY_MS = 60_000;
 
 /**
  * Compares the journal with the disk at the start, and returns the corrected journal.
- * It puts the last good files in place if no try was running. If they are damaged, it calls `warn` and forgets them.
+ * It puts the last good files in place if no assignment was being applied. If they are damaged, it calls `warn` and forgets them.
  */
-export function recover(read: Journal | null, folders: Folders, warn: (because: string) => void): Journal {
+export function recover(saved: Journal | null, folders: Folders, warn: (because: string) => void): Journal {
   // Files without a journal mean that a sidecar ran here before. So the app may be running.
-  if (read === null) return { ...EMPTY_JOURNAL, booted: hasFiles(folders) };
+  if (saved === null) return { ...EMPTY_JOURNAL, booted: hasFiles(folders) };
   // A journal without files means that the pod's sandbox was recreated. That emptied the in-memory volumes, and stopped the app.
-  if (!hasFiles(folders)) return { ...EMPTY_JOURNAL, epoch: read.epoch, fired: read.fired };
-  if (read.good === null) return read;
-  const damage = findDamage(folders, read.good);
+  if (!hasFiles(folders)) return { ...EMPTY_JOURNAL, epoch: saved.epoch, fired: saved.fired };
+  if (saved.good === null) return saved;
+  const damage = findDamage(folders, saved.good);
   if (damage !== null) {
-    warn(`the last good files${read.good.revision === null ? '' : ` (${read.good.revision})`} are not used: ${damage}`);
-    return { ...read, good: null };
+    warn(`the last good files${saved.good.revision === null ? '' : ` (${saved.good.revision})`} are not used: ${damage}`);
+    return { ...saved, good: null };
   }
-  if (read.try !== null || areInPlace(folders, read.good)) return read;
-  swap(folders, read.good);
-  return { ...read, unsure: read.booted };
+  if (saved.try !== null || areInPlace(folders, saved.good)) return saved;
+  swap(folders, saved.good);
+  // An app that has already started may have read the wrong files.
+  return { ...saved, unsure: saved.booted };
 }
 
-export type Waiting = {
+export type AwaitFilesOptions = {
   readonly folders: Folders;
   readonly bootstrapRoot: string;
   readonly pod: () => SidecarState;
@@ -45,13 +51,13 @@ export type Waiting = {
  * Waits for the pod's first files: an assignment, or after TIMEOUT_MS the bootstrap volume.
  * The pod cannot start until one of them provides files. `because` returns the reason for the wait.
  */
-export function awaitFiles({ folders, bootstrapRoot, pod, post, log }: Waiting): { because(): string } {
+export function awaitFiles({ folders, bootstrapRoot, pod: getState, post, log }: AwaitFilesOptions): { because(): string } {
   let because = 'waiting for an assignment';
   let loggedAt = Number.NEGATIVE_INFINITY;
   const poll = (): void => {
-    const { good, refused, try: t } = pod().journal;
-    if (good !== null) return;
-    if (t === null) {
+    const { good: lastGood, refused, try: currentTry } = getState().journal;
+    if (lastGood !== null) return;
+    if (currentTry === null) {
       try {
         const placed = bootstrap(folders, bootstrapRoot, new Date());
         log('info', 'took the bootstrap volume: no assignment came', { files: placed.files.length });
@@ -64,8 +70,8 @@ export function awaitFiles({ folders, bootstrapRoot, pod, post, log }: Waiting):
       loggedAt = performance.now();
       log('warn', `the pod is held: ${because}`, { event: 'Held' });
     }
-    setTimeout(poll, RETRY_MS);
+    setTimeout(poll, POLL_INTERVAL_MS);
   };
-  if (pod().journal.good === null) setTimeout(poll, TIMEOUT_MS);
+  if (getState().journal.good === null) setTimeout(poll, TIMEOUT_MS);
   return { because: () => because };
 }

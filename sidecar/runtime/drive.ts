@@ -1,12 +1,22 @@
+/**
+ * The event loop of the sidecar. The pure function `step` turns an event into a new state and a list of effects, such as a file swap.
+ * This file saves the journal (the persistent part of the state) first, and then runs the effects. So a restarted sidecar can continue.
+ */
+
 import { durable, type Journal } from '../state/journal.ts';
 import { withoutLists } from '../state/journal-file.ts';
 import { type SidecarEvent, step } from '../decide/decide.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import type { Effect, SidecarState, Decision } from '../state/work.ts';
 
-export type Driver = { post(event: SidecarEvent): void; pod(): SidecarState };
+export type Driver = {
+  /** Handles the event. An event that an effect posts waits until the current event is handled. */
+  post(event: SidecarEvent): void;
+  /** Returns the current state. */
+  pod(): SidecarState;
+};
 
-export type Machine = {
+export type DriverDependencies = {
   /** A monotonic clock, in ms. */
   now(): number;
   /** Returns after the journal is synced to the disk. */
@@ -14,49 +24,51 @@ export type Machine = {
   run(effect: Effect): void;
 };
 
-/** Runs the state machine, one event at a time. It writes the journal before it runs the effects. */
-export function drive(start: Decision, machine: Machine): Driver {
-  let pod = start.pod;
-  let written = '';
-  let busy = false;
+/** Applies the initial decision, and then handles one event at a time. Throws if the first journal cannot be written. */
+export function drive(initialDecision: Decision, dependencies: DriverDependencies): Driver {
+  let state = initialDecision.pod;
+  let lastWrittenText = '';
+  let isHandlingEvents = false;
   const queue: SidecarEvent[] = [];
 
-  const record = ({ journal }: SidecarState): void => {
-    const kept = durable(journal);
-    const text = withoutLists(kept);
-    if (text === written) return;
-    machine.write(kept);
-    written = text;
+  const saveJournal = ({ journal }: SidecarState): void => {
+    const durableJournal = durable(journal);
+    // The comparison skips the long lists of files, because the digests in the journal identify them.
+    const text = withoutLists(durableJournal);
+    if (text === lastWrittenText) return;
+    dependencies.write(durableJournal);
+    lastWrittenText = text;
   };
-  const act = (next: Decision): void => {
-    pod = next.pod;
-    for (const effect of next.effects) machine.run(effect);
+  const applyDecision = (decision: Decision): void => {
+    state = decision.pod;
+    for (const effect of decision.effects) dependencies.run(effect);
   };
-  const happen = (event: SidecarEvent): void => {
-    const next = step(pod, event, machine.now());
+  const handleEvent = (event: SidecarEvent): void => {
+    const decision = step(state, event, dependencies.now());
     try {
-      record(next.pod);
+      saveJournal(decision.pod);
     } catch (error) {
-      // The step is dropped, because it was not recorded. The replacement only undoes changes, so it may run without a record.
-      const instead = step(pod, { kind: 'unwritable', because: errorSummary(error), lost: event }, machine.now());
+      // The decision was not saved, so its effects must not run. The state machine gets the event `unwritable` instead.
+      // The fallback only refuses the assignment and undoes changes, so it is safe even if it cannot be saved.
+      const fallback = step(state, { kind: 'unwritable', because: errorSummary(error), lost: event }, dependencies.now());
       try {
-        record(instead.pod);
+        saveJournal(fallback.pod);
       } catch {
-        // The ack already reports the write error.
+        // The refusal that goes to the operator already reports the first write error.
       }
-      return act(instead);
+      return applyDecision(fallback);
     }
-    act(next);
+    applyDecision(decision);
   };
   const post = (event: SidecarEvent): void => {
     queue.push(event);
-    if (busy) return;
-    busy = true;
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) happen(next);
-    busy = false;
+    if (isHandlingEvents) return;
+    isHandlingEvents = true;
+    for (let event = queue.shift(); event !== undefined; event = queue.shift()) handleEvent(event);
+    isHandlingEvents = false;
   };
 
-  record(pod);
-  act(start);
-  return { post, pod: () => pod };
+  saveJournal(state);
+  applyDecision(initialDecision);
+  return { post, pod: () => state };
 }

@@ -1,3 +1,8 @@
+/**
+ * Does the I/O that the sidecar's state machine asks for: writes files, reloads the app, and sends acks to the operator.
+ * Each piece of work has a ticket number. Its result goes back to the state machine with that number.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { collectGarbage, findDamage, deleteOld } from '../files/placed-files.ts';
 import type { Folders } from '../files/volume-folders.ts';
@@ -14,7 +19,7 @@ import type { Effect, WorkResult, Work } from '../state/work.ts';
 import { isSameTry } from '../decide/tries.ts';
 
 /** Old files are deleted after this delay, so that a reader that is just opening one can finish. */
-const LAST_READ_MS = 50;
+const DELETE_DELAY_MS = 50;
 /** A transfer fails if no bytes arrive for this long. */
 const SILENCE_MS = 30_000;
 
@@ -38,114 +43,116 @@ export type Effects = {
 };
 
 /** Runs the effects of the state machine. An error of a file or of the app becomes a failed result, and is never thrown. */
-export function effects(edge: EffectDependencies): Effects {
-  const { folders, context } = edge;
+export function effects(dependencies: EffectDependencies): Effects {
+  const { folders, context } = dependencies;
   let staged: Placed | null = null;
   let enclosed: Enclosed = {};
+  /** The running transfer. `isShared`: one binary frame may have bytes of several files. */
   let receiving: { readonly receiver: Receiver; readonly isShared: boolean; readonly ticket: number; silence: NodeJS.Timeout } | null =
     null;
-  let aborter = new AbortController();
+  let abortController = new AbortController();
 
-  const shown = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
+  const mountedSources = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
   /** `quote` considers the sources of the volumes and of the assignment, because the app may know both. */
   const contextFor = ({ assign, placed, isBack = false }: ContextInput): HandleContext => ({
     ...context,
     placed,
     isBack,
-    quote: quoting([...shown, ...assign.sources]),
+    quote: quoting([...mountedSources, ...assign.sources]),
   });
-  const unpack = (placed: Placed, lacking: readonly FileEntry[]): WorkResult => {
+  const writeEnclosedFiles = (placed: Placed, lacking: readonly FileEntry[]): WorkResult => {
     const receiver = receive(folders, placed, lacking);
     try {
-      let isWhole = false;
-      for (const { sha256 } of lacking) isWhole = receiver.write(Buffer.from(enclosed[sha256] ?? '', 'base64'));
-      return isWhole ? { kind: 'received' } : failed('the files in its assignment are not whole');
+      let isComplete = false;
+      for (const { sha256 } of lacking) isComplete = receiver.write(Buffer.from(enclosed[sha256] ?? '', 'base64'));
+      return isComplete ? { kind: 'received' } : failed('the files in its assignment are not whole');
     } finally {
       enclosed = {};
       receiver.close();
     }
   };
-  const silence = (ticket: number) =>
+  const startSilenceTimer = (ticket: number) =>
     setTimeout(() => stopReceiving(ticket, failed(`its files did not come within ${seconds(SILENCE_MS)}`)), SILENCE_MS);
   const stopReceiving = (ticket: number | null, result: WorkResult | null): void => {
     if (receiving === null) return;
     clearTimeout(receiving.silence);
     receiving.receiver.close();
     receiving = null;
-    if (ticket !== null && result !== null) edge.ended(ticket, result);
+    if (ticket !== null && result !== null) dependencies.ended(ticket, result);
   };
 
-  const work = (ticket: number, each: Work): WorkResult | Promise<WorkResult> | null => {
-    switch (each.kind) {
+  /** Returns null if the work waits for files from the operator. Then `take` or the silence timer reports the result. */
+  const startWork = (ticket: number, task: Work): WorkResult | Promise<WorkResult> | null => {
+    switch (task.kind) {
       case 'stage': {
-        const { placed, lacking } = stage(folders, each.assign, each.reuse, new Date(context.wallClock()));
+        const { placed, lacking } = stage(folders, task.assign, task.reuse, new Date(context.wallClock()));
         staged = placed;
         return { kind: 'staged', placed, lacking };
       }
       case 'receive': {
         if (staged === null) return failed('nothing is staged');
-        if (each.lacking.every(({ sha256 }) => sha256 in enclosed)) return unpack(staged, each.lacking);
+        if (task.lacking.every(({ sha256 }) => sha256 in enclosed)) return writeEnclosedFiles(staged, task.lacking);
         receiving = {
-          receiver: receive(folders, staged, each.lacking),
-          isShared: each.assign.list !== undefined,
+          receiver: receive(folders, staged, task.lacking),
+          isShared: task.assign.list !== undefined,
           ticket,
-          silence: silence(ticket),
+          silence: startSilenceTimer(ticket),
         };
-        edge.send({ type: 'want', epoch: each.assign.epoch, files: wanted(each.assign, each.lacking) });
+        dependencies.send({ type: 'want', epoch: task.assign.epoch, files: filesToRequest(task.assign, task.lacking) });
         return null;
       }
       case 'precheck':
-        return kindOf(each.assign.handle).precheck(
-          each.assign.handle,
-          each.assign.containerId,
-          contextFor(each),
-          each.timeoutMs,
-          aborter.signal,
+        return kindOf(task.assign.handle).precheck(
+          task.assign.handle,
+          task.assign.containerId,
+          contextFor(task),
+          task.timeoutMs,
+          abortController.signal,
         );
       case 'swap': {
-        const damage = each.checked ? null : findDamage(folders, each.to);
+        const damage = task.checked ? null : findDamage(folders, task.to);
         if (damage !== null) return failed(`its files were changed on the disk: ${damage}`);
-        swap(folders, each.to);
+        swap(folders, task.to);
         staged = null;
-        return sleep(LAST_READ_MS).then(() => {
+        return sleep(DELETE_DELAY_MS).then(() => {
           deleteOld(folders);
           return { kind: 'swapped' } as const;
         });
       }
       case 'fire':
-        return kindOf(each.assign.handle).fire(each.assign.handle, each.before, each.timeoutMs, aborter.signal, contextFor(each));
+        return kindOf(task.assign.handle).fire(task.assign.handle, task.before, task.timeoutMs, abortController.signal, contextFor(task));
       case 'verify':
-        if (each.resumed && !areInPlace(folders, each.placed)) return failed('its files are not in place');
-        return verify(each, contextFor(each), aborter.signal);
+        if (task.resumed && !areInPlace(folders, task.placed)) return failed('its files are not in place');
+        return verify(task, contextFor(task), abortController.signal);
     }
   };
 
-  const begin = async (ticket: number, each: Work): Promise<void> => {
+  const runAndReport = async (ticket: number, task: Work): Promise<void> => {
     let result: WorkResult | null;
     try {
-      result = await work(ticket, each);
+      result = await startWork(ticket, task);
     } catch (error) {
-      result = failed(fileReason(error), each.kind === 'fire' || each.kind === 'verify');
+      result = failed(describeFileError(error), task.kind === 'fire' || task.kind === 'verify');
     }
-    if (result !== null) edge.ended(ticket, result);
+    if (result !== null) dependencies.ended(ticket, result);
   };
 
   return {
     run(effect) {
       switch (effect.do) {
         case 'work':
-          return void begin(effect.ticket, effect.work);
+          return void runAndReport(effect.ticket, effect.work);
         case 'abandon':
-          aborter.abort();
-          aborter = new AbortController();
+          abortController.abort();
+          abortController = new AbortController();
           stopReceiving(null, null);
           if (staged !== null) discard(folders, staged);
           staged = null;
           return;
         case 'ack':
-          return void edge.send(effect.ack);
+          return void dependencies.send(effect.ack);
         case 'collect':
-          return tidy(folders, effect.keep);
+          return removeUnusedFolders(folders, effect.keep);
       }
     },
     enclose(files) {
@@ -158,22 +165,23 @@ export function effects(edge: EffectDependencies): Effects {
       try {
         if (isShared ? receiver.writeShared(piece) : receiver.write(piece)) return stopReceiving(ticket, { kind: 'received' });
         clearTimeout(receiving.silence);
-        receiving.silence = silence(ticket);
+        receiving.silence = startSilenceTimer(ticket);
       } catch (error) {
-        stopReceiving(ticket, failed(fileReason(error)));
+        stopReceiving(ticket, failed(describeFileError(error)));
       }
     },
   };
 }
 
-function wanted({ list, files }: Assign, lacking: readonly FileEntry[]): Want['files'] {
+/** Names the missing files. If the list of files was too long for one frame, it uses their indexes, which are shorter. */
+function filesToRequest({ list, files }: Assign, lacking: readonly FileEntry[]): Want['files'] {
   if (list === undefined) return lacking.map(({ source, key }) => ({ source, key }));
   const indexes = new Map(inOrder(files).map((file, i) => [file, i]));
   return lacking.flatMap((file) => indexes.get(file) ?? []);
 }
 
 /** Errors are ignored: leftover folders only use space. */
-function tidy(folders: Folders, keep: readonly Placed[]): void {
+function removeUnusedFolders(folders: Folders, keep: readonly Placed[]): void {
   try {
     collectGarbage(folders, keep);
   } catch {
@@ -186,35 +194,35 @@ function failed(because: string, appReached = false): WorkResult {
 }
 
 /** Returns `ENOSPC: no space left on device` without the rest of the message. A path below /proc/self/fd does not help a user. */
-function fileReason(error: unknown): string {
+function describeFileError(error: unknown): string {
   const reason = errorSummary(error);
   return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;
 }
 
-type Timed = { readonly assign: Assign; readonly step: AttemptStep; readonly since: number; readonly ended: StepsMs };
+type Timing = { readonly assign: Assign; readonly step: AttemptStep; readonly since: number; readonly ended: StepsMs };
 
 /**
  * Adds the duration of each step to the ack of a try, for traces. The returned function must get every effect, in order.
  * The times are only in memory, so a try that resumes after a restart has none. `now` is monotonic, in ms.
  */
 export function createStopwatch(now: () => number): (effect: Effect) => Effect {
-  let timed: Timed | null = null;
-  const stepsUntil = (at: number, { step, since, ended }: Timed): StepsMs => ({ ...ended, [step]: Math.round(at - since) });
-  const start = (work: Work): Timed | null => {
+  let timing: Timing | null = null;
+  const stepsUntil = (at: number, { step, since, ended }: Timing): StepsMs => ({ ...ended, [step]: Math.round(at - since) });
+  const start = (work: Work): Timing | null => {
     const since = now();
     if (work.kind === 'stage') return { assign: work.assign, step: 'assign', since, ended: {} };
-    if (timed === null || timed.step === 'back' || timed.step === tracedStep(work)) return timed;
-    return { ...timed, step: tracedStep(work), since, ended: stepsUntil(since, timed) };
+    if (timing === null || timing.step === 'back' || timing.step === tracedStep(work)) return timing;
+    return { ...timing, step: tracedStep(work), since, ended: stepsUntil(since, timing) };
   };
   return (effect) => {
-    if (effect.do === 'work') timed = start(effect.work);
-    if (effect.do === 'abandon') timed = null;
-    if (effect.do !== 'ack' || timed === null) return effect;
+    if (effect.do === 'work') timing = start(effect.work);
+    if (effect.do === 'abandon') timing = null;
+    if (effect.do !== 'ack' || timing === null) return effect;
     const { ack } = effect;
     // An ack for a former leader does not end the try.
-    if (!isSameTry(timed.assign, ack) || (ack.outcome.kind === 'refused' && ack.outcome.seen !== undefined)) return effect;
-    const stepsMs = stepsUntil(now(), timed);
-    timed = null;
+    if (!isSameTry(timing.assign, ack) || (ack.outcome.kind === 'refused' && ack.outcome.seen !== undefined)) return effect;
+    const stepsMs = stepsUntil(now(), timing);
+    timing = null;
     return { do: 'ack', ack: { ...ack, stepsMs } };
   };
 }

@@ -1,4 +1,4 @@
-import { type Driver, drive, type Machine } from './drive.ts';
+import { type Driver, drive, type DriverDependencies } from './drive.ts';
 import type { Effect, Decision } from '../state/work.ts';
 
 /**
@@ -8,25 +8,25 @@ import type { Effect, Decision } from '../state/work.ts';
  * `after` means that the work is done, but not yet in the journal.
  */
 export function dyingAt(failpoint: string): typeof drive {
-  const die = (here: string): void => {
-    if (here === failpoint) process.kill(process.pid, 'SIGKILL');
+  const killIfAt = (position: string): void => {
+    if (position === failpoint) process.kill(process.pid, 'SIGKILL');
   };
-  return (start: Decision, machine: Machine): Driver => {
+  return (start: Decision, dependencies: DriverDependencies): Driver => {
     let driver: Driver | null = null;
-    const step = (): string => {
-      const t = (driver?.pod() ?? start.pod).journal.try;
-      return `${t?.step} of ${t?.assign.attempt}`;
+    const describeStep = (): string => {
+      const currentTry = (driver?.pod() ?? start.pod).journal.try;
+      return `${currentTry?.step} of ${currentTry?.assign.attempt}`;
     };
     const run = (effect: Effect): void => {
-      const what = effect.do === 'ack' ? `ack of ${effect.ack.attempt}` : step();
-      die(`before ${what}`);
-      machine.run(effect);
-      die(`${effect.do === 'work' ? 'in' : 'after'} ${what}`);
+      const action = effect.do === 'ack' ? `ack of ${effect.ack.attempt}` : describeStep();
+      killIfAt(`before ${action}`);
+      dependencies.run(effect);
+      killIfAt(`${effect.do === 'work' ? 'in' : 'after'} ${action}`);
     };
-    const inner = drive(start, { ...machine, run });
+    const inner = drive(start, { ...dependencies, run });
     driver = inner;
     const post: Driver['post'] = (event) => {
-      if (event.kind === 'done') die(`after ${step()}`);
+      if (event.kind === 'done') killIfAt(`after ${describeStep()}`);
       inner.post(event);
     };
     return { ...inner, post };

@@ -3,34 +3,38 @@ import type { Socket } from 'node:net';
 import type { Startup } from './startup-probe.ts';
 
 /** These limits are enough for the kubelet. They stop other clients from filling the sidecar's memory, or blocking the probe. */
-const REQUEST_MS = 2000;
-const CONNECTIONS = 32;
+const REQUEST_TIMEOUT_MS = 2000;
+const MAX_CONNECTIONS = 32;
 const LISTEN_AGAIN_MS = 1000;
 
 /**
  * Serves HTTP probes, for pods that were not injected. GET /healthz returns 200.
  * GET /startup returns 200 once the app may start. Until then it returns 503 with the reason.
- * If the port is in use, the server calls `failed` and retries each second, so that the sidecar keeps running.
+ * If the port is in use, the server calls `onError` and retries each second, so that the sidecar keeps running.
  */
-export function health(port: number, startup: Startup, listening: (port: number) => void, failed: (error: Error) => void): http.Server {
-  const limits = { headersTimeout: REQUEST_MS, requestTimeout: REQUEST_MS, connectionsCheckingInterval: REQUEST_MS / 2 };
+export function health(port: number, startup: Startup, onListening: (port: number) => void, onError: (error: Error) => void): http.Server {
+  const limits = {
+    headersTimeout: REQUEST_TIMEOUT_MS,
+    requestTimeout: REQUEST_TIMEOUT_MS,
+    connectionsCheckingInterval: REQUEST_TIMEOUT_MS / 2,
+  };
   const server = http.createServer(limits, (request, response) => {
     const [status, text] = answer(request, startup);
     response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`);
   });
-  const open = new Set<Socket>();
+  const openSockets = new Set<Socket>();
   server.on('connection', (socket) => {
-    open.add(socket);
-    socket.once('close', () => open.delete(socket));
-    const [oldest] = open;
-    if (open.size > CONNECTIONS) oldest?.destroy();
+    openSockets.add(socket);
+    socket.once('close', () => openSockets.delete(socket));
+    const [oldest] = openSockets;
+    if (openSockets.size > MAX_CONNECTIONS) oldest?.destroy();
   });
   server.on('listening', () => {
     const address = server.address();
-    listening(typeof address === 'object' && address !== null ? address.port : port);
+    onListening(typeof address === 'object' && address !== null ? address.port : port);
   });
   server.on('error', (error) => {
-    failed(error);
+    onError(error);
     if (!server.listening) setTimeout(() => server.listen(port), LISTEN_AGAIN_MS);
   });
   return server.listen(port);

@@ -1,48 +1,51 @@
+/** Two tasks that run between reloads: one keeps the app in line with its files, and one frees memory. */
+
 import { kindOf, type HandleContext } from '../handles/index.ts';
 import { type Log, quoting } from '../log/json-log.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import type { SidecarState } from '../state/work.ts';
 
-const EVERY_MS = 2000;
+const KEEP_INTERVAL_MS = 2000;
 
-export type Keeping = {
+export type KeeperOptions = {
   readonly pod: () => SidecarState;
   readonly context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'>;
   readonly log: Log;
 };
 
 /**
- * Calls the handle's `keep` regularly while no try is running. For example, a restarted model server must load its model again.
+ * A handle is the way in which an app is reloaded. Some handles have a function `keep`, which restores state that the app has lost.
+ * The keeper calls it regularly while no assignment is being applied. For example, a restarted model server must load its model again.
  * Call `start` after each ack: it sets a timer only if the handle has `keep`. `stop` cancels the current call.
  */
-export function createKeeper({ pod, context, log }: Keeping): { start(): void; stop(): void } {
+export function createKeeper({ pod: getState, context, log }: KeeperOptions): { start(): void; stop(): void } {
   let timer: NodeJS.Timeout | undefined;
-  let doing: AbortController | null = null;
+  let runningCall: AbortController | null = null;
   let lastLogged = '';
 
   const poll = async (): Promise<void> => {
-    const { good, booted, try: t } = pod().journal;
-    if (good?.handle === undefined || !booted || t !== null || doing !== null) return;
-    const { signal } = (doing = new AbortController());
-    const around = { ...context, placed: good, isBack: true, quote: quoting(good.files.map(({ source }) => source)) };
+    const { good: lastGood, booted, try: currentTry } = getState().journal;
+    if (lastGood?.handle === undefined || !booted || currentTry !== null || runningCall !== null) return;
+    const { signal } = (runningCall = new AbortController());
+    const handleContext = { ...context, placed: lastGood, isBack: true, quote: quoting(lastGood.files.map(({ source }) => source)) };
     try {
-      const did = await kindOf(good.handle).keep?.(good.handle, context.now() - good.at, around, signal);
-      if (did) log('info', did, { revision: good.revision });
+      const message = await kindOf(lastGood.handle).keep?.(lastGood.handle, context.now() - lastGood.at, handleContext, signal);
+      if (message) log('info', message, { revision: lastGood.revision });
       lastLogged = '';
     } catch (error) {
       // A starting server fails many polls in the same way. Log each message once.
       const because = errorSummary(error);
-      if (because !== lastLogged && !signal.aborted) log('warn', because, { revision: good.revision });
+      if (because !== lastLogged && !signal.aborted) log('warn', because, { revision: lastGood.revision });
       lastLogged = because;
     }
-    doing = null;
+    runningCall = null;
   };
   return {
     start: () => {
       clearInterval(timer);
-      if (pod().journal.good?.handle !== undefined) timer = setInterval(() => void poll(), EVERY_MS);
+      if (getState().journal.good?.handle !== undefined) timer = setInterval(() => void poll(), KEEP_INTERVAL_MS);
     },
-    stop: () => doing?.abort(),
+    stop: () => runningCall?.abort(),
   };
 }
 

@@ -1,8 +1,14 @@
+/**
+ * The journal lets a restarted sidecar continue where it stopped.
+ * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this pod to run.
+ * To "swap" is to switch the app's files. To "fire" is to tell the app to reload them.
+ */
+
 import type { Assign, Attempt, Epoch, FileEntry, Handle, Proof } from '../../lib/protocol/protocol.ts';
 
 /** The sidecar's persistent state. It is written to the disk before any effect that depends on it. */
 export type Journal = {
-  /** The highest epoch seen. An assignment with a lower one is refused. */
+  /** The highest epoch seen. Epochs order the assignments of all leaders, so an assignment with a lower one is refused. */
   readonly epoch: Epoch | null;
   /** True once the startup probe has passed. From then on the app may be running, and new files need a reload. */
   readonly booted: boolean;
@@ -10,8 +16,9 @@ export type Journal = {
   readonly good: Good | null;
   /** The good files before `good`. They stay on the disk, so a rollback needs no transfer. */
   readonly previous: Placed | null;
-  /** True if the app may not run the last good files. Then an assignment of these files reloads the app. */
+  /** True if the app may be running other files than `good`. Then an assignment of these files reloads the app. */
   readonly unsure: boolean;
+  /** The try that is running. */
   readonly try: Try | null;
   /** The workers that a verified reload replaced. They may drain for a long time. */
   readonly draining: readonly Process[];
@@ -23,6 +30,7 @@ export type Journal = {
 
 /** One revision's files on the disk: a timestamped folder in each volume. */
 export type Placed = {
+  /** The digest of all files. */
   readonly content: string;
   /** Null for files from the bootstrap volume. */
   readonly revision: string | null;
@@ -32,6 +40,7 @@ export type Placed = {
 
 /** `at` is in ms of the monotonic clock, which keeps running while the sidecar restarts. `firedAt` is wall-clock time. */
 export type Good = Placed & {
+  /** How the sidecar knows that the app has these files. */
   readonly proof: Proof;
   readonly at: number;
   readonly attempt: Attempt | null;
@@ -122,27 +131,27 @@ export function durable(journal: Journal): Journal {
 }
 
 /** True if the try has changed neither the app nor the files that it reads. */
-export function isUntouched(t: Try): boolean {
-  return t.step === 'stage' || t.step === 'receive' || (t.step === 'precheck' && !t.swapped);
+export function isUntouched(currentTry: Try): boolean {
+  return currentTry.step === 'stage' || currentTry.step === 'receive' || (currentTry.step === 'precheck' && !currentTry.swapped);
 }
 
-function durableTry(t: Try): Try | null {
-  switch (t.step) {
+function durableTry(currentTry: Try): Try | null {
+  switch (currentTry.step) {
     case 'stage':
     case 'receive':
     case 'precheck':
       return null;
     case 'verify':
-      return { step: 'fire', assign: t.assign, placed: t.placed, before: t.before, since: t.since };
+      return { step: 'fire', assign: currentTry.assign, placed: currentTry.placed, before: currentTry.before, since: currentTry.since };
     case 'precheckBack':
-      return { step: 'back', assign: t.assign, because: t.because, firedAt: t.firedAt, fired: true };
+      return { step: 'back', assign: currentTry.assign, because: currentTry.because, firedAt: currentTry.firedAt, fired: true };
     case 'verifyBack':
-      return { ...t, step: 'fireBack' };
+      return { ...currentTry, step: 'fireBack' };
     case 'swap':
     case 'fire':
     case 'back':
     case 'fireBack':
     case 'leave':
-      return t;
+      return currentTry;
   }
 }

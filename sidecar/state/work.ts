@@ -1,3 +1,9 @@
+/**
+ * The types that connect the sidecar's pure state machine (decide/) with the code that runs its effects (runtime/).
+ * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this pod to run.
+ * Each step of a try is one piece of `Work`. To "fire" is to tell the app to reload, for example with a signal.
+ */
+
 import type { Journal, Placed, Seen, Try } from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
@@ -9,6 +15,7 @@ export type SidecarState = {
   readonly ticket: number;
 };
 
+/** The new state (`pod`), and the effects to run after that state is saved. */
 export type Decision = { readonly pod: SidecarState; readonly effects: readonly Effect[] };
 
 export type Effect =
@@ -46,6 +53,7 @@ export type Work =
 export type WorkResult =
   | { readonly kind: 'staged'; readonly placed: Placed; readonly lacking: readonly FileEntry[] }
   | { readonly kind: 'received' }
+  /** The precheck has passed. `before` has the processes of the app, if the reload uses a signal. */
   | { readonly kind: 'seen'; readonly before: Seen | null }
   | { readonly kind: 'swapped' }
   /** `at` is wall-clock time, for reports only. `proved`: the handle has confirmed the reload, so no `verify` is needed. */
@@ -60,54 +68,62 @@ export type WorkResult =
     };
 
 /** The timeout to reload and verify after a refusal. The operator waits two seconds longer than the policy's timeout. */
-const BACK_MS = 1500;
+const ROLLBACK_TIMEOUT_MS = 1500;
 
-export function stay(pod: SidecarState): Decision {
-  return { pod, effects: [] };
+/** A decision without effects. */
+export function stay(state: SidecarState): Decision {
+  return { pod: state, effects: [] };
 }
 
 /** Enters a step of a try. The work depends only on the step, so it can resume from the journal. */
-export function enter(pod: SidecarState, t: Try, now: number): Decision {
-  const ticket = pod.ticket + 1;
-  const journal = { ...pod.journal, try: t };
-  return { pod: { ...pod, ticket, journal }, effects: [{ do: 'work', ticket, work: workForStep(t, journal, now) }] };
+export function enter(state: SidecarState, currentTry: Try, now: number): Decision {
+  const ticket = state.ticket + 1;
+  const journal = { ...state.journal, try: currentTry };
+  return { pod: { ...state, ticket, journal }, effects: [{ do: 'work', ticket, work: workForStep(currentTry, journal, now) }] };
 }
 
-function workForStep(t: Try, journal: Journal, now: number): Work {
-  const good = journal.good ?? NOTHING;
-  const { assign } = t;
-  switch (t.step) {
+function workForStep(currentTry: Try, journal: Journal, now: number): Work {
+  const lastGood = journal.good ?? NO_FILES;
+  const { assign } = currentTry;
+  switch (currentTry.step) {
     case 'stage':
       return { kind: 'stage', assign, reuse: [journal.good, journal.previous].filter((placed) => placed !== null) };
     case 'receive':
-      return { kind: 'receive', assign, lacking: t.lacking };
+      return { kind: 'receive', assign, lacking: currentTry.lacking };
     case 'precheck':
       return {
         kind: 'precheck',
         assign,
-        placed: t.placed,
-        isBack: t.placed.content === journal.previous?.content,
+        placed: currentTry.placed,
+        isBack: currentTry.placed.content === journal.previous?.content,
         timeoutMs: assign.timeoutMs,
       };
     case 'precheckBack':
-      return { kind: 'precheck', assign, placed: good, isBack: true, timeoutMs: assign.timeoutMs };
+      return { kind: 'precheck', assign, placed: lastGood, isBack: true, timeoutMs: assign.timeoutMs };
     case 'swap':
-      return { kind: 'swap', to: t.placed, checked: true };
+      return { kind: 'swap', to: currentTry.placed, checked: true };
     case 'fire':
-      return { kind: 'fire', assign, placed: t.placed, before: t.before, timeoutMs: assign.timeoutMs };
+      return { kind: 'fire', assign, placed: currentTry.placed, before: currentTry.before, timeoutMs: assign.timeoutMs };
     case 'verify': {
-      const timeoutMs = t.resumed ? assign.timeoutMs : assign.timeoutMs - (now - t.since);
-      return { kind: 'verify', assign, placed: t.placed, before: t.before, timeoutMs, resumed: t.resumed };
+      const timeoutMs = currentTry.resumed ? assign.timeoutMs : assign.timeoutMs - (now - currentTry.since);
+      return { kind: 'verify', assign, placed: currentTry.placed, before: currentTry.before, timeoutMs, resumed: currentTry.resumed };
     }
     case 'back':
     case 'leave':
-      return { kind: 'swap', to: good, checked: false };
+      return { kind: 'swap', to: lastGood, checked: false };
     case 'fireBack':
-      return { kind: 'fire', assign, placed: good, before: t.before, timeoutMs: BACK_MS };
+      return { kind: 'fire', assign, placed: lastGood, before: currentTry.before, timeoutMs: ROLLBACK_TIMEOUT_MS };
     case 'verifyBack':
-      return { kind: 'verify', assign, placed: good, before: t.before, timeoutMs: BACK_MS - (now - t.since), resumed: false };
+      return {
+        kind: 'verify',
+        assign,
+        placed: lastGood,
+        before: currentTry.before,
+        timeoutMs: ROLLBACK_TIMEOUT_MS - (now - currentTry.since),
+        resumed: false,
+      };
   }
 }
 
 /** A placeholder: the steps that go back run only if there are last good files. */
-const NOTHING: Placed = { content: '', revision: null, files: [], folders: [] };
+const NO_FILES: Placed = { content: '', revision: null, files: [], folders: [] };

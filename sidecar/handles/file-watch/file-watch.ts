@@ -1,5 +1,6 @@
 import { handleRunner } from '../kind.ts';
 
+/** The reload method for an app that watches its files. `swapTells` means that the swap of the files starts the reload. */
 export const fileWatch = handleRunner({
   swapTells: true,
   read: () => ({}),

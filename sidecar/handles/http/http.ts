@@ -5,6 +5,7 @@ import { readAccess } from '../access.ts';
 import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
 import { ask } from '../loopback.ts';
 
+/** Reloads the app with an HTTP request on the loopback. `precheck` runs before the files change, and `fire` sends the request. */
 export const http = handleRunner({
   read: (fields) => ({
     port: integer(fields['port'], 'port', 1, 65535),
@@ -17,7 +18,7 @@ export const http = handleRunner({
     ...(fields['bodyKey'] !== undefined && { bodyKey: string(fields['bodyKey'], 'bodyKey', 253) }),
     ...readAccess(fields),
   }),
-  name: ({ method, path: at }) => `${method} ${at}`,
+  name: ({ method, path: urlPath }) => `${method} ${urlPath}`,
   precheck: ({ verify, bodyKey }, _containerId, context) => {
     if (verify?.kind === 'workers')
       return { kind: 'failed', because: 'verify.workers needs handle.signal, which names the process', appReached: false };
@@ -26,14 +27,15 @@ export const http = handleRunner({
   },
   /** If the app refuses, the message has the HTTP status and the first line of the body. */
   fire: async (handle, _before, timeoutMs, signal, context) => {
-    const at = context.wallClock();
+    const firedAt = context.wallClock();
     const body = readBody(handle.bodyKey, context);
     if (typeof body !== 'string') return body;
     const answer = await ask({ ...handle, body }, timeoutMs, signal, context);
-    return answer.kind === 'answer' ? { kind: 'fired', at } : answer;
+    return answer.kind === 'answer' ? { kind: 'fired', at: firedAt } : answer;
   },
 });
 
+/** Returns the request's body, which is the value of this key in the new revision. Returns a failure if the key cannot be read. */
 function readBody(key: string | undefined, context: HandleContext) {
   try {
     return key === undefined ? '' : readKeyText(key, context, 'handle.http.body');

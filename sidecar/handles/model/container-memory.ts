@@ -9,7 +9,7 @@ export type Memory = { readonly limit: number; readonly free: number };
  * has another user or more rights.
  */
 export function readContainerMemory(port: number, proc: string): Memory | null {
-  const sockets = [...listening(`${proc}/net/tcp`, port), ...listening(`${proc}/net/tcp6`, port)];
+  const sockets = [...listeningSockets(`${proc}/net/tcp`, port), ...listeningSockets(`${proc}/net/tcp6`, port)];
   if (sockets.length === 0) return null;
   for (const pid of namesIn(proc).filter((name) => /^\d+$/.test(name)))
     if (namesIn(`${proc}/${pid}/fd`).some((fd) => sockets.includes(linkAt(`${proc}/${pid}/fd/${fd}`))))
@@ -23,9 +23,9 @@ function readCgroupMemory(cgroup: string): Memory | null {
     { folder: cgroup, limit: 'memory.max', use: 'memory.current', idle: 'inactive_file' },
     { folder: `${cgroup}/memory`, limit: 'memory.limit_in_bytes', use: 'memory.usage_in_bytes', idle: 'total_inactive_file' },
   ];
-  for (const { folder, limit: max, use, idle } of files) {
-    const [limit, used] = [numberIn(textAt(`${folder}/${max}`)), numberIn(textAt(`${folder}/${use}`))];
-    const reclaimable = numberIn(new RegExp(`^${idle} (\\d+)$`, 'm').exec(textAt(`${folder}/memory.stat`))?.[1] ?? '');
+  for (const { folder, limit: limitFile, use: usageFile, idle: inactiveField } of files) {
+    const [limit, used] = [numberIn(textAt(`${folder}/${limitFile}`)), numberIn(textAt(`${folder}/${usageFile}`))];
+    const reclaimable = numberIn(new RegExp(`^${inactiveField} (\\d+)$`, 'm').exec(textAt(`${folder}/memory.stat`))?.[1] ?? '');
     if (limit !== null && used !== null && limit < NO_LIMIT) return { limit, free: Math.max(0, limit - used + (reclaimable ?? 0)) };
   }
   return null;
@@ -35,12 +35,13 @@ function readCgroupMemory(cgroup: string): Memory | null {
 const NO_LIMIT = 2 ** 60;
 
 /** Returns the sockets that listen on the port, such as `socket:[4711]`. */
-function listening(table: string, port: number): readonly string[] {
-  const own = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+function listeningSockets(table: string, port: number): readonly string[] {
+  const portSuffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+  // The columns are those of /proc/net/tcp. The state 0A is LISTEN.
   return textAt(table)
     .split('\n')
     .map((line) => line.trim().split(/\s+/))
-    .flatMap(([, local, , state, , , , , , inode]) => (local?.endsWith(own) && state === '0A' ? `socket:[${inode}]` : []));
+    .flatMap(([, local, , state, , , , , , inode]) => (local?.endsWith(portSuffix) && state === '0A' ? `socket:[${inode}]` : []));
 }
 
 function numberIn(text: string): number | null {
@@ -48,19 +49,19 @@ function numberIn(text: string): number | null {
 }
 
 function textAt(file: string): string {
-  return tried(() => fs.readFileSync(file, 'latin1'), '');
+  return readOr(() => fs.readFileSync(file, 'latin1'), '');
 }
 
 function namesIn(folder: string): readonly string[] {
-  return tried(() => fs.readdirSync(folder), []);
+  return readOr(() => fs.readdirSync(folder), []);
 }
 
 function linkAt(file: string): string {
-  return tried(() => fs.readlinkSync(file), '');
+  return readOr(() => fs.readlinkSync(file), '');
 }
 
 /** A process may have ended, or may be hidden from the sidecar. */
-function tried<T>(read: () => T, otherwise: T): T {
+function readOr<T>(read: () => T, otherwise: T): T {
   try {
     return read();
   } catch {

@@ -1,3 +1,5 @@
+/** Downloads the files of an ML model over HTTPS, into a volume that the model server reads. Each file is checked against its sha256. */
+
 import { createHash, type Hash } from 'node:crypto';
 import fs from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -53,19 +55,19 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
  * Nothing is written outside the volume, even if the app has created symlinks in it.
  */
 export async function fetchModel(model: Model, fetching: Fetching, context: FetchContext): Promise<number> {
-  const { volume, most } = fetching;
+  const { volume, most: maxBytes } = fetching;
   const root = onDisk(volume, () => openFolder(context.models));
   const store = onDisk(volume, () => ensureFolder(root, STORE));
   try {
-    let rest = most;
+    let bytesLeft = maxBytes;
     for (const file of model.files) {
       const stored = fs.lstatSync(pathIn(store, file.sha256), { throwIfNoEntry: false });
-      const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...fetching, most: rest }, context);
-      rest -= bytes;
-      if (rest < 0) throw new Error(`the files have more than ${most} bytes (handle.model.fetch.most)`);
+      const bytes = stored?.isFile() ? stored.size : await download(file, store, { ...fetching, most: bytesLeft }, context);
+      bytesLeft -= bytes;
+      if (bytesLeft < 0) throw new Error(`the files have more than ${maxBytes} bytes (handle.model.fetch.most)`);
       onDisk(volume, () => link(root, store, `${idOf(model)}/${file.path}`, file.sha256));
     }
-    return most - rest;
+    return maxBytes - bytesLeft;
   } finally {
     fs.closeSync(store.fd);
     fs.closeSync(root.fd);
@@ -99,11 +101,11 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
   const [id = ''] = parts;
   // This marker file records that the sidecar created the version's folder, and may delete it.
   if (!isFolder(root, id)) fs.closeSync(fs.openSync(pathIn(store, id), O_RDWR | O_CREAT | O_NOFOLLOW, 0o600));
-  const enter = (folder: Folder, [part = '', ...rest]: readonly string[]): void => {
+  const linkBelow = (folder: Folder, [part = '', ...rest]: readonly string[]): void => {
     if (rest.length > 0) {
       const inner = ensureFolder(folder, part);
       try {
-        return enter(inner, rest);
+        return linkBelow(inner, rest);
       } finally {
         fs.closeSync(inner.fd);
       }
@@ -113,7 +115,7 @@ function link(root: Folder, store: Folder, path: string, sha256: string): void {
     if (existing !== undefined) remove(folder, part);
     fs.linkSync(pathIn(store, sha256), pathIn(folder, part));
   };
-  enter(root, parts);
+  linkBelow(root, parts);
 }
 
 function ensureFolder(folder: Folder, name: string): Folder {
@@ -130,22 +132,22 @@ async function download(file: ModelFile, store: Folder, fetching: Fetching, cont
   const part = `${file.sha256}.part`;
   const fd = onDisk(fetching.volume, () => fs.openSync(pathIn(store, part), O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, 0o644));
   try {
-    const target = await resumeDownload(fd);
-    for (let failures = 0; !(await receive(file, target, fetching, context)); await sleep(PAUSE_MS)) {
+    const partial = await resumeDownload(fd);
+    for (let failures = 0; !(await receive(file, partial, fetching, context)); await sleep(PAUSE_MS)) {
       context.check();
-      failures = target.hasCome ? 0 : failures + 1;
-      if (failures >= MAX_FAILURES) throw new Error(`${file.path} could not be fetched: ${target.because}`);
+      failures = partial.hasCome ? 0 : failures + 1;
+      if (failures >= MAX_FAILURES) throw new Error(`${file.path} could not be fetched: ${partial.because}`);
     }
-    const found = target.hash.digest('hex');
-    if (found !== file.sha256) {
+    const actual = partial.hash.digest('hex');
+    if (actual !== file.sha256) {
       remove(store, part);
-      throw new Error(`${file.path} has the sha256 ${found} in place of ${file.sha256}: it was thrown away`);
+      throw new Error(`${file.path} has the sha256 ${actual} in place of ${file.sha256}: it was thrown away`);
     }
     onDisk(fetching.volume, () => {
       fs.fsyncSync(fd);
       fs.renameSync(pathIn(store, part), pathIn(store, file.sha256));
     });
-    return target.bytes;
+    return partial.bytes;
   } finally {
     fs.closeSync(fd);
   }
@@ -155,97 +157,99 @@ async function download(file: ModelFile, store: Folder, fetching: Fetching, cont
 type Download = { readonly fd: number; hash: Hash; bytes: number; hasCome: boolean; because: string };
 
 async function resumeDownload(fd: number): Promise<Download> {
-  const target: Download = { fd, hash: createHash('sha256'), bytes: 0, hasCome: false, because: '' };
+  const partial: Download = { fd, hash: createHash('sha256'), bytes: 0, hasCome: false, because: '' };
   const piece = Buffer.allocUnsafe(64 * 1024);
   for (let length = read(); length > 0; length = read()) {
-    target.hash.update(piece.subarray(0, length));
-    target.bytes += length;
+    partial.hash.update(piece.subarray(0, length));
+    partial.bytes += length;
     // Hashing gigabytes takes time. Yield, so that the sidecar can answer the operator.
-    if (target.bytes % (16 * 1024 * 1024) === 0) await sleep(0);
+    if (partial.bytes % (16 * 1024 * 1024) === 0) await sleep(0);
   }
-  return target;
+  return partial;
 
   function read(): number {
-    return fs.readSync(fd, piece, 0, piece.length, target.bytes);
+    return fs.readSync(fd, piece, 0, piece.length, partial.bytes);
   }
 }
 
-function startAgain(target: Download): void {
-  fs.ftruncateSync(target.fd);
-  target.hash = createHash('sha256');
-  target.bytes = 0;
+function restartDownload(partial: Download): void {
+  fs.ftruncateSync(partial.fd);
+  partial.hash = createHash('sha256');
+  partial.bytes = 0;
 }
 
-/** Returns true if the file is complete, and false if the connection failed. Throws Refused if a retry cannot help. */
-async function receive(file: ModelFile, target: Download, fetching: Fetching, context: FetchContext): Promise<boolean> {
-  target.hasCome = false;
+/** Returns true if the file is complete, and false if the connection failed. Throws PermanentError if a retry cannot help. */
+async function receive(file: ModelFile, partial: Download, fetching: Fetching, context: FetchContext): Promise<boolean> {
+  partial.hasCome = false;
   try {
-    const response = await open(new URL(file.uri), target.bytes, fetching, context);
+    const response = await requestFile(new URL(file.uri), partial.bytes, fetching, context);
     const { statusCode = 0, headers } = response;
-    if (statusCode === 416 && target.bytes > 0) {
+    if (statusCode === 416 && partial.bytes > 0) {
       response.destroy();
       // The file was already complete, or it has changed on the server. The digest shows which.
       return true;
     }
     if (statusCode !== 200 && statusCode !== 206) {
       response.destroy();
-      if (isBusy(statusCode)) throw new Error(`${hostOf(file.uri)} answered ${statusCode}`);
-      throw new Refused(`${file.path} could not be downloaded: ${hostOf(file.uri)} answered ${statusCode}`);
+      if (isRetryable(statusCode)) throw new Error(`${hostOf(file.uri)} answered ${statusCode}`);
+      throw new PermanentError(`${file.path} could not be downloaded: ${hostOf(file.uri)} answered ${statusCode}`);
     }
-    const isContinued = statusCode === 206 && headers['content-range']?.startsWith(`bytes ${target.bytes}-`);
-    if (!isContinued) onDisk(fetching.volume, () => startAgain(target));
-    const expected = headers['content-length'] === undefined ? null : target.bytes + Number(headers['content-length']);
-    const tooLarge = () => new Refused(`${file.path} is larger than the ${fetching.most} bytes that are left of handle.model.fetch.most`);
+    const isContinued = statusCode === 206 && headers['content-range']?.startsWith(`bytes ${partial.bytes}-`);
+    if (!isContinued) onDisk(fetching.volume, () => restartDownload(partial));
+    const expected = headers['content-length'] === undefined ? null : partial.bytes + Number(headers['content-length']);
+    const tooLarge = () =>
+      new PermanentError(`${file.path} is larger than the ${fetching.most} bytes that are left of handle.model.fetch.most`);
     if (expected !== null && expected > fetching.most) {
       response.destroy();
       throw tooLarge();
     }
     for await (const piece of response as AsyncIterable<Buffer>) {
       context.check();
-      if (target.bytes + piece.length > fetching.most) throw tooLarge();
+      if (partial.bytes + piece.length > fetching.most) throw tooLarge();
       onDisk(fetching.volume, () => {
-        for (let written = 0; written < piece.length; ) written += fs.writeSync(target.fd, piece, written);
+        for (let written = 0; written < piece.length; ) written += fs.writeSync(partial.fd, piece, written);
       });
-      target.hash.update(piece);
-      target.bytes += piece.length;
-      target.hasCome = true;
+      partial.hash.update(piece);
+      partial.bytes += piece.length;
+      partial.hasCome = true;
     }
-    return expected === null || target.bytes === expected;
+    return expected === null || partial.bytes === expected;
   } catch (error) {
-    if (error instanceof Refused) throw error;
+    if (error instanceof PermanentError) throw error;
     context.check();
-    target.because = errorSummary(error);
+    partial.because = errorSummary(error);
     return false;
   }
 }
 
 /** These codes mean that the host is overloaded or unhealthy, so a retry may help. */
-function isBusy(statusCode: number): boolean {
+function isRetryable(statusCode: number): boolean {
   return statusCode >= 500 || statusCode === 408 || statusCode === 429;
 }
 
 /** An error that a retry cannot fix. */
-class Refused extends Error {}
+class PermanentError extends Error {}
 
+/** Runs a file operation. A disk error is permanent, so the download is not retried. */
 function onDisk<T>(volume: string, work: () => T): T {
   try {
     return inVolume(volume, work);
   } catch (error) {
-    throw new Refused(errorSummary(error), { cause: error });
+    throw new PermanentError(errorSummary(error), { cause: error });
   }
 }
 
 /** Follows redirects only to HTTPS, and only to the policy's hosts. Only the first host gets the login. */
-async function open(
-  first: URL,
-  from: number,
+async function requestFile(
+  firstUrl: URL,
+  offset: number,
   { hosts, ca, auth, bucket }: Fetching,
   { logins, signal }: FetchContext,
 ): Promise<IncomingMessage> {
   const readValues = (keys: Parameters<typeof readMountedKeys>[1]) => {
-    const found = readMountedKeys(logins, keys);
-    if (typeof found === 'string') throw new Refused(found);
-    return found.values;
+    const mounted = readMountedKeys(logins, keys);
+    if (typeof mounted === 'string') throw new PermanentError(mounted);
+    return mounted.values;
   };
   const certificates = ca === null ? {} : { ca: readValues([ca]) as string[] };
   const login = auth === null ? {} : { Authorization: authorization(auth.type, readValues(loginKeys(auth))) };
@@ -253,27 +257,27 @@ async function open(
   const signature =
     bucket === null
       ? {}
-      : signAwsRequest(first, { service: 's3', region: bucket.region, login: readValues(signingKeys(bucket.secret)), at: new Date() });
-  let url = first;
+      : signAwsRequest(firstUrl, { service: 's3', region: bucket.region, login: readValues(signingKeys(bucket.secret)), at: new Date() });
+  let url = firstUrl;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     if (url.protocol !== 'https:')
-      throw new Refused(`${hostOf(first.href)} leads to ${url.protocol}//${url.host}, and only HTTPS is followed`);
-    if (!hosts.includes(url.hostname)) throw new Refused(`${url.hostname} is none of handle.model.fetch.hosts`);
+      throw new PermanentError(`${hostOf(firstUrl.href)} leads to ${url.protocol}//${url.host}, and only HTTPS is followed`);
+    if (!hosts.includes(url.hostname)) throw new PermanentError(`${url.hostname} is none of handle.model.fetch.hosts`);
     const headers = {
       'Accept-Encoding': 'identity',
-      ...(from > 0 && { Range: `bytes=${from}-` }),
-      ...(url.host === first.host && { ...login, ...signature }),
+      ...(offset > 0 && { Range: `bytes=${offset}-` }),
+      ...(url.host === firstUrl.host && { ...login, ...signature }),
     };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const request = https.get(url, { ...certificates, headers, signal, agent: false, timeout: SILENCE_MS }, resolve);
       request.on('error', reject).on('timeout', () => request.destroy(new Error(`nothing came for ${seconds(SILENCE_MS)}`)));
     });
-    const { statusCode = 0, headers: answered } = response;
-    if (statusCode < 300 || statusCode >= 400 || answered.location === undefined) return response;
+    const { statusCode = 0, headers: responseHeaders } = response;
+    if (statusCode < 300 || statusCode >= 400 || responseHeaders.location === undefined) return response;
     response.destroy();
-    url = new URL(answered.location, url);
+    url = new URL(responseHeaders.location, url);
   }
-  throw new Refused(`${hostOf(first.href)} redirects more than ${MAX_REDIRECTS} times`);
+  throw new PermanentError(`${hostOf(firstUrl.href)} redirects more than ${MAX_REDIRECTS} times`);
 }
 
 /** Messages show only the host, because the query may contain a signature. */

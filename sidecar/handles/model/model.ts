@@ -1,3 +1,8 @@
+/**
+ * Reloads an ML model server. A file of the revision names the model's version.
+ * `precheck` loads and tests that version, and `fire` sends the clients to it. `keep` runs every few seconds between reloads.
+ */
+
 import { boolean, type Fields, integer, list, object, oneOf, path, string } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
 import { readAuth, readCa } from '../access.ts';
@@ -25,7 +30,7 @@ export const model = handleRunner({
   /** The new version is tested before any file changes. So clients do not notice a version that is refused here. */
   precheck: async (handle, _containerId, context, timeoutMs, signal) => {
     try {
-      await prove(handle, timeoutMs, signal, context);
+      await loadAndTest(handle, timeoutMs, signal, context);
       return { kind: 'seen', before: null };
     } catch (error) {
       return {
@@ -45,32 +50,33 @@ export const model = handleRunner({
       return { kind: 'failed', because: errorSummary(error), appReached: true };
     }
   },
-  /** A restarted server has no model loaded. After a swap, a server has two versions loaded. */
+  /** Loads the version again if the server has restarted. Otherwise it unloads the old versions, once `drainMs` has passed. */
   keep: async (handle, sinceMs, context, signal) => {
-    const run = createRun(handle, KEEP_MS, signal, context);
+    const run = createRun(handle, KEEP_TIMEOUT_MS, signal, context);
     const state = await run.state();
     if (!serves(run.id, state)) {
-      await prove(handle, KEEP_MS, signal, context);
+      await loadAndTest(handle, KEEP_TIMEOUT_MS, signal, context);
       await run.take(stepsToSwap(run.id, state));
       return `serves ${run.id}`;
     }
-    const others = sinceMs < handle.drainMs ? [] : stepsToTidy(run.id, state);
-    await run.take(others);
-    if (others.length > 0 && handle.fetch !== null) run.forget();
-    return others.length === 0 ? null : `unloaded ${others.map(({ id }) => id).join(', ')}`;
+    const unloadSteps = sinceMs < handle.drainMs ? [] : stepsToTidy(run.id, state);
+    await run.take(unloadSteps);
+    if (unloadSteps.length > 0 && handle.fetch !== null) run.forget();
+    return unloadSteps.length === 0 ? null : `unloaded ${unloadSteps.map(({ id }) => id).join(', ')}`;
   },
 });
 
 /** This equals the longest `timeout` that a policy may have. */
-const KEEP_MS = 600_000;
+const KEEP_TIMEOUT_MS = 600_000;
 
 /**
  * Unloading a failed version has its own timeout, because the load may have used all the time.
  * It must be shorter than the operator's extra wait after `timeout`, or the refusal would arrive too late.
  */
-const UNLOAD_MS = 1_000;
+const UNLOAD_TIMEOUT_MS = 1_000;
 
-async function prove(handle: ModelHandle, timeoutMs: number, signal: AbortSignal, context: HandleContext): Promise<void> {
+/** If the new version fails and other versions were loaded, it is unloaded again. */
+async function loadAndTest(handle: ModelHandle, timeoutMs: number, signal: AbortSignal, context: HandleContext): Promise<void> {
   const run = createRun(handle, timeoutMs, signal, context);
   const before = await run.state();
   try {
@@ -80,7 +86,7 @@ async function prove(handle: ModelHandle, timeoutMs: number, signal: AbortSignal
     if (others.length === 0 || signal.aborted) throw error;
     // If this unload fails, `keep` unloads the version later.
     if (!before.loaded.includes(run.id))
-      await createRun(handle, UNLOAD_MS, signal, context)
+      await createRun(handle, UNLOAD_TIMEOUT_MS, signal, context)
         .take([{ do: 'unload', id: run.id }])
         .catch(() => {});
     // The server's error comes last, because a long message is cut at its end.

@@ -1,3 +1,5 @@
+/** Runs the steps of a model reload (download, load, warm up, compare, swap, unload) against the ML model server in this pod. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { PLAIN_HTTP } from '../access.ts';
@@ -54,31 +56,31 @@ export type Run = {
 /** All requests of one run share `timeoutMs`. */
 export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortSignal, context: HandleContext): Run {
   const server = SERVERS[handle.server];
-  const model = pointerIn(handle.key, context);
+  const model = readModel(handle.key, context);
   const id = idOf(model);
-  const until = context.now() + timeoutMs;
-  const check = (): void => {
+  const deadline = context.now() + timeoutMs;
+  const throwIfStopped = (): void => {
     if (signal.aborted) throw new Failed('cancelled: the operator sent another assignment');
-    if (context.now() >= until) throw new Failed(`it was not done within ${seconds(timeoutMs)}`);
+    if (context.now() >= deadline) throw new Failed(`it was not done within ${seconds(timeoutMs)}`);
   };
   const send: Send = async (call) => {
-    check();
-    const answer = await ask(toRequest(call, handle.port), until - context.now(), signal, context);
+    throwIfStopped();
+    const answer = await ask(toRequest(call, handle.port), deadline - context.now(), signal, context);
     if (answer.kind === 'answer') return parseJson(answer.body);
     if (call.isQuestion && answer.appReached && !answer.late) return undefined;
     throw new Failed(answer.because, answer.absent);
   };
   const connection: Connection = {
     send,
-    grpc: (path, message) => callGrpc(handle.grpcPort, path, message, until - context.now(), signal),
+    grpc: (path, message) => callGrpc(handle.grpcPort, path, message, deadline - context.now(), signal),
     pause: async () => {
       await sleep(PAUSE_MS);
-      check();
+      throwIfStopped();
     },
-    known: knownIn(handle.key, context),
+    known: readKnownModels(handle.key, context),
     steps: handle.steps,
   };
-  const take = async (step: ModelStep): Promise<unknown> => {
+  const runStep = async (step: ModelStep): Promise<unknown> => {
     switch (step.do) {
       case 'fetch':
         return fetchFiles();
@@ -98,33 +100,34 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
     }
   };
   /** Sends the same samples to both versions. A rollback skips the comparison, because that version has served before. */
-  const compare = async (now: string, before: string): Promise<void> => {
+  const compare = async (newId: string, servingId: string): Promise<void> => {
     const { samples, tolerance } = handle;
     if (tolerance === null || context.isBack) return;
     for (const [i, sample] of samples.entries()) {
-      const old = server.answer(await send(server.infer(before, sample, connection)));
-      const fresh = server.answer(await send(server.infer(now, sample, connection)));
-      const where = findDifference(old, fresh, tolerance);
-      if (where !== null) throw new Failed(`sample ${i + 1}: ${context.quote(where) ?? 'the answers differ'}, which ${before} answers`);
+      const oldAnswer = server.answer(await send(server.infer(servingId, sample, connection)));
+      const newAnswer = server.answer(await send(server.infer(newId, sample, connection)));
+      const difference = findDifference(oldAnswer, newAnswer, tolerance);
+      if (difference !== null)
+        throw new Failed(`sample ${i + 1}: ${context.quote(difference) ?? 'the answers differ'}, which ${servingId} answers`);
     }
   };
   /** Skips the check if the container has no limit, or if the size of the version is unknown. */
   const checkMemory = (): void => {
-    const takes = model.memory ?? fetched;
-    const memory = takes === null ? null : readContainerMemory(handle.port, context.proc);
-    if (takes === null || memory === null || memory.free >= takes) return;
-    const [needs, free, limit] = [takes, memory.free, memory.limit].map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`);
+    const neededBytes = model.memory ?? fetchedBytes;
+    const memory = neededBytes === null ? null : readContainerMemory(handle.port, context.proc);
+    if (neededBytes === null || memory === null || memory.free >= neededBytes) return;
+    const [needs, free, limit] = [neededBytes, memory.free, memory.limit].map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`);
     throw new Failed(
       `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
     );
   };
   const forget = () => forgetModels(model.name, [id, ...connection.known.map(idOf)], context);
   /** The size of the downloaded files, in bytes. */
-  let fetched: number | null = null;
+  let fetchedBytes: number | null = null;
   const fetchFiles = async (): Promise<void> => {
     if (handle.fetch === null) throw new Failed(`${handle.key} has files, and the policy has no handle.model.fetch`);
     forget();
-    fetched = await fetchModel(model, handle.fetch, { ...context, signal, check });
+    fetchedBytes = await fetchModel(model, handle.fetch, { ...context, signal, check: throwIfStopped });
   };
   return {
     id,
@@ -134,7 +137,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
     take: async (steps) => {
       for (const step of steps) {
         try {
-          await take(step);
+          await runStep(step);
         } catch (error) {
           throw new Failed(`${step.do} ${step.id}: ${errorSummary(error)}`, error instanceof Failed && error.absent);
         }
@@ -143,15 +146,15 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
   };
 }
 
-function pointerIn(key: string, context: Pick<HandleContext, 'placed' | 'read'>): Model {
+function readModel(key: string, context: Pick<HandleContext, 'placed' | 'read'>): Model {
   return readPointer(readKeyText(key, context, 'handle.model.key'), key);
 }
 
 /** Returns the models of the revisions on the disk, newest first. An unreadable file is skipped. */
-function knownIn(key: string, context: HandleContext): readonly Model[] {
+function readKnownModels(key: string, context: HandleContext): readonly Model[] {
   return [context.placed, ...context.known()].flatMap((placed) => {
     try {
-      return [pointerIn(key, { placed, read: context.read })];
+      return [readModel(key, { placed, read: context.read })];
     } catch {
       return [];
     }
@@ -176,25 +179,25 @@ function parseJson(body: Buffer): unknown {
  * Describes the first difference, such as `outputs[0].data[3] is 5 in place of 1`, or returns null.
  * Numbers may differ by `tolerance`. All other values must be equal.
  */
-export function findDifference(before: unknown, now: unknown, tolerance: number, at = 'the answer'): string | null {
-  if (typeof before === 'number' && typeof now === 'number' && Math.abs(before - now) <= tolerance) return null;
-  if (isObject(before) && isObject(now)) {
-    if (Array.isArray(before) && Array.isArray(now) && before.length !== now.length)
-      return `${at} has ${now.length} values in place of ${before.length}`;
-    for (const key of new Set([...Object.keys(before), ...Object.keys(now)])) {
-      const path = Array.isArray(before) ? `${at}[${key}]` : `${at}.${key}`;
-      const found = findDifference(before[key], now[key], tolerance, path);
+export function findDifference(expected: unknown, actual: unknown, tolerance: number, at = 'the answer'): string | null {
+  if (typeof expected === 'number' && typeof actual === 'number' && Math.abs(expected - actual) <= tolerance) return null;
+  if (isObject(expected) && isObject(actual)) {
+    if (Array.isArray(expected) && Array.isArray(actual) && expected.length !== actual.length)
+      return `${at} has ${actual.length} values in place of ${expected.length}`;
+    for (const key of new Set([...Object.keys(expected), ...Object.keys(actual)])) {
+      const path = Array.isArray(expected) ? `${at}[${key}]` : `${at}.${key}`;
+      const found = findDifference(expected[key], actual[key], tolerance, path);
       if (found !== null) return found;
     }
     return null;
   }
-  return Object.is(before, now) ? null : `${at} is ${short(now)} in place of ${short(before)}`;
+  return Object.is(expected, actual) ? null : `${at} is ${abbreviate(actual)} in place of ${abbreviate(expected)}`;
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null;
 }
 
-function short(value: unknown): string {
+function abbreviate(value: unknown): string {
   return (JSON.stringify(value) ?? 'not there').slice(0, 40);
 }

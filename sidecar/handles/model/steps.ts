@@ -11,12 +11,13 @@ export type ServerState = {
   readonly isOneAtATime?: boolean;
 };
 
+/** `measure` checks the free memory. `warm up` sends the sample requests. `swap` sends the clients to the version. */
 export type ModelStep =
   | { readonly do: 'fetch' | 'measure' | 'load' | 'warm up' | 'swap' | 'unload'; readonly id: string }
   /** `to` is the version that is serving. */
   | { readonly do: 'compare'; readonly id: string; readonly to: string };
 
-type Ways = {
+type LoadOptions = {
   /** True if two versions do not fit into memory. */
   readonly unloadFirst: boolean;
   /** True if the version has files that the sidecar must download. */
@@ -27,19 +28,19 @@ type Ways = {
 export function stepsToProve(
   id: string,
   { loaded, serving, isOneAtATime }: ServerState,
-  { unloadFirst, hasFiles }: Ways,
+  { unloadFirst, hasFiles }: LoadOptions,
 ): readonly ModelStep[] {
   if (loaded.includes(id)) return isOneAtATime ? [] : [{ do: 'warm up', id }];
-  const fetched: readonly ModelStep[] = hasFiles ? [{ do: 'fetch', id }] : [];
-  if (isOneAtATime) return fetched;
-  if (unloadFirst) return [...fetched, ...stepsToTidy(id, { loaded }), { do: 'load', id }, { do: 'warm up', id }];
-  const to = loaded.find((each) => each === serving) ?? loaded.at(-1);
-  const proved: readonly ModelStep[] = [
+  const fetchSteps: readonly ModelStep[] = hasFiles ? [{ do: 'fetch', id }] : [];
+  if (isOneAtATime) return fetchSteps;
+  if (unloadFirst) return [...fetchSteps, ...stepsToTidy(id, { loaded }), { do: 'load', id }, { do: 'warm up', id }];
+  const baseline = loaded.find((each) => each === serving) ?? loaded.at(-1);
+  const testSteps: readonly ModelStep[] = [
     { do: 'load', id },
     { do: 'warm up', id },
-    ...(to === undefined ? [] : [{ do: 'compare', id, to } as const]),
+    ...(baseline === undefined ? [] : [{ do: 'compare', id, to: baseline } as const]),
   ];
-  return [...fetched, { do: 'measure', id }, ...proved];
+  return [...fetchSteps, { do: 'measure', id }, ...testSteps];
 }
 
 /** The steps that send the clients to this version. */
@@ -52,6 +53,7 @@ export function stepsToTidy(id: string, { loaded }: Pick<ServerState, 'loaded'>)
   return loaded.filter((each) => each !== id).map((each) => ({ do: 'unload', id: each }));
 }
 
+/** True if the version is loaded, and needs no swap. */
 export function serves(id: string, state: ServerState): boolean {
   return state.loaded.includes(id) && (state.isSwapSilent === true || stepsToSwap(id, state).length === 0);
 }

@@ -5,6 +5,7 @@ import { isCode } from '../../files/folder.ts';
 import type { Seen } from '../../state/journal.ts';
 import { readCgroup, isQuitting, isSame, listProcesses, readProcess, type Running, readTitle } from '../processes.ts';
 
+/** Reloads the app with a Unix signal. `precheck` finds the process before the files change, and `fire` sends the signal. */
 export const signal = handleRunner({
   read: (fields) => ({
     signal: oneOf(fields['signal'], 'signal', SIGNALS),
@@ -12,7 +13,7 @@ export const signal = handleRunner({
     container: fields['container'] === null ? null : string(fields['container'], 'container', 253),
   }),
   name: (handle) => handle.signal,
-  precheck: (handle, containerId, { proc, self }) => findTarget(handle, containerId, proc, self),
+  precheck: (handle, containerId, { proc, self: ownPid }) => findTarget(handle, containerId, proc, ownPid),
   fire: (handle, before, _timeoutMs, _signal, context) => {
     if (before === null) return { kind: 'failed', because: `no process was found for ${handle.signal}`, appReached: false };
     return sendSignal(handle, before, context.proc, context.kill, context.wallClock);
@@ -28,30 +29,32 @@ export type Signal = {
 };
 
 /** Finds the process that gets the signal, and its children. Without a container name, only the process name counts. */
-export function findTarget({ process: wanted, container }: Signal, containerId: string | null, proc: string, self: number): Found {
+export function findTarget({ process: wanted, container }: Signal, containerId: string | null, proc: string, ownPid: number): Found {
   // A process with the same name in another container must not get the signal.
   if (container !== null && containerId === null) return { ...refuse(`container ${container} does not run`), absent: true };
   const name = wanted.slice(0, COMM_LENGTH);
   const all = listProcesses(proc);
   const byPid = new Map(all.map((each) => [each.pid, each]));
-  const isThere = ({ pid }: Running) => containerId === null || readCgroup(proc, pid).includes(containerId);
-  const named = all.filter((each) => each.name === name && each.pid !== self && isThere(each));
-  const masters = named.filter((each) => each.pid !== 1 && byPid.get(each.parent)?.name !== name);
+  const isInContainer = ({ pid }: Running) => containerId === null || readCgroup(proc, pid).includes(containerId);
+  const matching = all.filter((each) => each.name === name && each.pid !== ownPid && isInContainer(each));
+  // A master is a process whose parent has another name. Its children are its workers.
+  const masters = matching.filter((each) => each.pid !== 1 && byPid.get(each.parent)?.name !== name);
   const where = container === null ? '' : ` in container ${container}`;
   const [master] = masters.toSorted(byAge);
   if (master === undefined)
-    return named.some(({ pid }) => pid === 1)
+    return matching.some(({ pid }) => pid === 1)
       ? refuse(`${name} is process 1${where}, which is never signalled: ${SHARE_ADVICE}`)
-      : { ...refuse(missing(name, where, self)), ...(self !== 1 && { absent: true }) };
+      : { ...refuse(describeMissing(name, where, ownPid)), ...(ownPid !== 1 && { absent: true }) };
   if (new Set(masters.map(({ pid }) => readCgroup(proc, pid))).size > 1) {
     const pids = masters.map(({ pid }) => pid).join(', ');
     return refuse(`several processes named ${name} run in different containers (${pids}): name the container in handle.signal.container`);
   }
   const children = all.filter(({ parent }) => parent === master.pid);
+  // If some children have the master's name, the other children are helpers and not workers.
   const sameName = children.some((child) => child.name === name);
-  const ofMaster = children.filter((child) => !sameName || child.name === name);
-  const [draining = [], workers = []] = [true, false].map((quits) =>
-    ofMaster.filter(({ pid }) => isQuitting(readTitle(proc, pid)) === quits).map(({ pid, startTime }) => ({ pid, startTime })),
+  const workerProcesses = children.filter((child) => !sameName || child.name === name);
+  const [draining = [], workers = []] = [true, false].map((quitting) =>
+    workerProcesses.filter(({ pid }) => isQuitting(readTitle(proc, pid)) === quitting).map(({ pid, startTime }) => ({ pid, startTime })),
   );
   return { kind: 'seen', before: { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName } };
 }
@@ -59,14 +62,14 @@ export function findTarget({ process: wanted, container }: Signal, containerId: 
 /** Sends the signal, if the process is still the one that `findTarget` found. `kill` is process.kill. */
 export function sendSignal(
   { signal, container }: Signal,
-  seen: Seen,
+  target: Seen,
   proc: string,
   kill: (pid: number, signal: string) => void,
   wallClock: () => number,
 ): Fired {
-  const { pid, name } = seen;
-  const now = readProcess(proc, pid);
-  if (pid <= 1 || now === null || !isSame(now, seen)) return refuse(`${name} ${pid} was gone before ${signal} was sent`);
+  const { pid, name } = target;
+  const current = readProcess(proc, pid);
+  if (pid <= 1 || current === null || !isSame(current, target)) return refuse(`${name} ${pid} was gone before ${signal} was sent`);
   try {
     kill(pid, signal);
     return { kind: 'fired', at: wallClock() };
@@ -89,8 +92,8 @@ function byAge(a: Running, b: Running): number {
 }
 
 /** If the sidecar is process 1, the pod does not share its processes. */
-function missing(name: string, where: string, self: number): string {
-  return `no process named ${name} runs${where}${self === 1 ? `: ${SHARE_ADVICE}` : ''}`;
+function describeMissing(name: string, where: string, ownPid: number): string {
+  return `no process named ${name} runs${where}${ownPid === 1 ? `: ${SHARE_ADVICE}` : ''}`;
 }
 
 function refuse(because: string): Extract<Fired, { kind: 'failed' }> {

@@ -25,12 +25,13 @@ async function isReady(model: Model, connection: Connection): Promise<boolean> {
   return (await connection.send({ ...createCall('ready', model, connection), isQuestion: true })) !== undefined;
 }
 
+/** Finds the model for an id such as `fraud-2`. For an unknown id, it takes the name and the version from the id. */
 function modelIn(id: string, { known }: Pick<Connection, 'known'>): Model {
   const found = known.find((model) => idOf(model) === id);
   if (found !== undefined) return found;
-  const at = id.lastIndexOf('-');
-  const name = id.slice(0, at);
-  return { name, version: isVersionOf(name, id) ? id.slice(at + 1) : '', uri: null, files: [], memory: null };
+  const dashIndex = id.lastIndexOf('-');
+  const name = id.slice(0, dashIndex);
+  return { name, version: isVersionOf(name, id) ? id.slice(dashIndex + 1) : '', uri: null, files: [], memory: null };
 }
 
 function createCall(step: 'ready' | 'load' | 'swap' | 'unload' | 'infer', model: Model, { steps }: Pick<Connection, 'steps'>): Call {

@@ -11,17 +11,18 @@ const APPLICATIONS = '/api/serve/applications/';
  */
 export const RayServe: ModelServer = {
   state: async (model, connection) => {
-    const { deployment } = await deploymentIn(model, connection);
+    const { deployment } = await fetchDeployment(model, connection);
     const { version } = record(record(deployment['deployment_config'])['user_config']);
     const serving = version === undefined ? null : idOf({ name: model.name, version: textIn(version) });
     return { loaded: serving === null ? [] : [serving], serving, isOneAtATime: true };
   },
+  // `swap` also loads the new version and drops the old one, so `load` and `unload` do nothing.
   load: async () => {},
   swap: async (id, model, connection) => {
-    const { details } = await deploymentIn(model, connection);
+    const { details } = await fetchDeployment(model, connection);
     await connection.send({ method: 'PUT', path: APPLICATIONS, body: withVersion(details, model) });
     for (;;) {
-      const { application, deployment } = await deploymentIn(model, connection);
+      const { application, deployment } = await fetchDeployment(model, connection);
       const { version } = record(record(deployment['deployment_config'])['user_config']);
       const failed = [application, deployment].find(({ status }) => status === 'DEPLOY_FAILED' || status === 'UNHEALTHY');
       if (failed !== undefined) throw new Error(`Ray Serve says ${textIn(failed['status'])} of ${id}: ${textIn(failed['message'])}`);
@@ -36,7 +37,10 @@ export const RayServe: ModelServer = {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-async function deploymentIn({ name }: Model, { send }: Connection): Promise<{ details: Fields; application: Fields; deployment: Fields }> {
+async function fetchDeployment(
+  { name }: Model,
+  { send }: Connection,
+): Promise<{ details: Fields; application: Fields; deployment: Fields }> {
   const details = record(await send({ method: 'GET', path: APPLICATIONS }));
   for (const application of Object.values(record(details['applications'])).map(record)) {
     const deployment = record(application['deployments'])[name];
@@ -51,11 +55,11 @@ function withVersion(details: Fields, { name, version, uri }: Model): Fields {
     const application = record(each);
     const config = application['deployed_app_config'];
     if (!config) throw new Error(`application ${textIn(application['name'])} was not deployed from a config, and would be taken away`);
-    const others = records(record(config)['deployments']).filter((it) => it['name'] !== name);
+    const others = records(record(config)['deployments']).filter((deployment) => deployment['name'] !== name);
     if (record(application['deployments'])[name] === undefined) return config;
-    const own = record(records(record(config)['deployments']).find((it) => it['name'] === name));
-    const user_config = { ...record(own['user_config']), version, ...(uri !== null && { uri }) };
-    return { ...record(config), deployments: [...others, { ...own, name, user_config }] };
+    const modelDeployment = record(records(record(config)['deployments']).find((deployment) => deployment['name'] === name));
+    const user_config = { ...record(modelDeployment['user_config']), version, ...(uri !== null && { uri }) };
+    return { ...record(config), deployments: [...others, { ...modelDeployment, name, user_config }] };
   });
   const { proxy_location, http_options, grpc_options } = details;
   return {

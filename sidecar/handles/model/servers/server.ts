@@ -1,3 +1,5 @@
+/** The interface that each kind of ML model server implements. An `id` is the name of one version on the server, such as `fraud-2`. */
+
 import type { Model } from '../pointer.ts';
 import type { ServerState } from '../steps.ts';
 
@@ -43,6 +45,7 @@ export type ModelServer = {
   readonly unload: (id: string, model: Model, connection: Connection) => Promise<unknown>;
 };
 
+/** Returns the fields of a JSON object, and `{}` for a value that is no object. */
 export function record(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? { ...value } : {};
 }

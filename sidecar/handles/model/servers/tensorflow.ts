@@ -3,7 +3,7 @@ import { type Connection, record, records, type ModelServer, textIn } from './se
 
 /** Clients use this label: `/v1/models/fraud/labels/stable:predict`. */
 const LABEL = 'stable';
-const RELOAD = '/tensorflow.serving.ModelService/HandleReloadConfigRequest';
+const RELOAD_METHOD = '/tensorflow.serving.ModelService/HandleReloadConfigRequest';
 
 /**
  * TensorFlow Serving. It gets its complete config by gRPC: the versions to load, and the label that clients use.
@@ -24,9 +24,9 @@ export const TensorFlow: ModelServer = {
     await reload(model, [...loaded, id], serving ?? null, connection);
     for (;;) {
       const body = await connection.send({ method: 'GET', path: `/v1/models/${model.name}/versions/${model.version}`, status: [200, 404] });
-      const [now] = records(record(body)['model_version_status']);
-      if (now?.['state'] === 'AVAILABLE') return;
-      const { error_code, error_message } = record(now?.['status']);
+      const [versionStatus] = records(record(body)['model_version_status']);
+      if (versionStatus?.['state'] === 'AVAILABLE') return;
+      const { error_code, error_message } = record(versionStatus?.['status']);
       if (error_code !== undefined && error_code !== 'OK')
         throw new Error(`TensorFlow Serving says ${textIn(error_code)}: ${textIn(error_message)}`);
       await connection.pause();
@@ -37,8 +37,8 @@ export const TensorFlow: ModelServer = {
     await reload(model, loaded, id, connection);
   },
   infer: (id, sample) => {
-    const at = id.lastIndexOf('-');
-    return { method: 'POST', path: `/v1/models/${id.slice(0, at)}/versions/${id.slice(at + 1)}:predict`, body: sample };
+    const dashIndex = id.lastIndexOf('-');
+    return { method: 'POST', path: `/v1/models/${id.slice(0, dashIndex)}/versions/${id.slice(dashIndex + 1)}:predict`, body: sample };
   },
   answer: (body) => record(body)['predictions'] ?? record(body)['outputs'],
   unload: async (id, model, connection) => {
@@ -53,7 +53,7 @@ function reload({ name, version, uri }: Model, ids: readonly string[], labelled:
   if (!/^\d{1,18}$/.test(version)) throw new Error('TensorFlow Serving has whole numbers for versions');
   const numberOf = (id: string) => BigInt(id.slice(name.length + 1));
   const config = { name, uri, versions: [...new Set(ids)].map(numberOf), labelled: labelled === null ? null : numberOf(labelled) };
-  return grpc(RELOAD, reloadRequest(config));
+  return grpc(RELOAD_METHOD, reloadRequest(config));
 }
 
 type Config = { readonly name: string; readonly uri: string; readonly versions: readonly bigint[]; readonly labelled: bigint | null };

@@ -42,8 +42,8 @@ export function aliasOf(id: string, name: string, config: Readonly<Record<string
   const tensors = (kind: 'input' | 'output') =>
     records(config[kind]).map((each) => ({ name: String(each['name']), data_type: each['data_type'], dims: each['dims'] }));
   const [input, output] = [tensors('input'), tensors('output')];
-  const same = (each: typeof input) => Object.fromEntries(each.map((tensor) => [tensor.name, tensor.name]));
-  const step = { model_name: id, model_version: -1, input_map: same(input), output_map: same(output) };
+  const identityMap = (each: typeof input) => Object.fromEntries(each.map((tensor) => [tensor.name, tensor.name]));
+  const step = { model_name: id, model_version: -1, input_map: identityMap(input), output_map: identityMap(output) };
   return {
     name,
     platform: 'ensemble',
