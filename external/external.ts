@@ -1,3 +1,9 @@
+/**
+ * An ExternalConfig names config on a server outside Kubernetes, such as Consul or S3, and a ConfigMap or Secret to copy it into.
+ * This file connects the parts: a watch of the ExternalConfigs, the polls of their servers (`copying`), and the listeners for message
+ * brokers (`listening`), whose messages start a poll early.
+ */
+
 import { ExternalConfig } from '../crds/external-config.ts';
 import { createAsk } from '../lib/http/ask.ts';
 import type { Kube } from '../lib/kube/client.ts';
@@ -7,7 +13,7 @@ import type { KubeObject } from '../lib/kube/watch-events.ts';
 import { type Log, machineClock } from '../lib/process/process.ts';
 import { createReflectors } from '../lib/kube/reflectors.ts';
 import { createAssumeRole } from './client/aws-roles.ts';
-import { AT_ONCE, type Copying, createCopying } from './copy/copying.ts';
+import { MAX_CONCURRENT_POLLS, type Copying, createCopying } from './copy/copying.ts';
 import { createListening } from './events/listening.ts';
 import { type Locate, createLocate } from './client/locate.ts';
 import { EXTERNAL_CONFIGS } from './copy/target.ts';
@@ -18,25 +24,35 @@ type Options = {
   readonly signal: AbortSignal;
   /** Null: all namespaces. */
   readonly namespaces: readonly string[] | null;
+  /** The private host names, addresses and networks that an ExternalConfig may use, such as `10.20.0.0/16`. */
   readonly allow: readonly string[];
-  /** For tests, whose servers are on the loopback. */
+  /** Finds a server's address, and checks that it is allowed. Tests replace it, because their servers are on the loopback. */
   readonly locate?: Locate;
 };
 
 export type External = {
+  /** The cache of the watched ExternalConfigs, by `namespace/name`. */
   readonly store: Copy<ExternalConfig>;
   /** Lists the watches that have not synced yet, such as `externalconfigs in shop`. */
   readonly missing: () => readonly string[];
+  /** Polls the server of one ExternalConfig as soon as possible. */
   readonly pollNow: Copying['pollNow'];
   readonly stop: () => Promise<void>;
 };
 
-/** Watches ExternalConfigs, and copies what they name. */
-export function createExternal({ kube, log, signal, namespaces, allow, locate = createLocate(kube, allow) }: Options): External {
-  const ask = createAsk(machineClock, undefined, AT_ONCE);
-  const assumeRole = createAssumeRole({ kube, ask, locate });
-  const copying: Copying = createCopying({ kube, log, ask, locate, assumeRole, configs: (key) => store.get(key) });
-  const listening = createListening({ kube, log, ask, locate, assumeRole, clock: machineClock, pollNow: copying.pollNow });
+/** Starts the watch, and returns before it has synced. */
+export function createExternal({
+  kube,
+  log,
+  signal,
+  namespaces,
+  allow: allowedAddresses,
+  locate = createLocate(kube, allowedAddresses),
+}: Options): External {
+  const httpClient = createAsk(machineClock, undefined, MAX_CONCURRENT_POLLS);
+  const assumeRole = createAssumeRole({ kube, ask: httpClient, locate });
+  const copying: Copying = createCopying({ kube, log, ask: httpClient, locate, assumeRole, configs: (key) => store.get(key) });
+  const listening = createListening({ kube, log, ask: httpClient, locate, assumeRole, clock: machineClock, pollNow: copying.pollNow });
   const reflectors = createReflectors({ kube, log, signal });
   const store = reflectors.watch<KubeObject, ExternalConfig>({
     name: EXTERNAL_CONFIGS.plural,
@@ -48,6 +64,7 @@ export function createExternal({ kube, log, signal, namespaces, allow, locate = 
       listening.onChange(change);
     },
   });
+  // Nothing waits for the first sync, so its error is ignored here. The readiness probe reports unsynced watches through `missing`.
   reflectors.known().catch(() => {});
   return { store, missing: reflectors.missing, pollNow: copying.pollNow, stop };
 
@@ -60,7 +77,7 @@ export function createExternal({ kube, log, signal, namespaces, allow, locate = 
 /** Throws if a newer version wrote an object that this one cannot parse. The store then keeps the old object, and logs the error. */
 export function readConfig(object: KubeObject): ExternalConfig {
   const { metadata, ...config } = ExternalConfig.parse(object);
-  // Labels, finalizers and the like may take megabytes.
+  // The cache keeps only this metadata, because labels, finalizers and the like may take megabytes.
   const { name, namespace, uid, resourceVersion, generation, deletionTimestamp } = metadata;
   return { ...config, metadata: { name, namespace, uid, resourceVersion, generation, deletionTimestamp } };
 }

@@ -1,3 +1,5 @@
+/** The entry point of `fleet-reload external`. It copies config from servers outside Kubernetes into ConfigMaps and Secrets. */
+
 import { connect, LIST_WEIGHT } from '../lib/kube/client.ts';
 import { isUsage } from '../lib/process/flags.ts';
 import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
@@ -22,23 +24,23 @@ if (isUsage(parsed)) {
 
 /** Copies config until SIGTERM or SIGINT. Two replicas do no harm, because both write the same content. */
 async function run(options: ExternalOptions): Promise<void> {
-  const ending = new AbortController();
-  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());
+  const shutdown = new AbortController();
+  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => shutdown.abort());
   const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined, listWeight: LIST_WEIGHT });
   const log = createLog(options.logLevel, options.podName);
   log.info({ version: VERSION }, 'the program for ExternalConfigs starts');
 
-  const { store, missing, pollNow, stop } = createExternal({ kube, log, signal: ending.signal, ...options });
+  const { store, missing, pollNow, stop } = createExternal({ kube, log, signal: shutdown.signal, ...options });
   const metrics = createExternalMetrics(store);
-  const unready = () => (missing().length === 0 ? null : `waiting for ${missing().join(', ')}`);
+  const whyNotReady = () => (missing().length === 0 ? null : `waiting for ${missing().join(', ')}`);
   const now = () => performance.now();
   const servers = [
     await serveHints({ port: options.hintPort, kube, configs: (key) => store.get(key), onHint: pollNow, clock: machineClock }),
     ...(options.brokers.size === 0 ? [] : [await serveRelay({ port: options.relayPort, brokers: options.brokers, clock: machineClock })]),
     await serveHttp(options.httpPort, metricsEndpoints(metrics, now, options.metricsToken), METRICS_LIMITS, machineClock),
-    await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, machineClock),
+    await serveHttp(options.probePort, probeEndpoints(whyNotReady), PROBE_LIMITS, machineClock),
   ];
-  await new Promise((resolve) => ending.signal.addEventListener('abort', resolve, { once: true }));
+  await new Promise((resolve) => shutdown.signal.addEventListener('abort', resolve, { once: true }));
   await stop();
   for (const server of servers) server.close();
   await kube.close();

@@ -22,18 +22,21 @@ const ROLE_ARN = 'eks.amazonaws.com/role-arn';
 /** The API server does not accept a token with this audience. No field or annotation changes the audience. */
 const AUDIENCE = 'sts.amazonaws.com';
 /** Kubernetes allows no shorter lifetime. */
-const TOKEN_S = 600;
+const TOKEN_LIFETIME_S = 600;
 /** The region becomes part of the host of STS. With `s3` in its place, the token would go to somebody's bucket `sts`. */
 const AWS_REGION = /^[a-z]{2,4}(-[a-z]+)+-[0-9]{1,2}$/;
 /** Credentials are valid for an hour. They are renewed long before, so that a clock that is off does no harm. */
-const KEEP_MS = 30 * 60_000;
-const STS_MS = 10_000;
+const CREDENTIALS_CACHE_MS = 30 * 60_000;
+const STS_TIMEOUT_MS = 10_000;
 const MAX_ANSWER_BYTES = 64 * 1024;
 
 type ServiceAccount = { readonly metadata: { readonly uid: string; readonly annotations?: Readonly<Record<string, string>> } };
 type Session = { readonly until: number; readonly login: Promise<readonly string[] | Refused> };
 
-/** Keeps credentials for KEEP_MS. It reads the ServiceAccount for each request, so a removed annotation or right counts at once. */
+/**
+ * Keeps credentials for CREDENTIALS_CACHE_MS.
+ * It reads the ServiceAccount for each request, so a removed annotation or right counts at once.
+ */
 export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options): AssumeRole {
   const sessions = new Map<string, Session>();
   return async ({ serviceAccount: name, region }, origin, namespace) => {
@@ -42,6 +45,7 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
       const account = await kube.get<ServiceAccount>(pathOf(SERVICE_ACCOUNTS, { namespace, name }));
       if (account === null) return refused('LoginMissing', `ServiceAccount ${name} is not there: make it`);
       const { uid, annotations: { [SEND_TO]: origins = '', [ROLE_ARN]: roleArn = '' } = {} } = account.metadata;
+      // The ServiceAccount must list the server that gets its credentials.
       if (!origins.split(',').some((allowed) => allowed.trim().replace(/\/$/, '') === origin))
         return refused(
           'LoginMissing',
@@ -52,8 +56,9 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
 
       for (const [id, { until }] of sessions) if (until <= now()) sessions.delete(id);
       const id = JSON.stringify([namespace, name, uid, roleArn, region]);
-      const session = sessions.get(id) ?? { until: now() + KEEP_MS, login: startSession(namespace, name, roleArn, region) };
+      const session = sessions.get(id) ?? { until: now() + CREDENTIALS_CACHE_MS, login: startSession(namespace, name, roleArn, region) };
       sessions.set(id, session);
+      // A failed login is not cached.
       const forget = () => sessions.get(id) === session && sessions.delete(id);
       session.login.then((login) => 'reason' in login && forget(), forget);
       return await session.login;
@@ -70,7 +75,11 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
     const { fromWebToken } = await import('@aws-sdk/credential-provider-web-identity');
     const { status } = await kube.create<{ readonly status: { readonly token: string } }>(
       pathOf(SERVICE_ACCOUNTS, { namespace, name, subresource: 'token' }),
-      { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { audiences: [AUDIENCE], expirationSeconds: TOKEN_S } },
+      {
+        apiVersion: 'authentication.k8s.io/v1',
+        kind: 'TokenRequest',
+        spec: { audiences: [AUDIENCE], expirationSeconds: TOKEN_LIFETIME_S },
+      },
     );
     const requestHandler = { handle: (request: StsRequest) => askSts(request, namespace) };
     const provider = fromWebToken({
@@ -91,11 +100,11 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
   async function askSts({ hostname, path, headers, body }: StsRequest, namespace: string) {
     const located = await locate(new URL(`https://${hostname}`), namespace);
     if (typeof located === 'string') throw new StsUnreachable(refused('AddressRefused', located));
-    const { servername, ...where } = located;
-    const request = { method: 'POST', path, headers: { ...headers, ...where.headers }, body: Buffer.from(body).toString() } as const;
-    const limits = { timeoutMs: STS_MS, maxBytes: MAX_ANSWER_BYTES };
+    const { servername, ...destination } = located;
+    const request = { method: 'POST', path, headers: { ...headers, ...destination.headers }, body: Buffer.from(body).toString() } as const;
+    const limits = { timeoutMs: STS_TIMEOUT_MS, maxBytes: MAX_ANSWER_BYTES };
     // Other ExternalConfigs may wait for the same answer, so no caller can abort it.
-    const answer = await ask({ ...where, ...request, ...limits, tls: { servername } }, new AbortController().signal);
+    const answer = await ask({ ...destination, ...request, ...limits, tls: { servername } }, new AbortController().signal);
     if (answer.kind === 'never asked')
       throw new StsUnreachable(
         refused('AddressRefused', `${hostname} has a private address: list it in the chart's value externalConfig.allow`),
@@ -120,7 +129,7 @@ const StsError = z.object({ name: z.string().regex(/^\w{1,64}$/), $metadata: z.o
 /** Only the name of the error is shown: its message may repeat the token. */
 function explain(error: unknown, account: string): Refused {
   const { name, $metadata } = StsError.safeParse(error).data ?? { name: 'no credentials', $metadata: { httpStatusCode: 200 } };
-  const says = `STS answered ${$metadata.httpStatusCode} (${name})`;
-  if ($metadata.httpStatusCode >= 500 || name.startsWith('Throttling')) return refused('Unreachable', says);
-  return refused('LoginRefused', `${says}: check that the role's trust policy names ServiceAccount ${account}`);
+  const summary = `STS answered ${$metadata.httpStatusCode} (${name})`;
+  if ($metadata.httpStatusCode >= 500 || name.startsWith('Throttling')) return refused('Unreachable', summary);
+  return refused('LoginRefused', `${summary}: check that the role's trust policy names ServiceAccount ${account}`);
 }

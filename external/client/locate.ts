@@ -1,3 +1,8 @@
+/**
+ * Turns the URL in an ExternalConfig into an address to connect to, and protects against server-side request forgery.
+ * `mayAsk` is the check that each resolved IP address must pass.
+ */
+
 import { BlockList, connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { assertMayAsk, isElsewhere, lookupOf, type MayAsk, type HttpRequest, TOO_SLOW } from '../../lib/http/ask.ts';
@@ -21,8 +26,9 @@ export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly
     const service = serviceIn(url.hostname, namespace);
     const address = service === null ? null : await findServiceIp(kube, namespace, service);
     if (address !== null) return 'ip' in address ? located(url, isElsewhere, address.ip) : address.message;
+    // `isElsewhere` rejects loopback, link-local and cloud metadata addresses, even if they are listed.
     const isListed = allowed.includes(url.hostname);
-    return located(url, (ip) => isElsewhere(ip) && (isListed || !isIn(PRIVATE, ip) || isIn(nets, ip)));
+    return located(url, (ip) => isElsewhere(ip) && (isListed || !isIn(PRIVATE_NETWORKS, ip) || isIn(nets, ip)));
   };
 }
 
@@ -39,19 +45,19 @@ export function located(url: URL, mayAsk: MayAsk, ip?: string): Located {
 
 /** Recognizes a Service of the namespace: `consul`, `consul.shop` or `consul.shop.svc`. `kafka-0.kafka.shop.svc` names one pod of a Service. */
 function serviceIn(host: string, namespace: string): { readonly name: string; readonly pod?: string } | null {
-  const ending = [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`].find((each) => host.endsWith(each)) ?? '';
-  const [name = '', ...more] = host
-    .slice(0, host.length - ending.length)
+  const suffix = [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`].find((each) => host.endsWith(each)) ?? '';
+  const [name = '', ...otherLabels] = host
+    .slice(0, host.length - suffix.length)
     .split('.')
     .toReversed();
-  const [pod] = more;
+  const [pod] = otherLabels;
   // An IPv6 address has no dot, either.
-  if (name === '' || host.startsWith('[') || more.length > (ending.includes('.svc') ? 1 : 0)) return null;
+  if (name === '' || host.startsWith('[') || otherLabels.length > (suffix.includes('.svc') ? 1 : 0)) return null;
   return pod === undefined ? { name } : { name, pod };
 }
 
 type Service = { readonly spec: { readonly type?: string; readonly clusterIP?: string } };
-type Slice = {
+type EndpointSlice = {
   readonly endpoints?: readonly {
     readonly addresses: readonly string[];
     readonly hostname?: string;
@@ -66,22 +72,22 @@ async function findServiceIp(
   { name, pod }: { readonly name: string; readonly pod?: string },
 ): Promise<{ readonly ip: string } | { readonly message: string }> {
   const service = await kube.get<Service>(pathOf({ apiVersion: 'v1', plural: 'services' }, { namespace, name }));
-  const what = `Service ${name} of namespace ${namespace}`;
-  if (service === null) return { message: `there is no ${what}` };
-  if (service.spec.type === 'ExternalName') return { message: `${what} is only another name: write its externalName into address` };
+  const serviceName = `Service ${name} of namespace ${namespace}`;
+  if (service === null) return { message: `there is no ${serviceName}` };
+  if (service.spec.type === 'ExternalName') return { message: `${serviceName} is only another name: write its externalName into address` };
   if (pod === undefined && service.spec.clusterIP && service.spec.clusterIP !== 'None') return { ip: service.spec.clusterIP };
-  const slices = await kube.list<Slice>(pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }), {
+  const slices = await kube.list<EndpointSlice>(pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }), {
     query: { labelSelector: `kubernetes.io/service-name=${name}` },
   });
   const ready = slices.items
     .flatMap(({ endpoints }) => endpoints ?? [])
     .filter(({ hostname, conditions }) => conditions?.ready !== false && (pod === undefined || hostname === pod));
   const [ip] = ready.flatMap(({ addresses }) => addresses);
-  return ip === undefined ? { message: `${what} has no pod ${pod === undefined ? '' : `${pod} `}that is ready` } : { ip };
+  return ip === undefined ? { message: `${serviceName} has no pod ${pod === undefined ? '' : `${pod} `}that is ready` } : { ip };
 }
 
 /** Some clusters give pods addresses of 240.0.0.0/4. 64:ff9b:1::/48 translates to whatever a network wants. */
-const PRIVATE = parseNets(
+const PRIVATE_NETWORKS = parseNets(
   '10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 198.18.0.0/15 240.0.0.0/4 fc00::/7 fec0::/10 64:ff9b:1::/48'.split(' '),
 );
 
@@ -131,13 +137,14 @@ export async function talk<T>(
   signal: AbortSignal,
   converse: (socket: Socket, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const over = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
-  const socket = openSocket(toSocketAddress(located, tls), over);
+  const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(withinMs)]);
+  const socket = openSocket(toSocketAddress(located, tls), abortedOrTimedOut);
   try {
-    return await converse(socket, over);
+    return await converse(socket, abortedOrTimedOut);
   } catch (error) {
     signal.throwIfAborted();
-    if (over.aborted) throw Object.assign(new Error(`nothing came within ${withinMs / 1000}s`, { cause: error }), { code: TOO_SLOW });
+    if (abortedOrTimedOut.aborted)
+      throw Object.assign(new Error(`nothing came within ${withinMs / 1000}s`, { cause: error }), { code: TOO_SLOW });
     throw error;
   } finally {
     socket.destroySoon();

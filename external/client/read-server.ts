@@ -1,3 +1,5 @@
+/** Sends one request to the server of an ExternalConfig. A failure of the server is returned as `Refused`, with a reason for the status. */
+
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
@@ -21,37 +23,39 @@ export type ReadDependencies = {
 
 const TIMEOUT_MS = 10_000;
 /** Consul answers in Base64, which is a third more. */
-const ANSWER_BYTES = 2 * 1024 * 1024;
+const MAX_ANSWER_BYTES = 2 * 1024 * 1024;
 
+/** The server answered "not modified" to a request that was not conditional. */
 export const NOT_ASKED = refused('Unreadable', 'the server answered that nothing has changed, and was not asked that');
 
 /** Finds a server's address and credentials. It uses only the Secrets and ServiceAccounts of this namespace. */
-export async function reach(server: Reached, namespace: string, edge: Omit<ReadDependencies, 'ask'>) {
+export async function reach(server: Reached, namespace: string, dependencies: Omit<ReadDependencies, 'ask'>) {
   const url = new URL(server.address);
-  const credentials = await readCredentials(server, originOf(url), namespace, edge.kube);
+  const credentials = await readCredentials(server, originOf(url), namespace, dependencies.kube);
   if ('reason' in credentials) return credentials;
-  const located = await edge.locate(url, namespace);
+  const located = await dependencies.locate(url, namespace);
   if (typeof located === 'string') return refused('AddressRefused', located);
-  const login = server.role === undefined ? credentials.login : await edge.assumeRole(server.role, originOf(url), namespace);
+  const login = server.role === undefined ? credentials.login : await dependencies.assumeRole(server.role, originOf(url), namespace);
   return 'reason' in login ? login : { url, credentials: { ...credentials, login }, located };
 }
 
-/** Reads from a server once. For `since`, see `HttpServer.request`. */
+/** Reads from a server once. `since` marks the last content, such as an ETag. Null asks for the whole content. */
 export async function readServer(
   server: Server,
   since: string | null,
   namespace: string,
-  edge: ReadDependencies,
+  dependencies: ReadDependencies,
   signal: AbortSignal,
 ): Promise<Read> {
-  const reached = await reach(server, namespace, edge);
+  const reached = await reach(server, namespace, dependencies);
   if ('reason' in reached) return reached;
   const { url, credentials, located } = reached;
+  // This server has its own protocol and not HTTP, as ZooKeeper does.
   if ('talk' in server) {
     const withinMs = TIMEOUT_MS + (since === null ? 0 : server.waitMs);
-    const converse = (socket: Socket, over: AbortSignal) => {
-      socket.on('data', () => edge.fits?.(socket.bytesRead) === false && socket.destroy(new Error(OVER_BUDGET)));
-      return server.talk(socket, since, credentials.login, over);
+    const converse = (socket: Socket, abortedOrTimedOut: AbortSignal) => {
+      socket.on('data', () => dependencies.fits?.(socket.bytesRead) === false && socket.destroy(new Error(OVER_BUDGET)));
+      return server.talk(socket, since, credentials.login, abortedOrTimedOut);
     };
     return talk(located, credentials.tls, withinMs, signal, converse).catch((error: unknown) => {
       signal.throwIfAborted();
@@ -67,30 +71,31 @@ export async function readServer(
     waitMs = 0,
     isEnough,
   } = await server.request(since, credentials.login);
-  const { servername, ...where } = located;
-  let answered: IncomingHttpHeaders = {};
+  const { servername, ...destination } = located;
+  let responseHeaders: IncomingHttpHeaders = {};
   let isText = true;
-  const question: HttpRequest = {
-    ...where,
+  const request: HttpRequest = {
+    ...destination,
     path: `${url.pathname.replace(/\/+$/, '')}${path}`,
     method,
     headers: { 'accept-encoding': 'identity', ...headers, ...located.headers },
     ...(body !== undefined && { body }),
     tls: { ...credentials.tls, ...(servername !== '' && { servername }) },
     timeoutMs: TIMEOUT_MS + waitMs,
-    maxBytes: ANSWER_BYTES,
-    onHeaders: (received) => (answered = onlyFirst(received)),
+    maxBytes: MAX_ANSWER_BYTES,
+    onHeaders: (received) => (responseHeaders = onlyFirst(received)),
     onBody: (bytes) => (isText = isUtf8(bytes)),
     ...(isEnough !== undefined && { isEnough }),
-    ...(edge.fits !== undefined && { fits: edge.fits }),
+    ...(dependencies.fits !== undefined && { fits: dependencies.fits }),
   };
-  const answer = await edge.ask(question, signal);
-  const refusal = refuseAnswer(answer, url, answered);
+  const answer = await dependencies.ask(request, signal);
+  const refusal = refuseAnswer(answer, url, responseHeaders);
   if (refusal !== null) return refusal;
+  // 304 is valid only as the answer to a conditional request.
   if (answer.kind !== 'answer' || answer.status === 304) return 'if-none-match' in headers ? { kind: 'same' } : NOT_ASKED;
   if (!isText) return refused('Unreadable', `${url.host} answered what is no text in UTF-8, or is compressed`);
   try {
-    return server.read({ headers: answered, body: answer.body }, since);
+    return server.read({ headers: responseHeaders, body: answer.body }, since);
   } catch (error) {
     if (error instanceof TooManyValues) return refused('TooLarge', `${url.host} ${error.message}`);
     throw error;
@@ -111,21 +116,25 @@ async function readCredentials(
   kube: Pick<Kube, 'get'>,
 ): Promise<Credentials | Refused> {
   const secret = server.certificate?.secret;
-  const pair = secret === undefined ? [] : ['tls.crt', 'tls.key'].map((key) => ({ secret: { ...secret, key } }));
-  const sent: string[] = [];
-  for (const key of [...pair, ...server.login]) {
+  const certificateKeys = secret === undefined ? [] : ['tls.crt', 'tls.key'].map((key) => ({ secret: { ...secret, key } }));
+  const values: string[] = [];
+  for (const key of [...certificateKeys, ...server.login]) {
     const read = await readSecretFor(origin, kube, namespace, key, SEND_TO);
     if (read === null || typeof read === 'string') return refused('LoginMissing', read ?? '');
-    if (!pair.includes(key) && !/^[\x20-\x7e]+$/.test(read.value)) return refused('LoginMissing', `${describeKey(key)} is no login`);
-    sent.push(read.value);
+    if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
+      return refused('LoginMissing', `${describeKey(key)} is no login`);
+    values.push(read.value);
   }
   const read = await readKeys(kube, namespace, keysOf({ scheme: 'HTTPS', ca: server.ca }));
   if (typeof read === 'string') return refused('LoginMissing', read);
   const [ca] = read.values;
   const fault = caFault(ca ?? '');
   if (fault !== null) return refused('LoginMissing', fault);
-  const [cert = '', key = ''] = sent;
-  return { login: sent.slice(pair.length), tls: { ...(ca !== undefined && { ca }), ...(secret !== undefined && { cert, key }) } };
+  const [cert = '', key = ''] = values;
+  return {
+    login: values.slice(certificateKeys.length),
+    tls: { ...(ca !== undefined && { ca }), ...(secret !== undefined && { cert, key }) },
+  };
 }
 
 function describeKey({ secret: { name, key } }: KeyIn): string {
@@ -136,20 +145,20 @@ function describeKey({ secret: { name, key } }: KeyIn): string {
 function refuseAnswer(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders): Refused | null {
   if (answer.kind !== 'answer') return refuseUnanswered(answer, url);
   const { status } = answer;
-  const says = `${url.host} answered ${status}`;
+  const summary = `${url.host} answered ${status}`;
   if (status === 200 || status === 201 || status === 304) return null;
   if (status === 401 || status === 403)
     return refused(
       'LoginRefused',
-      `${says}: ${describeClockSkew(headers) ?? 'correct the login, or give its user the right to read this'}`,
+      `${summary}: ${describeClockSkew(headers) ?? 'correct the login, or give its user the right to read this'}`,
     );
-  if (status === 404) return refused('NotFound', `${says}: there is nothing at this address`);
+  if (status === 404) return refused('NotFound', `${summary}: there is nothing at this address`);
   if (status >= 300 && status < 400)
-    return refused('Redirected', `${says}: redirects are not followed, so write the new address into spec.from`);
-  if (status !== 429 && status < 500) return refused('Unreadable', says);
+    return refused('Redirected', `${summary}: redirects are not followed, so write the new address into spec.from`);
+  if (status !== 429 && status < 500) return refused('Unreadable', summary);
   const restMs = retryAfterMs(headers);
   // A Retry-After applies only to this ExternalConfig. The others must not wait that long.
-  return { ...refused('Unreachable', says), restMs, ...([502, 503, 504].includes(status) && restMs === 0 && { isFailing: true }) };
+  return { ...refused('Unreachable', summary), restMs, ...([502, 503, 504].includes(status) && restMs === 0 && { isFailing: true }) };
 }
 
 /** Signatures and tokens expire within minutes, so a wrong clock looks like a wrong login. */
@@ -159,12 +168,12 @@ function describeClockSkew({ date = '' }: IncomingHttpHeaders): string | null {
 }
 
 /** The upper limit for Retry-After. */
-const MAX_REST_MS = 60 * 60_000;
+const MAX_RETRY_AFTER_MS = 60 * 60_000;
 
 /** Retry-After is a number of seconds, or a date. */
 function retryAfterMs({ 'retry-after': after = '' }: IncomingHttpHeaders): number {
   const ms = /^[0-9]+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.now();
-  return Math.min(Math.max(ms || 0, 0), MAX_REST_MS);
+  return Math.min(Math.max(ms || 0, 0), MAX_RETRY_AFTER_MS);
 }
 
 function refuseUnanswered(answer: Unanswered, { host }: URL): Refused {
@@ -172,18 +181,18 @@ function refuseUnanswered(answer: Unanswered, { host }: URL): Refused {
     case 'no answer':
       return {
         ...refused('Unreachable', `${host} ${answer.message}`),
-        ...(AWAY.includes(answer.code ?? '') && { isAway: true }),
+        ...(SERVER_DOWN_CODES.includes(answer.code ?? '') && { isAway: true }),
         ...(answer.code === TOO_SLOW && { isFailing: true }),
       };
     case 'too large':
       return refused('TooLarge', `${host} ${answer.message}`);
     case 'never asked':
-      return refused('AddressRefused', `${host} ${NEVER_ASKED}`);
+      return refused('AddressRefused', `${host} ${ADDRESS_NOT_ALLOWED}`);
   }
 }
 
 /** These codes mean that the server is down. Other codes, such as TLS errors, may come from the settings of one ExternalConfig. */
-const AWAY = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT', 'UND_ERR_CONNECT_TIMEOUT', 'ENOTFOUND', 'EAI_AGAIN'];
+const SERVER_DOWN_CODES = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT', 'UND_ERR_CONNECT_TIMEOUT', 'ENOTFOUND', 'EAI_AGAIN'];
 
-const NEVER_ASKED =
+const ADDRESS_NOT_ALLOWED =
   "is a loopback, link-local or cloud metadata address, or one of a private network: of those, only Services of this namespace are asked, and what the chart's value externalConfig.allow lists";

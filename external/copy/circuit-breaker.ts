@@ -15,28 +15,31 @@ export type CircuitBreaker = {
 };
 
 export function createCircuitBreaker(): CircuitBreaker {
+  /** By server: the one ExternalConfig that still polls (`key`), the last failure, and the ExternalConfigs that wait. */
   const deadServers = new Map<string, { readonly key: string; readonly result: Refused; readonly waiting: Set<string> }>();
   return {
     lastFailure: (server, key) => {
-      const known = deadServers.get(server);
-      if (known === undefined || known.key === key) return null;
-      if (!known.result.isAway && !known.waiting.has(key)) return null;
-      known.waiting.add(key);
-      return known.result;
+      const outage = deadServers.get(server);
+      if (outage === undefined || outage.key === key) return null;
+      // `isAway`: the server accepts no connections. `isFailing`: it timed out, or answered 502, 503 or 504.
+      if (!outage.result.isAway && !outage.waiting.has(key)) return null;
+      outage.waiting.add(key);
+      return outage.result;
     },
     record: (server, key, result) => {
-      const known = deadServers.get(server);
+      const outage = deadServers.get(server);
       if (result.kind === 'refused' && LOCAL_REASONS.includes(result.reason)) leave(key);
       else if (result.kind === 'refused' && (result.isAway || result.isFailing)) {
-        const waiting = known?.waiting ?? new Set<string>();
+        const waiting = outage?.waiting ?? new Set<string>();
         waiting.add(key);
-        if (known !== undefined && known.key !== key) return [];
-        const [next = key] = result.isAway ? [key] : waiting;
-        waiting.delete(next);
-        deadServers.set(server, { key: next, result, waiting });
+        if (outage !== undefined && outage.key !== key) return [];
+        // If only some paths may be failing, the ExternalConfig that has waited longest polls next.
+        const [nextToPoll = key] = result.isAway ? [key] : waiting;
+        waiting.delete(nextToPoll);
+        deadServers.set(server, { key: nextToPoll, result, waiting });
       } else {
         deadServers.delete(server);
-        return [...(known?.waiting ?? [])];
+        return [...(outage?.waiting ?? [])];
       }
       return [];
     },
@@ -44,9 +47,9 @@ export function createCircuitBreaker(): CircuitBreaker {
   };
 
   function leave(key: string): void {
-    for (const [server, { key: asking, waiting }] of deadServers) {
+    for (const [server, { key: pollingKey, waiting }] of deadServers) {
       waiting.delete(key);
-      if (asking === key) deadServers.delete(server);
+      if (pollingKey === key) deadServers.delete(server);
     }
   }
 }

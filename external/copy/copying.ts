@@ -1,3 +1,9 @@
+/**
+ * Schedules the polls that copy config from external servers into ConfigMaps and Secrets.
+ * A key is the `namespace/name` of an ExternalConfig.
+ * Some servers support a long poll: the request names the last version (`since`), and the server answers when there is a newer one.
+ */
+
 import { isDeepStrictEqual } from 'node:util';
 import { millis } from '../../crds/duration.ts';
 import type { ExternalConfig } from '../../crds/external-config.ts';
@@ -31,34 +37,38 @@ type Options = PollDependencies & {
 };
 
 /** The minimum time between two polls of one ExternalConfig. */
-const PACE_MS = 1_000;
-const BACKOFF = { baseMs: 2 * PACE_MS, maxMs: 60_000, random: Math.random };
+const MIN_POLL_INTERVAL_MS = 1_000;
+const BACKOFF = { baseMs: 2 * MIN_POLL_INTERVAL_MS, maxMs: 60_000, random: Math.random };
 /** When a server is back, the waiting ExternalConfigs poll it within this time. */
-const RETURN_MS = 5_000;
+const RECOVERY_SPREAD_MS = 5_000;
 /** The maximum number of concurrent polls. A long poll needs little more than a socket. */
-export const AT_ONCE = 1_000;
-const AT_ONCE_IN_A_NAMESPACE = 100;
-/** A long poll holds its worker for a minute. Only this share of the workers may wait: the rest is for new ExternalConfigs and hints. */
-const WAITING_SHARE = 0.8;
+export const MAX_CONCURRENT_POLLS = 1_000;
+const MAX_POLLS_PER_NAMESPACE = 100;
+/** A long poll holds its worker for a minute. Only this share of the workers may wait: the rest is for new ExternalConfigs and webhooks. */
+const LONG_POLL_SHARE = 0.8;
 
 /** The limit for concurrent writes. The API server gets at most 8 requests at once anyway. */
-const WRITES_IN_A_NAMESPACE = 4;
+const MAX_WRITES_PER_NAMESPACE = 4;
 
 /** Polls the server of each ExternalConfig repeatedly, and writes the status. */
-export function createCopying({ configs, log, ...edge }: Options): Copying {
+export function createCopying({ configs, log, ...dependencies }: Options): Copying {
+  /**
+   * `seen`: the last successful poll. `failures`: failed polls in a row.
+   * `quietUntil`: the server asked for no request before this time.
+   */
   const states = new Map<string, { readonly seen: LastPoll | null; readonly failures: number; readonly quietUntil: number }>();
-  const underWay = new Map<string, AbortController>();
+  const runningPolls = new Map<string, AbortController>();
   const breaker = createCircuitBreaker();
   const budget = createBudget();
-  const writes = slotsByKey(WRITES_IN_A_NAMESPACE);
-  const begun = new Map<string, number>();
+  const writes = slotsByKey(MAX_WRITES_PER_NAMESPACE);
+  const lastStartedAt = new Map<string, number>();
   /** The namespace of each running long poll, by the key of its ExternalConfig. */
-  const waiting = new Map<string, string>();
+  const longPolls = new Map<string, string>();
   const queue = createQueue({
-    workers: AT_ONCE,
-    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: AT_ONCE_IN_A_NAMESPACE },
-    restMs: (key) => (begun.get(key) ?? 0) + PACE_MS - performance.now(),
-    work,
+    workers: MAX_CONCURRENT_POLLS,
+    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: MAX_POLLS_PER_NAMESPACE },
+    restMs: (key) => (lastStartedAt.get(key) ?? 0) + MIN_POLL_INTERVAL_MS - performance.now(),
+    work: pollAndReschedule,
     onError: (key, error) => log.error({ externalConfig: key, err: error }, 'the poll failed: retrying'),
   });
 
@@ -69,32 +79,33 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
       if (kind === 'changed' && object.metadata.generation === change.before.metadata.generation) return;
       states.delete(key);
       breaker.leave(key);
-      underWay.get(key)?.abort();
-      if (kind === 'removed') begun.delete(key);
+      runningPolls.get(key)?.abort();
+      if (kind === 'removed') lastStartedAt.delete(key);
       else queue.add(key);
     },
     pollNow: queue.add,
     stop: () => {
       const stopped = queue.stop();
-      for (const ending of underWay.values()) ending.abort();
+      for (const abortController of runningPolls.values()) abortController.abort();
       return stopped;
     },
   };
 
-  async function work(key: string): Promise<void> {
+  /** Polls once, unless the circuit breaker knows that the server is down. Then it schedules the next poll, and writes the status. */
+  async function pollAndReschedule(key: string): Promise<void> {
     const config = configs(key);
     // A poll during the deletion would create the ConfigMap again.
     if (config === undefined || config.metadata.deletionTimestamp !== undefined) return;
-    const { seen, failures, quietUntil } = states.get(key) ?? { seen: null, failures: 0, quietUntil: 0 };
+    const { seen: lastPoll, failures, quietUntil } = states.get(key) ?? { seen: null, failures: 0, quietUntil: 0 };
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
-    const ending = new AbortController();
+    const abortController = new AbortController();
     const reservation = budget(config.metadata.namespace);
-    const mayWait = isWatched(config.spec.from) && hasWaitSlot(config.metadata.namespace);
-    if (mayWait && (seen?.since ?? null) !== null) waiting.set(key, config.metadata.namespace);
+    const mayLongPoll = isWatched(config.spec.from) && hasLongPollSlot(config.metadata.namespace);
+    if (mayLongPoll && (lastPoll?.since ?? null) !== null) longPolls.set(key, config.metadata.namespace);
     // Without `since`, a server that can be watched answers at once.
-    const known = seen !== null && isWatched(config.spec.from) && !mayWait ? { ...seen, since: null } : seen;
-    underWay.set(key, ending);
-    begun.set(key, performance.now());
+    const pollFrom = lastPoll !== null && isWatched(config.spec.from) && !mayLongPoll ? { ...lastPoll, since: null } : lastPoll;
+    runningPolls.set(key, abortController);
+    lastStartedAt.set(key, performance.now());
     try {
       const server = breakerKey(config);
       const lastFailure = server === null ? NO_ADDRESS : breaker.lastFailure(server, key);
@@ -102,40 +113,40 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
         lastFailure ??
         (await poll(
           config,
-          known,
-          { ...edge, fits: reservation.fits, inWriteSlot: (write) => writes(config.metadata.namespace, write) },
-          ending.signal,
+          pollFrom,
+          { ...dependencies, fits: reservation.fits, inWriteSlot: (write) => writes(config.metadata.namespace, write) },
+          abortController.signal,
         ));
-      if (ending.signal.aborted) return;
+      if (abortController.signal.aborted) return;
       if (server !== null && lastFailure === null)
-        for (const other of breaker.record(server, key, result)) queue.addAfter(other, Math.random() * RETURN_MS);
+        for (const other of breaker.record(server, key, result)) queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
       if (result.kind === 'again') {
         states.set(key, { seen: result.seen, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
       }
-      const quiet = performance.now() + (result.restMs ?? 0);
+      const nextPollNotBefore = performance.now() + (result.restMs ?? 0);
       if (result.kind === 'copied') {
-        states.set(key, { seen: result.seen, failures: 0, quietUntil: quiet });
-        queue.addAfter(key, mayWait ? 0 : refreshMs(config));
+        states.set(key, { seen: result.seen, failures: 0, quietUntil: nextPollNotBefore });
+        queue.addAfter(key, mayLongPoll ? 0 : refreshMs(config));
       } else {
         // After a failure, `since` may be invalid. The next poll reads the whole content.
-        states.set(key, { seen: null, failures: failures + 1, quietUntil: quiet });
+        states.set(key, { seen: null, failures: failures + 1, quietUntil: nextPollNotBefore });
         queue.addAfter(key, backoffMs(failures + 1, BACKOFF));
       }
       logResult(config, result, failures);
       await writeStatus(config, result);
     } catch (error) {
-      if (!ending.signal.aborted) throw error;
+      if (!abortController.signal.aborted) throw error;
     } finally {
-      underWay.delete(key);
-      waiting.delete(key);
+      runningPolls.delete(key);
+      longPolls.delete(key);
       reservation.leave();
     }
   }
 
-  function hasWaitSlot(namespace: string): boolean {
-    if (waiting.size >= AT_ONCE * WAITING_SHARE) return false;
-    return [...waiting.values()].filter((each) => each === namespace).length < AT_ONCE_IN_A_NAMESPACE * WAITING_SHARE;
+  function hasLongPollSlot(namespace: string): boolean {
+    if (longPolls.size >= MAX_CONCURRENT_POLLS * LONG_POLL_SHARE) return false;
+    return [...longPolls.values()].filter((each) => each === namespace).length < MAX_POLLS_PER_NAMESPACE * LONG_POLL_SHARE;
   }
 
   function logResult(config: ExternalConfig, result: Copied | Refused, failures: number): void {
@@ -152,7 +163,7 @@ export function createCopying({ configs, log, ...edge }: Options): Copying {
     const status = statusAfter(config, result, Date.now());
     if (status === null) return;
     const { namespace, name } = config.metadata;
-    await edge.kube.patch(configAt(namespace, name, 'status'), { status }, 'merge').catch((error: unknown) => {
+    await dependencies.kube.patch(configAt(namespace, name, 'status'), { status }, 'merge').catch((error: unknown) => {
       log.warn({ namespace, externalConfig: name, message: String(error) }, 'the status was not written: the next poll writes it');
     });
   }
@@ -188,8 +199,8 @@ export function statusAfter(config: ExternalConfig, result: Copied | Refused, no
     message: cut(result.kind === 'copied' ? `${targetOf(config).what} has what the server has` : result.message, MESSAGE_MAX),
   };
   const patch = { conditions: [ready], ...(result.kind === 'copied' && contentStatus(result, now)) };
-  const isNews = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));
-  return isNews ? patch : null;
+  const hasChanged = Object.entries(patch).some(([field, value]) => !isDeepStrictEqual(value, before[field] ?? null));
+  return hasChanged ? patch : null;
 }
 
 function contentStatus({ content, isWritten }: Copied, now: number) {

@@ -1,3 +1,5 @@
+/** One poll of an ExternalConfig. The target is the ConfigMap or Secret that gets the server's content. */
+
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { dataKey } from '../../crds/names.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -20,6 +22,7 @@ export type LastPoll = {
   /** Undefined: there is no ConfigMap yet. */
   readonly resourceVersion: string | undefined;
   readonly generation: number | undefined;
+  /** The server's marker for the last content, such as an ETag. Null: the next poll reads the whole content. */
   readonly since: string | null;
 };
 
@@ -39,50 +42,56 @@ export type Again = { readonly kind: 'again'; readonly seen: LastPoll };
 /** Asks the server once, and writes the ConfigMap or Secret if the content has changed. */
 export async function poll(
   config: ExternalConfig,
-  seen: LastPoll | null,
-  edge: PollDependencies,
+  lastPoll: LastPoll | null,
+  dependencies: PollDependencies,
   signal: AbortSignal,
 ): Promise<Copied | Again | Refused> {
-  const { what, path } = targetOf(config);
+  const { what: targetName, path } = targetOf(config);
   const { name, namespace, generation } = config.metadata;
   try {
-    const target = await readTargetVersion(path, config, edge.kube);
+    const target = await readTargetVersion(path, config, dependencies.kube);
     if (target?.isOwned === false)
-      return refused('TargetTaken', `${what} is there already, and ${name} did not make it: delete it, or name another one in spec.to`);
-    const last = seen?.resourceVersion === target?.resourceVersion && seen?.generation === generation ? seen : null;
-    const read = await readServer(openServer(config.spec.from), last?.since ?? null, namespace, edge, signal);
-    if (read.kind === 'refused') return read;
-    const next = { resourceVersion: target?.resourceVersion, generation };
-    if (read.kind === 'news') return { kind: 'again', seen: { ...next, since: read.since } };
-    const { restMs = 0 } = read;
-    if (read.kind === 'same') {
-      const since = read.since ?? last?.since ?? null;
+      return refused(
+        'TargetTaken',
+        `${targetName} is there already, and ${name} did not make it: delete it, or name another one in spec.to`,
+      );
+    const validLastPoll = lastPoll?.resourceVersion === target?.resourceVersion && lastPoll?.generation === generation ? lastPoll : null;
+    const response = await readServer(openServer(config.spec.from), validLastPoll?.since ?? null, namespace, dependencies, signal);
+    if (response.kind === 'refused') return response;
+    const versions = { resourceVersion: target?.resourceVersion, generation };
+    // `news`: the server has sent no content yet, and the next request reads it.
+    if (response.kind === 'news') return { kind: 'again', seen: { ...versions, since: response.since } };
+    const { restMs = 0 } = response;
+    if (response.kind === 'same') {
+      const since = response.since ?? validLastPoll?.since ?? null;
       if (since === null || target === null) return NOT_ASKED;
-      return { kind: 'copied', seen: { ...next, since }, content: null, isWritten: false, restMs };
+      return { kind: 'copied', seen: { ...versions, since }, content: null, isWritten: false, restMs };
     }
-    const fault = refuseInvalidData(read.content.data);
+    const fault = refuseInvalidData(response.content.data);
     if (fault !== null) return fault;
-    const { data, version, changedBy, isEtag = false } = read.content;
+    const { data, version, changedBy, isEtag = false } = response.content;
     // An ETag may be a digest of the Secret. Anybody who can read the status could test passwords against it.
-    const isShown = !isEtag || config.spec.to.secret === undefined;
-    const content = { data, version: isShown ? sanitize(version) : null, changedBy: sanitize(changedBy) };
-    const { inWriteSlot = slots(1) } = edge;
+    const mayShowVersion = !isEtag || config.spec.to.secret === undefined;
+    const content = { data, version: mayShowVersion ? sanitize(version) : null, changedBy: sanitize(changedBy) };
+    const { inWriteSlot = slots(1) } = dependencies;
     const written = await inWriteSlot(async () => {
-      const before = await edge.kube.get<Target>(path);
+      const before = await dependencies.kube.get<Target>(path);
       // Do not write if the target changed during the request. Another replica may have written newer content.
-      return before?.metadata.resourceVersion === target?.resourceVersion ? await writeTarget(edge.kube, config, before, content) : null;
+      return before?.metadata.resourceVersion === target?.resourceVersion
+        ? await writeTarget(dependencies.kube, config, before, content)
+        : null;
     });
     if (written === null) return pollAgain(config);
     const { resourceVersion, isWritten } = written;
-    return { kind: 'copied', seen: { resourceVersion, generation, since: read.since }, content, isWritten, restMs };
+    return { kind: 'copied', seen: { resourceVersion, generation, since: response.since }, content, isWritten, restMs };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     // Another client has just written or deleted the target.
     if (error.status === 409 || error.status === 404) return pollAgain(config);
     // The API server's message may repeat the object.
     if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
-      return refused('NotWritten', `there is no right to ${what}: grant it by the chart's value secrets`);
-    return refused('NotWritten', `the API server answered ${error.reason} for what ${name} reads and writes: ${what} stays as it is`);
+      return refused('NotWritten', `there is no right to ${targetName}: grant it by the chart's value secrets`);
+    return refused('NotWritten', `the API server answered ${error.reason} for what ${name} reads and writes: ${targetName} stays as it is`);
   }
 }
 
@@ -109,12 +118,12 @@ const Key = dataKey('a key');
 function refuseInvalidData(data: Content['data']): Refused | null {
   const keys = Object.keys(data);
   const bytes = keys.reduce((sum, key) => sum + key.length + Buffer.byteLength(data[key] ?? ''), 0);
-  const strange = keys.find((key) => !Key.safeParse(key).success);
+  const invalidKey = keys.find((key) => !Key.safeParse(key).success);
   if (keys.length === 0) return refused('Empty', 'the server has no keys there');
-  if (strange !== undefined)
+  if (invalidKey !== undefined)
     return refused(
       'Unreadable',
-      `${JSON.stringify(strange.slice(0, 60))} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`,
+      `${JSON.stringify(invalidKey.slice(0, 60))} cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can`,
     );
   return refuseIfTooLarge(bytes);
 }

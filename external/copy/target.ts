@@ -46,29 +46,30 @@ export function isOwned({ metadata }: Pick<Target, 'metadata'>, { metadata: { ui
 export async function writeTarget(
   kube: Pick<Kube, 'create' | 'replace'>,
   config: ExternalConfig,
-  before: Target | null,
+  existing: Target | null,
   { data, version, changedBy }: Content,
 ): Promise<{ readonly resourceVersion: string; readonly isWritten: boolean }> {
-  const { isSecret, kind, name, all, path } = targetOf(config);
+  const { isSecret, kind, name, all: collectionPath, path } = targetOf(config);
   const stored = isSecret
     ? Object.fromEntries(Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')]))
     : data;
-  if (before !== null && before.binaryData === undefined && isSame(before.data ?? {}, stored))
-    return { resourceVersion: before.metadata.resourceVersion, isWritten: false };
+  if (existing !== null && existing.binaryData === undefined && isSame(existing.data ?? {}, stored))
+    return { resourceVersion: existing.metadata.resourceVersion, isWritten: false };
 
-  const { [VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = before?.metadata.annotations ?? {};
+  const { [VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = existing?.metadata.annotations ?? {};
   const metadata = {
-    ...(before?.metadata ?? { name, ownerReferences: [ownerReference(config)] }),
+    ...(existing?.metadata ?? { name, ownerReferences: [ownerReference(config)] }),
     annotations: {
       ...annotations,
       ...(version !== null && { [VERSION]: version }),
       ...(changedBy !== null && { [CHANGED_BY]: changedBy }),
     },
   };
-  const { binaryData: _binaryData, ...rest } = before ?? {};
+  const { binaryData: _binaryData, ...rest } = existing ?? {};
   const object = { ...rest, apiVersion: 'v1', kind, metadata, data: stored };
   const options = { query: { fieldManager: COPIER } };
-  const written = before === null ? await kube.create<Target>(all, object, options) : await kube.replace<Target>(path, object, options);
+  const written =
+    existing === null ? await kube.create<Target>(collectionPath, object, options) : await kube.replace<Target>(path, object, options);
   return { resourceVersion: written.metadata.resourceVersion, isWritten: true };
 }
 

@@ -1,3 +1,8 @@
+/**
+ * The endpoint for webhooks. A webhook is only a hint that the server of an ExternalConfig has changed, and starts a poll.
+ * If the ExternalConfig sets `contains`, only a body with that text starts a poll.
+ */
+
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { unescape } from 'node:querystring';
@@ -20,9 +25,9 @@ type Options = {
 /** The key in a webhook's Secret. The name is fixed, so that this endpoint cannot be used to guess the values of other Secrets. */
 export const HINT_KEY = 'webhookSecret';
 /** A Secret is cached for this long. */
-const FRESH_MS = 5_000;
+const SECRET_CACHE_MS = 5_000;
 const MAX_SECRETS = 1_000;
-/** The body is not kept, and the text of `contains` may come in two pieces. It has at most 256 characters, and a form writes one in up to 12 bytes. */
+/** The body is searched in pieces that overlap by the longest `contains`: 256 characters, each up to 12 bytes when URL-encoded. */
 const OVERLAP_BYTES = 256 * 12;
 const UNSIGNED: Reply = [401, 'there is no such ExternalConfig with refreshOn.webhook, or its Secret did not sign this'];
 
@@ -43,13 +48,13 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
       if (value !== null) checks.push({ mac: createHmac('sha256', value).update(signature.before), contains, isFound: contains === '' });
     }
     const isForm = /^application\/x-www-form-urlencoded\b/i.test(request.headers['content-type'] ?? '');
-    let latest = Buffer.alloc(0);
+    let searchWindow = Buffer.alloc(0);
     for await (const batch of inBatches(request)) {
-      latest = Buffer.concat([latest.subarray(-OVERLAP_BYTES), batch]);
-      const form = isForm && checks.some(({ isFound }) => !isFound) ? decodeForm(latest) : '';
+      searchWindow = Buffer.concat([searchWindow.subarray(-OVERLAP_BYTES), batch]);
+      const form = isForm && checks.some(({ isFound }) => !isFound) ? decodeForm(searchWindow) : '';
       for (const check of checks) {
         check.mac.update(batch);
-        check.isFound ||= latest.includes(check.contains) || form.includes(check.contains);
+        check.isFound ||= searchWindow.includes(check.contains) || form.includes(check.contains);
       }
     }
     const signed = checks.filter(({ mac }) => timingSafeEqual(mac.digest(), signature.mac));
@@ -61,12 +66,12 @@ export async function serveHints({ port, kube, configs, onHint, clock }: Options
 
   function getSecret(namespace: string, name: string): Promise<Buffer | null> {
     const id = `${namespace}/${name}`;
-    const known = secrets.get(id);
-    if (known !== undefined) return known;
+    const cached = secrets.get(id);
+    if (cached !== undefined) return cached;
     const value = readSecret(kube, namespace, { secret: { name, key: HINT_KEY } }).then((read) =>
       read === null || typeof read === 'string' ? null : shortKey(read.value),
     );
-    secrets.set(id, value, clock.now() + FRESH_MS);
+    secrets.set(id, value, clock.now() + SECRET_CACHE_MS);
     return value;
   }
 }

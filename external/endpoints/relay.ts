@@ -1,3 +1,5 @@
+/** The relay publishes the operator's notifications about rollouts to Kafka, RabbitMQ or SQS. A receiver is one configured destination. */
+
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -25,10 +27,10 @@ type Options = {
 };
 
 /** The operator waits 10 s for the answer. */
-const PUBLISH_MS = 8_000;
+const PUBLISH_TIMEOUT_MS = 8_000;
 const MAX_BYTES = 256 * 1024;
 /** A recorded request can be replayed only within this time. */
-const FRESH_MS = 5 * 60_000;
+const MAX_SIGNATURE_AGE_MS = 5 * 60_000;
 
 /**
  * `POST /RECEIVER` passes a signed message of the operator on to that receiver's broker. The answer is 202 only when the broker has confirmed the message.
@@ -51,24 +53,27 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
   async function publish(receiver: string, publisher: Publisher, message: Outgoing): Promise<Reply> {
     const [ca, cert, key, ...login] = await readKeys(receiver, ['ca.crt', 'tls.crt', 'tls.key', ...publisher.loginKeys]);
     const tls = { ...(ca && { ca }), ...(cert && key && { cert, key }) };
-    const ending = new AbortController();
-    const { signal } = ending;
-    const cancel = clock.after(PUBLISH_MS, () => ending.abort());
+    const abortController = new AbortController();
+    const { signal } = abortController;
+    const cancelTimeout = clock.after(PUBLISH_TIMEOUT_MS, () => abortController.abort());
     try {
       await publisher.publish(message, {
         login: login.some(Boolean) ? login : [],
         findAddress: async (address) => toSocketAddress(located(new URL(address), mayAsk), tls),
-        post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_MS, maxBytes: MAX_BYTES }, signal),
+        post: (request) => ask({ ...request, method: 'POST', tls, timeoutMs: PUBLISH_TIMEOUT_MS, maxBytes: MAX_BYTES }, signal),
         runJob,
         signal,
       });
       return [202, 'the broker has the message'];
     } catch (error) {
       if (error instanceof MessageRefused) return [422, `the broker refused this message: ${reasonOf(error)}`];
-      return [502, `the broker did not confirm the message${signal.aborted ? ` within ${PUBLISH_MS / 1000}s` : `: ${reasonOf(error)}`}`];
+      return [
+        502,
+        `the broker did not confirm the message${signal.aborted ? ` within ${PUBLISH_TIMEOUT_MS / 1000}s` : `: ${reasonOf(error)}`}`,
+      ];
     } finally {
-      cancel();
-      ending.abort();
+      cancelTimeout();
+      abortController.abort();
     }
   }
 }
@@ -77,7 +82,7 @@ export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, 
 async function readSigned(request: IncomingMessage, key: string): Promise<Outgoing | null> {
   const header = (name: string) => String(request.headers[name] ?? '');
   const signedAt = Number(header('webhook-timestamp')) * 1000;
-  const isFresh = Math.abs(Date.now() - signedAt) <= FRESH_MS;
+  const isFresh = Math.abs(Date.now() - signedAt) <= MAX_SIGNATURE_AGE_MS;
   const isSmall = Number(request.headers['content-length']) <= MAX_BYTES;
   if (!isFresh || !isSmall) return null;
   const [id, body] = [header('webhook-id'), await text(request)];
@@ -103,5 +108,7 @@ export function parseBrokers(json: string): Brokers | string {
   }
   const parsed = z.record(z.string(), Broker).safeParse(value);
   if (!parsed.success) return parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
-  return new Map(Object.entries(parsed.data).flatMap(([receiver, publishers]) => publishers.map((it) => [receiver, it] as const)));
+  return new Map(
+    Object.entries(parsed.data).flatMap(([receiver, publishers]) => publishers.map((publisher) => [receiver, publisher] as const)),
+  );
 }

@@ -4,7 +4,7 @@ import { createListener, type Limits, stopReadingAfter } from '../../lib/http/li
 import type { Clock } from '../../lib/process/process.ts';
 
 export type Served = { readonly port: number; readonly close: () => void };
-export type Reply = readonly [status: number, says: string];
+export type Reply = readonly [status: number, text: string];
 
 const LIMITS: Limits = {
   perSecond: 50,
@@ -20,14 +20,14 @@ const LIMITS: Limits = {
 /** An HTTP port that strangers can reach: one request for each connection, with bounds on their number and time. If `reply` throws, the answer is 503. */
 export async function serve(port: number, clock: Clock, reply: (request: IncomingMessage) => Promise<Reply>): Promise<Served> {
   const server = createServer((request, response) => {
-    const answer = ([status, says]: Reply) => response.writeHead(status, { connection: 'close' }).end(`${says}\n`);
+    const answer = ([status, text]: Reply) => response.writeHead(status, { connection: 'close' }).end(`${text}\n`);
     reply(request).then(answer, () => answer([503, 'the request cannot be checked now']));
   });
-  stopReadingAfter(server, (_, nth) => nth > 1);
-  const enter = (socket: Socket) => {
+  stopReadingAfter(server, (_, requestNumber) => requestNumber > 1);
+  const acceptSocket = (socket: Socket) => {
     server.emit('connection', socket);
     socket.resume();
   };
-  const listener = await createListener({ port, limits: LIMITS, clock, enter });
+  const listener = await createListener({ port, limits: LIMITS, clock, enter: acceptSocket });
   return { port: listener.port, close: () => void listener.close() };
 }

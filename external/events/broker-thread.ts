@@ -1,4 +1,4 @@
-/** The main file of the thread that broker-worker.ts starts. It loads a library with the first job that needs it. */
+/** The worker thread that runs the Kafka and RabbitMQ libraries. A job listens to a broker, or publishes one message. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { once, setMaxListeners } from 'node:events';
@@ -17,14 +17,14 @@ process.on('uncaughtException', (error) => {
 
 parentPort?.on('message', (message: Start | 'ping') => (message === 'ping' ? parentPort?.postMessage('pong') : start(message)));
 
-function start({ job, login, port, unread }: Start): void {
-  const ending = new AbortController();
-  const { signal } = ending;
+function start({ job, login, port, unread: unreadBytes }: Start): void {
+  const abortController = new AbortController();
+  const { signal } = abortController;
   setMaxListeners(0, signal);
-  const report = (what: Report) => signal.aborted || port.postMessage(what);
-  const end = (what: Report) => {
-    report(what);
-    ending.abort();
+  const report = (outgoing: Report) => signal.aborted || port.postMessage(outgoing);
+  const end = (outgoing: Report) => {
+    report(outgoing);
+    abortController.abort();
   };
   let buffered = 0;
   let isDropping = false;
@@ -36,12 +36,13 @@ function start({ job, login, port, unread }: Start): void {
       return endpoint as Endpoint;
     },
     onMessage: (text) => {
-      // The queue of a port has no limit. While the program is behind, one null stands for all further messages.
-      const isBehind = Atomics.load(unread, 0) > MAX_BYTES;
+      // The queue of a port has no limit. While the main thread is behind, messages are dropped.
+      // One null is sent in their place, which means that messages were missed.
+      const isBehind = Atomics.load(unreadBytes, 0) > MAX_BYTES;
       if (isBehind && isDropping) return;
       isDropping = isBehind;
       const kept = isBehind ? null : text;
-      Atomics.add(unread, 0, weigh(kept));
+      Atomics.add(unreadBytes, 0, weigh(kept));
       report({ kind: 'message', text: kept });
     },
     onBuffered: (bytes) => report({ kind: 'buffered', bytes: (buffered += bytes) }),
@@ -49,7 +50,7 @@ function start({ job, login, port, unread }: Start): void {
     signal,
   };
   // The listener for `message` starts the port. Without it, `close` would wait behind an unread message.
-  port.on('message', () => {}).on('close', () => currentJob.run(context, () => ending.abort()));
+  port.on('message', () => {}).on('close', () => currentJob.run(context, () => abortController.abort()));
   currentJob.run(context, () => void run(job, context).then(() => end({ kind: 'done' }), context.fail));
 }
 

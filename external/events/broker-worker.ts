@@ -27,14 +27,15 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
     const { worker, jobs } = thread;
     const { port1: port, port2 } = new MessageChannel();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const unread = new Int32Array(new SharedArrayBuffer(4));
+    // Both threads share this counter. The worker drops messages while too many are unread.
+    const unreadBytes = new Int32Array(new SharedArrayBuffer(4));
     const answer = (endpoint: Endpoint) => port.postMessage(endpoint);
     port.on('message', (report: Report) => {
       switch (report.kind) {
         case 'locate':
           return void findAddress(report.address).then(resolveName).then(answer, reject);
         case 'message':
-          Atomics.sub(unread, 0, weigh(report.text));
+          Atomics.sub(unreadBytes, 0, weigh(report.text));
           return onMessage(report.text);
         case 'buffered':
           return fits(report.bytes) ? undefined : reject(new Error(OVER_BUDGET));
@@ -48,7 +49,7 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
     signal.addEventListener('abort', onAbort);
     jobs.add(reject);
     thread.isIdle = false;
-    worker.postMessage({ job, login, port: port2, unread } satisfies Start, [port2]);
+    worker.postMessage({ job, login, port: port2, unread: unreadBytes } satisfies Start, [port2]);
     try {
       await promise;
     } finally {
@@ -68,13 +69,13 @@ function startThread(checkMs: number): Thread {
   const worker = new Worker(THREAD, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB, maxYoungGenerationSizeMb: 8 } });
   const thread: Thread = { worker, jobs: new Set(), isOver: false, isIdle: false };
   let hasAnswered = true;
-  const stop = (why: string) => {
+  const stop = (reason: string) => {
     thread.isOver = true;
-    clearInterval(checking);
+    clearInterval(watchdog);
     void worker.terminate();
-    for (const fail of thread.jobs) fail(new Error(`the thread for brokers was stopped: ${why}`));
+    for (const fail of thread.jobs) fail(new Error(`the thread for brokers was stopped: ${reason}`));
   };
-  const checking = setInterval(() => {
+  const watchdog = setInterval(() => {
     if (!hasAnswered || thread.isIdle) return stop('it does not answer');
     [hasAnswered, thread.isIdle] = [false, thread.jobs.size === 0];
     worker.postMessage('ping');

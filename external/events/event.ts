@@ -1,3 +1,8 @@
+/**
+ * The types for message brokers. A broker has two uses: its messages start a poll of an ExternalConfig (listening), and it gets
+ * notifications about rollouts (publishing).
+ */
+
 import { setTimeout } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
 import type { MessagePort } from 'node:worker_threads';
@@ -60,6 +65,7 @@ export async function pause(signal: AbortSignal): Promise<void> {
   await setTimeout(1_000, undefined, { signal }).catch(() => {});
 }
 
+/** Only checks the type of `kind`. */
 export function eventKind<Schema extends z.ZodType>(kind: EventKind<Schema>): EventKind<Schema> {
   return kind;
 }

@@ -13,7 +13,7 @@ const MAX_BROKERS = 50;
 /** All messages about rollouts go there, so that they stay in order. */
 const FIRST_PARTITION = 0;
 const [ALL_REPLICAS, NO_REPLICA, NO_EPOCH, LATEST] = [-1, -1, -1, -1n];
-const REPLICAS_MS = 5_000;
+const REPLICATION_TIMEOUT_MS = 5_000;
 const WAIT_MS = 20_000;
 const FETCH_BYTES = MAX_BYTES / 2;
 
@@ -23,8 +23,8 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
   const { onMessage, signal } = context;
   // A login by SCRAM takes a thread of the pool that all namespaces share with DNS.
   const oneAtATime = slots(1);
-  const first = await openBroker(spec, context);
-  const { leaders, leaderless } = await findLeaders(first, spec);
+  const bootstrapBroker = await openBroker(spec, context);
+  const { leaders, leaderless } = await findLeaders(bootstrapBroker, spec);
   if (leaders.length === 0) throw new Error(`the topic ${topic} has no leader`);
   if (leaders.length > MAX_BROKERS)
     throw new Error(`the topic ${topic} is led by ${leaders.length} brokers, and the limit is ${MAX_BROKERS}`);
@@ -40,7 +40,7 @@ export async function listen(spec: Topic, context: JobContext): Promise<void> {
   });
   // Partitions without a leader are skipped. When one of them gets a leader, the listener must start again.
   const watchLeaders = async () => {
-    while ((await findLeaders(first, spec)).leaderless >= leaderless) await pause(signal);
+    while ((await findLeaders(bootstrapBroker, spec)).leaderless >= leaderless) await pause(signal);
     throw new Error(`a partition of the topic ${topic} has a leader again: connecting to it`);
   };
   await Promise.all([...listening, ...(leaderless === 0 ? [] : [watchLeaders()])]);
@@ -61,7 +61,7 @@ export async function publish(spec: Topic, { id, contentType, headers, body }: O
     value: Buffer.from(body),
     headers: new Map(pairs.map(([name, value]) => [Buffer.from(name), Buffer.from(value)])),
   };
-  const answer = await broker((connection) => produceV3.api.async(connection, ALL_REPLICAS, REPLICAS_MS, [record], {}));
+  const answer = await broker((connection) => produceV3.api.async(connection, ALL_REPLICAS, REPLICATION_TIMEOUT_MS, [record], {}));
   const [confirmed] = typeof answer === 'boolean' ? [] : answer.responses;
   if (confirmed?.name !== topic || confirmed.partitionResponses[0]?.index !== FIRST_PARTITION)
     throw new Error('the server did not confirm the message');
@@ -142,12 +142,12 @@ async function findLeaders(broker: Broker, { address, topic }: Topic) {
     brokers.map(({ nodeId, host, port }) => [nodeId, `${protocol}//${host.includes(':') ? `[${host}]` : host}:${port}`]),
   );
   const partitions = topics[0]?.partitions ?? [];
-  const led = partitions.filter(({ leaderId }) => addresses.has(leaderId));
-  const leaders = [...Map.groupBy(led, ({ leaderId }) => leaderId)].map(([id, own]) => ({
+  const withLeader = partitions.filter(({ leaderId }) => addresses.has(leaderId));
+  const leaders = [...Map.groupBy(withLeader, ({ leaderId }) => leaderId)].map(([id, ledPartitions]) => ({
     address: addresses.get(id) ?? '',
-    partitions: own.map(({ partitionIndex }) => partitionIndex),
+    partitions: ledPartitions.map(({ partitionIndex }) => partitionIndex),
   }));
-  return { leaders, leaderless: partitions.length - led.length };
+  return { leaders, leaderless: partitions.length - withLeader.length };
 }
 
 /** Returns the offset of the next message in each partition. */

@@ -24,11 +24,11 @@ export const boundedFetch = createAPI<fetchV4.FetchRequest, fetchV4.FetchRespons
 /** Replaces the entries in the library's table of codecs while `parse` runs, which is synchronous. */
 function withLimit<T>(parse: () => T): T {
   const [snappy, lz4] = [compressionsAlgorithms.snappy.decompressSync, compressionsAlgorithms.lz4.decompressSync];
-  let left = MAX_UNPACKED_BYTES;
+  let bytesLeft = MAX_UNPACKED_BYTES;
   const codecs = {
-    gzip: (data: Buffer) => gunzipSync(data, { maxOutputLength: left }),
-    zstd: (data: Buffer) => zstdDecompressSync(data, { maxOutputLength: left }),
-    snappy: (data: Buffer) => (snappySize(data) > left ? null : snappy(data)),
+    gzip: (data: Buffer) => gunzipSync(data, { maxOutputLength: bytesLeft }),
+    zstd: (data: Buffer) => zstdDecompressSync(data, { maxOutputLength: bytesLeft }),
+    snappy: (data: Buffer) => (snappySize(data) > bytesLeft ? null : snappy(data)),
     lz4: (data: Buffer) => (data.length > MAX_LZ4_BYTES ? null : lz4(data)),
   };
   const restore = Object.entries(codecs).map(([name, unpack]) => {
@@ -36,8 +36,8 @@ function withLimit<T>(parse: () => T): T {
     const { decompressSync } = entry;
     const bounded = (data: Buffer) => {
       const unpacked = unpack(data);
-      if (unpacked === null || unpacked.length >= left) throw new TooLargeToUnpack();
-      left -= unpacked.length;
+      if (unpacked === null || unpacked.length >= bytesLeft) throw new TooLargeToUnpack();
+      bytesLeft -= unpacked.length;
       // Copied: a small result keeps a chunk of 16 KiB of zlib in memory.
       return Buffer.from(unpacked);
     };
@@ -53,13 +53,13 @@ function withLimit<T>(parse: () => T): T {
   }
 }
 
-const XERIAL = Buffer.from('\x82SNAPPY\0', 'latin1');
+const XERIAL_MAGIC = Buffer.from('\x82SNAPPY\0', 'latin1');
 
 /** A block of Snappy begins with its unpacked size. Java's clients write a header of 16 bytes, and then blocks with their lengths. */
 function snappySize(data: Buffer): number {
-  const sizeAt = (at: number) => Reader.from(data.subarray(at)).readUnsignedVarInt() >>> 0;
-  if (!data.subarray(0, XERIAL.length).equals(XERIAL)) return sizeAt(0);
+  const sizeAt = (offset: number) => Reader.from(data.subarray(offset)).readUnsignedVarInt() >>> 0;
+  if (!data.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) return sizeAt(0);
   let size = 0;
-  for (let at = 16; at < data.length; at += 4 + data.readUInt32BE(at)) size += sizeAt(at + 4);
+  for (let offset = 16; offset < data.length; offset += 4 + data.readUInt32BE(offset)) size += sizeAt(offset + 4);
   return size;
 }

@@ -4,10 +4,10 @@ import { eventKind, type Publisher } from './event.ts';
 
 /** The listener uses no consumer group: old messages are of no use, so no offsets are committed. */
 export const kafka = eventKind<typeof BROKERS.kafka.schema>({
-  open: ({ address, topic, login, mechanism, certificate: shown, ca: authority }) => ({
+  open: ({ address, topic, login, mechanism, certificate: clientCertificate, ca: caReference }) => ({
     address,
-    ca: authority,
-    certificate: shown,
+    ca: caReference,
+    certificate: clientCertificate,
     login: passwordKeys(login),
     listen: (context) => context.runJob({ kafka: { address, topic, mechanism } }, context),
   }),

@@ -30,31 +30,31 @@ type Listener = {
  * delivers each message only once.
  * A lost, repeated or forged message changes only the time of a poll.
  */
-export function createListening({ log, clock, pollNow, ...edge }: Options): Listening {
+export function createListening({ log, clock, pollNow, ...dependencies }: Options): Listening {
   const listeners = new Map<string, Listener>();
   const budget = createBudget();
   const runJob = createBrokerWorker();
   return {
     onChange: ({ kind, key, object }) => {
-      const wanted = kind === 'removed' ? new Map<string, Wanted>() : wantedBy(object);
-      for (const [id, { subscribers, ending }] of listeners) {
+      const wanted = kind === 'removed' ? new Map<string, WantedListener>() : wantedBy(object);
+      for (const [id, { subscribers, ending: abortController }] of listeners) {
         if (!wanted.has(id)) subscribers.delete(key);
         if (subscribers.size > 0) continue;
-        ending.abort();
+        abortController.abort();
         listeners.delete(id);
       }
-      for (const [id, { texts, ...what }] of wanted) {
-        const listener = listeners.get(id) ?? begin(id, object.metadata.namespace, what);
+      for (const [id, { texts, ...broker }] of wanted) {
+        const listener = listeners.get(id) ?? startListener(id, object.metadata.namespace, broker);
         listener?.subscribers.set(key, texts);
       }
     },
     stop: () => {
-      for (const { ending } of listeners.values()) ending.abort();
+      for (const { ending: abortController } of listeners.values()) abortController.abort();
       listeners.clear();
     },
   };
 
-  function begin(id: string, namespace: string, what: Pick<Wanted, 'kind' | 'spec'>): Listener | null {
+  function startListener(id: string, namespace: string, broker: Pick<WantedListener, 'kind' | 'spec'>): Listener | null {
     if ([...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX_LISTENERS) {
       log.warn(
         { namespace, most: MAX_LISTENERS },
@@ -64,59 +64,61 @@ export function createListening({ log, clock, pollNow, ...edge }: Options): List
     }
     const listener = { namespace, ending: new AbortController(), subscribers: new Map() } satisfies Listener;
     listeners.set(id, listener);
-    void listen(listener, what);
+    void listen(listener, broker);
     return listener;
   }
 
+  /** Connects to the broker, and reconnects with backoff until the listener is stopped. */
   async function listen(
     { namespace, ending: { signal }, subscribers }: Listener,
-    { kind, spec }: Pick<Wanted, 'kind' | 'spec'>,
+    { kind, spec }: Pick<WantedListener, 'kind' | 'spec'>,
   ): Promise<void> {
     const onMessage = createMessageFilter(subscribers, pollNow);
     for (let failures = 0; !signal.aborted; failures += 1) {
-      const since = clock.now();
+      const startedAt = clock.now();
       let address: string | null = null;
-      const unfinished = budget(namespace);
+      const bufferReservation = budget(namespace);
       try {
         // `open` throws for an invalid address. The API server checks only its characters.
-        const { listen: hear, ...server } = kind.open(spec);
+        const { listen: listenToBroker, ...server } = kind.open(spec);
         ({ address } = server);
-        const reached = await reach(server, namespace, edge);
+        const reached = await reach(server, namespace, dependencies);
         if ('reason' in reached) throw new Error(reached.message);
         const { credentials } = reached;
-        await hear({
+        await listenToBroker({
           login: credentials.login,
           findAddress: async (address) => {
-            const located = await edge.locate(new URL(address), namespace);
+            const located = await dependencies.locate(new URL(address), namespace);
             if (typeof located === 'string') throw new Error(located);
             return toSocketAddress(located, credentials.tls);
           },
-          read: async (asked, last) => {
+          read: async (httpServer, last) => {
             const reservation = budget(namespace);
-            return readServer(asked, last, namespace, { ...edge, fits: reservation.fits }, signal).finally(reservation.leave);
+            return readServer(httpServer, last, namespace, { ...dependencies, fits: reservation.fits }, signal).finally(reservation.leave);
           },
           runJob,
           onMessage,
-          fits: unfinished.fits,
+          fits: bufferReservation.fits,
           signal,
         });
         throw new Error('the server ended the connection');
       } catch (error) {
         if (signal.aborted) return;
-        if (clock.now() - since > BACKOFF.maxMs) failures = 0;
+        // A connection that lasted long resets the backoff.
+        if (clock.now() - startedAt > BACKOFF.maxMs) failures = 0;
         const fields = { namespace, server: address, message: reasonOf(error) };
         if (failures === 0) log.warn(fields, 'cannot listen to the broker: changes wait for the next refresh');
       } finally {
-        unfinished.leave();
+        bufferReservation.leave();
       }
       await new Promise<void>((resolve) => {
-        const go = () => {
+        const wake = () => {
           cancel();
-          signal.removeEventListener('abort', go);
+          signal.removeEventListener('abort', wake);
           resolve();
         };
-        const cancel = clock.after(backoffMs(failures + 1, BACKOFF), go);
-        signal.addEventListener('abort', go, { once: true });
+        const cancel = clock.after(backoffMs(failures + 1, BACKOFF), wake);
+        signal.addEventListener('abort', wake, { once: true });
       });
     }
   }
@@ -136,32 +138,32 @@ export function createMessageFilter(
   pollNow: (key: string) => void,
 ): (message: string | null) => void {
   /** The subscribers that have not polled in this turn. Null before the first message of a turn. */
-  let unasked: Listener['subscribers'] | null = null;
+  let notYetPolled: Listener['subscribers'] | null = null;
   let searched = 0;
   return (message) => {
-    if (unasked === null) {
-      [unasked, searched] = [new Map(subscribers), 0];
-      setImmediate(() => (unasked = null));
+    if (notYetPolled === null) {
+      [notYetPolled, searched] = [new Map(subscribers), 0];
+      setImmediate(() => (notYetPolled = null));
     }
-    for (const [key, texts] of unasked) {
+    for (const [key, texts] of notYetPolled) {
       searched += texts.length * ((message?.length ?? 0) + SEARCH_CHARACTERS);
-      const isMeant = message === null || searched > MAX_SEARCHED || texts.some((text) => text === undefined || message.includes(text));
-      if (isMeant && unasked.delete(key)) pollNow(key);
+      const shouldPoll = message === null || searched > MAX_SEARCHED || texts.some((text) => text === undefined || message.includes(text));
+      if (shouldPoll && notYetPolled.delete(key)) pollNow(key);
     }
   };
 }
 
-type Wanted = { readonly kind: EventKind; readonly spec: object; readonly texts: readonly (string | undefined)[] };
+type WantedListener = { readonly kind: EventKind; readonly spec: object; readonly texts: readonly (string | undefined)[] };
 
 /** Returns the listeners that an ExternalConfig needs. Entries that differ only in `contains` share one. */
-function wantedBy({ metadata: { namespace }, spec: { refreshOn = [] } }: ExternalConfig): ReadonlyMap<string, Wanted> {
-  const wanted = new Map<string, Wanted>();
+function wantedBy({ metadata: { namespace }, spec: { refreshOn = [] } }: ExternalConfig): ReadonlyMap<string, WantedListener> {
+  const wanted = new Map<string, WantedListener>();
   for (const entry of refreshOn) {
-    const events = findBroker(entry);
-    if (events === null) continue;
-    const { contains, ...spec } = events.spec;
+    const found = findBroker(entry);
+    if (found === null) continue;
+    const { contains, ...spec } = found.spec;
     const id = JSON.stringify([namespace, Object.keys(entry), spec]);
-    wanted.set(id, { kind: events.kind, spec, texts: [...(wanted.get(id)?.texts ?? []), contains] });
+    wanted.set(id, { kind: found.kind, spec, texts: [...(wanted.get(id)?.texts ?? []), contains] });
   }
   return wanted;
 }

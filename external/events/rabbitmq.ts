@@ -5,9 +5,9 @@ import { eventKind, type Publisher } from './event.ts';
 
 /** The listener has its own temporary queue. So it takes no messages from other consumers, and none pile up while it is disconnected. */
 export const rabbitmq = eventKind<typeof BROKERS.rabbitmq.schema>({
-  open: ({ address, login, ca: authority, vhost, exchange, routingKey }) => ({
+  open: ({ address, login, ca: caReference, vhost, exchange, routingKey }) => ({
     address,
-    ca: authority,
+    ca: caReference,
     login: passwordKeys(login),
     listen: (context) => context.runJob({ rabbitmq: { address, vhost, exchange, routingKey } }, context),
   }),

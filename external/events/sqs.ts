@@ -15,29 +15,31 @@ const Failure = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
 /** These errors concern only one message. InvalidParameterValue is the answer to a message that is too long for the queue. */
 const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Exception)?)$/;
 
+/** Amazon SQS. `open` listens for messages that start a poll. `publisher` sends notifications about rollouts. */
 export const sqs = eventKind<typeof BROKERS.sqs.schema>({
   open: (spec) => {
     const { origin: address } = new URL(spec.queue);
     const login = awsLogin(spec);
-    /** `since` lists the received messages, which the next request deletes. */
+    /** Requests alternate: one receives messages, and the next deletes them. `toDelete` has their receipts as JSON, or is null. */
     const server: HttpServer = {
       address,
       ...login,
       ca: spec.ca,
-      request: async (since, values) => {
-        const action = since === null ? 'ReceiveMessage' : 'DeleteMessageBatch';
-        const asked = since === null ? { MaxNumberOfMessages: 10, WaitTimeSeconds: WAIT_S } : { Entries: JSON.parse(since) as unknown };
-        return { ...(await signRequest(spec, values, action, asked)), waitMs: WAIT_S * 1000 };
+      request: async (toDelete, values) => {
+        const action = toDelete === null ? 'ReceiveMessage' : 'DeleteMessageBatch';
+        const parameters =
+          toDelete === null ? { MaxNumberOfMessages: 10, WaitTimeSeconds: WAIT_S } : { Entries: JSON.parse(toDelete) as unknown };
+        return { ...(await signRequest(spec, values, action, parameters)), waitMs: WAIT_S * 1000 };
       },
-      read: ({ body }, since) => {
-        if (since !== null) return { kind: 'same' };
+      read: ({ body }, toDelete) => {
+        if (toDelete !== null) return { kind: 'same' };
         const answer = parseJson(Answer, body);
         if (answer === null) return refused('Unreadable', 'the answer has no messages: is this SQS?');
         const messages = answer.Messages ?? [];
         if (messages.length === 0) return { kind: 'same' };
-        const read = messages.map(({ ReceiptHandle }, at) => ({ Id: String(at), ReceiptHandle }));
-        const data = Object.fromEntries(messages.map(({ Body }, at) => [at, Body]));
-        return { kind: 'content', content: { data, version: null, changedBy: null }, since: JSON.stringify(read) };
+        const receipts = messages.map(({ ReceiptHandle }, index) => ({ Id: String(index), ReceiptHandle }));
+        const data = Object.fromEntries(messages.map(({ Body }, index) => [index, Body]));
+        return { kind: 'content', content: { data, version: null, changedBy: null }, since: JSON.stringify(receipts) };
       },
     };
     return {
@@ -45,12 +47,12 @@ export const sqs = eventKind<typeof BROKERS.sqs.schema>({
       ...login,
       ca: spec.ca,
       listen: async ({ read, onMessage, signal }) => {
-        for (let since: string | null = null; !signal.aborted; ) {
-          const answer = await read(server, since);
+        for (let toDelete: string | null = null; !signal.aborted; ) {
+          const answer = await read(server, toDelete);
           if (answer.kind === 'refused') throw new Error(answer.message);
           if (answer.kind === 'content') for (const message of Object.values(answer.content.data)) onMessage(message);
-          if (since !== null || answer.kind !== 'content') await pause(signal);
-          since = answer.kind === 'content' ? answer.since : null;
+          if (toDelete !== null || answer.kind !== 'content') await pause(signal);
+          toDelete = answer.kind === 'content' ? answer.since : null;
         }
       },
     };

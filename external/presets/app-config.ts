@@ -6,12 +6,12 @@ import { parseJson } from './parse-answer.ts';
 
 const Session = z.object({ InitialConfigurationToken: z.string().min(1) });
 /** The shortest poll interval that AWS allows. Each answer has the actual interval. */
-const LEAST_S = 15;
+const MIN_POLL_INTERVAL_S = 15;
 
 /** A token is valid for 24 hours, and for one request. */
-const TOKEN_MS = 23 * 60 * 60 * 1000;
+const MAX_TOKEN_AGE_MS = 23 * 60 * 60 * 1000;
 
-/** A session begins with a token, and each answer has the token for the next request. */
+/** Reads from AWS AppConfig. A session begins with a token, and each answer has the token for the next request. */
 export const appConfig = preset<typeof SERVERS.appConfig.schema>({
   open: (spec) => ({
     address: spec.address,
@@ -22,7 +22,7 @@ export const appConfig = preset<typeof SERVERS.appConfig.schema>({
         ApplicationIdentifier: spec.application,
         EnvironmentIdentifier: spec.environment,
         ConfigurationProfileIdentifier: spec.profile,
-        RequiredMinimumPollIntervalInSeconds: LEAST_S,
+        RequiredMinimumPollIntervalInSeconds: MIN_POLL_INTERVAL_S,
       });
       const signing = { service: 'appconfig', region: spec.region, login } as const;
       const url = (path: string) => new URL(`${spec.address.replace(/\/+$/, '')}${path}`);
@@ -44,7 +44,7 @@ export const appConfig = preset<typeof SERVERS.appConfig.schema>({
           : { kind: 'news', since: `${Date.now()} ${session.InitialConfigurationToken}` };
       }
       const next = `${Date.now()} ${token}`;
-      const restMs = (Number(headers['next-poll-interval-in-seconds']) || LEAST_S) * 1000;
+      const restMs = (Number(headers['next-poll-interval-in-seconds']) || MIN_POLL_INTERVAL_S) * 1000;
       if (body === '') return { kind: 'same', since: next, restMs };
       const version = headers['version-label'];
       const content = { data: { [spec.file]: body }, version: typeof version === 'string' ? version : null, changedBy: null };
@@ -55,6 +55,6 @@ export const appConfig = preset<typeof SERVERS.appConfig.schema>({
 
 /** Returns null if a new session is needed. `since` has the time when the token arrived, and the token. */
 function tokenIn(since: string | null): string | null {
-  const [, at = '0', token = ''] = /^(\d+) (.+)$/.exec(since ?? '') ?? [];
-  return Date.now() - Number(at) < TOKEN_MS ? token : null;
+  const [, receivedAt = '0', token = ''] = /^(\d+) (.+)$/.exec(since ?? '') ?? [];
+  return Date.now() - Number(receivedAt) < MAX_TOKEN_AGE_MS ? token : null;
 }

@@ -2,7 +2,7 @@ import { SIGNING_KEYS } from '../../crds/access.ts';
 import type { AwsCredentials } from '../../crds/external/fields.ts';
 import type { Reached } from './preset.ts';
 
-/** With a Secret or with a role, `request` gets the values in the order that `sign` expects. */
+/** Names the source of the AWS credentials: the keys of a Secret, in the order that `sign` expects, or the role of a ServiceAccount. */
 export function awsLogin(spec: { readonly credentials: AwsCredentials; readonly region: string }): Pick<Reached, 'login' | 'role'> {
   const { secret, serviceAccount } = spec.credentials;
   return {
@@ -22,12 +22,12 @@ type Signing = {
 };
 
 /** The headers of a request, with its signature (AWS Signature Version 4). The path of `url` must be escaped as AWS escapes it. */
-export async function sign(url: URL, { service, region: where, login, method, headers, body }: Signing, signingDate = new Date()) {
+export async function sign(url: URL, { service, region: awsRegion, login, method, headers, body }: Signing, signingDate = new Date()) {
   const [{ SignatureV4 }, { Sha256 }] = await Promise.all([import('@smithy/signature-v4'), import('@smithy/core/checksum')]);
   const [accessKeyId = '', secretAccessKey = '', sessionToken] = login;
   const signer = new SignatureV4({
     service,
-    region: where,
+    region: awsRegion,
     credentials: { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) },
     sha256: Sha256,
     uriEscapePath: service !== 's3',

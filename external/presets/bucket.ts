@@ -15,6 +15,10 @@ type Spec = {
   readonly ca?: z.output<ReturnType<typeof ca>>;
 };
 
+/**
+ * Reads one object from S3 or Cloud Storage. `since` is the ETag of the last read.
+ * With `spec.model`, the object is an ML model and is not downloaded. Its headers become a manifest that tells the pods where it is.
+ */
 export function objectServer(spec: Spec): Server {
   const { region, model } = spec;
   const path = `/${spec.bucket}/${spec.key.split('/').map(escapeForAws).join('/')}`;
@@ -36,11 +40,12 @@ export function objectServer(spec: Spec): Server {
       const text = model === undefined ? answer.body : createManifest(answer, model, url);
       if (typeof text !== 'string') return text;
       if (text === '') return refused('Empty', 'the object is empty');
-      const kept = versionIn(answer);
-      const named = kept === null ? ({ version: etag?.replaceAll('"', '') ?? null, isEtag: true } as const) : { version: kept.id };
+      const objectVersion = versionIn(answer);
+      const versionFields =
+        objectVersion === null ? ({ version: etag?.replaceAll('"', '') ?? null, isEtag: true } as const) : { version: objectVersion.id };
       // The ETag stays when only the metadata sha256 is corrected. So a model is always asked for in full: HEAD has no body.
       const since = model === undefined ? etag : null;
-      return { kind: 'content', content: { data: { [spec.file]: text }, ...named, changedBy: null }, since };
+      return { kind: 'content', content: { data: { [spec.file]: text }, ...versionFields, changedBy: null }, since };
     },
   };
 }
@@ -58,11 +63,11 @@ function createManifest(answer: Answered, { name, path }: z.output<typeof Model>
   const sha256 = headers['x-amz-meta-sha256'] ?? headers['x-goog-meta-sha256'];
   if (typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256))
     return refused('Unreadable', 'the object does not say its digest: upload it with the metadata sha256, in 64 hex digits');
-  const changed = new Date(headers['last-modified'] ?? Number.NaN);
-  if (Number.isNaN(changed.getTime())) return refused('Unreadable', 'the answer has no Last-Modified: is this a bucket?');
-  const version = `${changed.toISOString().slice(0, 10).replaceAll('-', '')}.${sha256.slice(0, 8)}`;
-  const kept = versionIn(answer);
+  const lastModified = new Date(headers['last-modified'] ?? Number.NaN);
+  if (Number.isNaN(lastModified.getTime())) return refused('Unreadable', 'the answer has no Last-Modified: is this a bucket?');
+  const version = `${lastModified.toISOString().slice(0, 10).replaceAll('-', '')}.${sha256.slice(0, 8)}`;
+  const objectVersion = versionIn(answer);
   // The URI names the object's version, so a rollback downloads the old bytes.
-  const uri = kept === null ? href : `${href}?${kept.field}=${escapeForAws(kept.id)}`;
+  const uri = objectVersion === null ? href : `${href}?${objectVersion.field}=${escapeForAws(objectVersion.id)}`;
   return `${JSON.stringify({ name, version, files: [{ path, uri, sha256, size: Number(headers['content-length']) }] })}\n`;
 }

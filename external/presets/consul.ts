@@ -3,17 +3,18 @@ import type { SERVERS } from '../../crds/external/servers.ts';
 import { preset, refused } from './preset.ts';
 import { parseJson, valuesIn } from './parse-answer.ts';
 
-/** Consul adds up to a sixteenth, so that not all clients come back at once. */
+/** The wait of a blocking query. Consul adds up to 1/16 as jitter. */
 const WAIT_S = 55;
 const Pairs = z.array(z.object({ Key: z.string(), Value: z.string().nullable() }));
 
+/** Reads a key or a prefix from Consul's KV store, with blocking queries. `since` is the X-Consul-Index of the last answer. */
 export const consul = preset<typeof SERVERS.consul.schema>({
   isWatched: true,
   open: (spec) => ({
     address: spec.address,
     ca: spec.ca,
     login: spec.token === undefined ? [] : [spec.token],
-    request: (since, [secret]) => {
+    request: (since, [token]) => {
       const path = (spec.key ?? spec.prefix ?? '').split('/').map(encodeURIComponent).join('/');
       const query = new URLSearchParams({
         ...(spec.prefix !== undefined && { recurse: 'true' }),
@@ -21,7 +22,7 @@ export const consul = preset<typeof SERVERS.consul.schema>({
       });
       return {
         path: `/v1/kv/${path}${query.size > 0 ? `?${query.toString()}` : ''}`,
-        headers: secret === undefined ? {} : { 'x-consul-token': secret },
+        headers: token === undefined ? {} : { 'x-consul-token': token },
         waitMs: since === null ? 0 : WAIT_S * 1000 * (17 / 16),
       };
     },

@@ -11,7 +11,7 @@ const Range = z.object({
   kvs: z.array(z.object({ key: z.string(), value: z.string().default(''), mod_revision: Revision })).default([]),
 });
 
-/** Uses etcd's JSON gateway. A watch reports a change, and the next request reads the keys. */
+/** Uses etcd's JSON gateway. A watch reports a change, and the next request reads the keys. `since` is the revision of the last read. */
 export const etcd = preset<typeof SERVERS.etcd.schema>({
   isWatched: true,
   open: (spec) => ({
@@ -21,11 +21,11 @@ export const etcd = preset<typeof SERVERS.etcd.schema>({
     login: [],
     request: (since) => {
       const { key = '', prefix } = spec;
-      // 0 is the character after /.
+      // `0` follows `/` in ASCII, so the range from `a/` to `a0` has all keys below `a/`.
       const keys = prefix === undefined ? { key: base64(key) } : { key: base64(prefix), range_end: base64(prefix.replace(/\/$/, '0')) };
       if (since === null) return { path: '/v3/kv/range', headers: {}, body: JSON.stringify(keys) };
       const watch = { create_request: { ...keys, start_revision: String(BigInt(since) + 1n) } };
-      return { path: '/v3/watch', headers: {}, body: JSON.stringify(watch), waitMs: WAIT_MS, isEnough: (body) => hasNews(body, since) };
+      return { path: '/v3/watch', headers: {}, body: JSON.stringify(watch), waitMs: WAIT_MS, isEnough: (body) => hasChanged(body, since) };
     },
     read: ({ body }, since) => {
       if (since !== null) return readWatch(body, since);
@@ -45,13 +45,13 @@ export const etcd = preset<typeof SERVERS.etcd.schema>({
 
 /** etcd confirms each watch at once. An answer without the confirmation comes from another server, such as a proxy. */
 function readWatch(body: string, since: string): Read {
-  if (hasNews(body, since)) return { kind: 'news', since: null };
+  if (hasChanged(body, since)) return { kind: 'news', since: null };
   if (/"created":\s*true/.test(body)) return { kind: 'same' };
   return refused('Unreadable', 'the answer does not confirm the watch: is this etcd, and does each proxy before it pass streams on?');
 }
 
 /** A compacted revision also counts as a change. Keys and values are in Base64, so they cannot match these patterns. */
-function hasNews(body: string, since: string): boolean {
+function hasChanged(body: string, since: string): boolean {
   // After a restore from a backup, etcd has an earlier revision. The watch would stay silent until etcd reaches `since`.
   const [, revision = since] = /"revision":"([0-9]{1,19})"/.exec(body) ?? [];
   return BigInt(revision) < BigInt(since) || /"events":|"canceled":true|"error":/.test(body);

@@ -7,7 +7,7 @@ import type { auth } from '../../crds/external/fields.ts';
 import { type Answered, preset, refused } from './preset.ts';
 import { parseJson } from './parse-answer.ts';
 
-/** One file from a web server. */
+/** Reads one file from a web server. `since` is the ETag of the last answer. */
 export const http = preset<typeof SERVERS.http.schema>({
   open: (spec) => ({
     address: new URL(spec.address).origin,
@@ -29,12 +29,12 @@ export const http = preset<typeof SERVERS.http.schema>({
       if (spec.file.endsWith('.json') && !isJson(body))
         return refused('Unreadable', `the server answered what is no JSON, and ${spec.file} is JSON`);
       const { etag = null } = headers;
-      const named =
+      const versionFields =
         spec.version === undefined
           ? ({ version: etag?.replace(/^W\//, '').replaceAll('"', '') ?? null, isEtag: true } as const)
           : { version: findValue(answer, spec.version) };
       const changedBy = spec.changedBy === undefined ? null : findValue(answer, spec.changedBy);
-      return { kind: 'content', content: { data: { [spec.file]: body }, ...named, changedBy }, since: etag };
+      return { kind: 'content', content: { data: { [spec.file]: body }, ...versionFields, changedBy }, since: etag };
     },
   }),
 });
@@ -42,22 +42,22 @@ export const http = preset<typeof SERVERS.http.schema>({
 type Auth = z.output<ReturnType<typeof auth>>;
 
 /** Lists the Secret's keys that a login needs. */
-export function authKeys(given: Auth) {
-  if (given === undefined) return [];
-  const { name } = given.secret;
-  return loginKeys({ type: given.type, secret: name }).map(({ key }) => ({ secret: { name, key } }));
+export function authKeys(authSpec: Auth) {
+  if (authSpec === undefined) return [];
+  const { name } = authSpec.secret;
+  return loginKeys({ type: authSpec.type, secret: name }).map(({ key }) => ({ secret: { name, key } }));
 }
 
-export function authHeaders(given: Auth, login: readonly string[]): Readonly<Record<string, string>> {
-  return given === undefined ? {} : { authorization: authorization(given.type, login) };
+export function authHeaders(authSpec: Auth, login: readonly string[]): Readonly<Record<string, string>> {
+  return authSpec === undefined ? {} : { authorization: authorization(authSpec.type, login) };
 }
 
-/** The limit is higher than the default, because no schema checks the values of the user's own document. */
-const DOCUMENT_WEIGHT = 12 << 20;
+/** The memory limit for the parsed JSON. It is higher than the default, because no schema checks the values of the user's own document. */
+const MAX_PARSED_BYTES = 12 << 20;
 
 function findValue({ headers, body }: Answered, { header, jsonPath: path = '$' }: z.output<typeof ResponseField>): string | null {
   if (header !== undefined) return String(headers[header.toLowerCase()] ?? '') || null;
-  const value = atPath(parseJson(z.unknown(), body, DOCUMENT_WEIGHT), path);
+  const value = atPath(parseJson(z.unknown(), body, MAX_PARSED_BYTES), path);
   return typeof value === 'string' ? value : null;
 }
 

@@ -8,7 +8,7 @@ const Answer = z.object({
   model_version: z.object({ name: z.string(), version: z.string(), source: z.string().optional(), user_id: z.string().optional() }),
 });
 
-/** Writes the file that `handle.model` of a ReloadPolicy reads. */
+/** Asks MLflow's model registry which version an alias points at. The result is the file that `handle.model` of a ReloadPolicy reads. */
 export const mlflow = preset<typeof SERVERS.mlflow.schema>({
   open: (spec) => ({
     address: spec.address,

@@ -1,3 +1,8 @@
+/**
+ * The types that all kinds of config servers share. A preset is the code for one kind, such as Consul.
+ * `since` is a preset's own marker for the last content, such as an ETag. The next request uses it to ask only for changes.
+ */
+
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
@@ -11,6 +16,7 @@ export type Preset<Schema extends z.ZodType = z.ZodType> = {
   readonly open: (spec: z.output<Schema>) => Server;
 };
 
+/** Only checks the type of `kind`. */
 export function preset<Schema extends z.ZodType>(kind: Preset<Schema>): Preset<Schema> {
   return kind;
 }
@@ -18,6 +24,7 @@ export function preset<Schema extends z.ZodType>(kind: Preset<Schema>): Preset<S
 /** The server of one ExternalConfig. It speaks HTTP, or its own protocol. */
 export type Server = HttpServer | TalkingServer;
 
+/** The address of a server, and the references to its credentials. */
 export type Reached = {
   /** Such as `https://consul:8501`. It may have a path. */
   readonly address: string;
@@ -78,6 +85,7 @@ export type Read =
   /** The last content stays. `message` never quotes the answer, which may be secret. */
   | Refused;
 
+/** A failed poll. */
 export type Refused = {
   readonly kind: 'refused';
   readonly reason: Reason;

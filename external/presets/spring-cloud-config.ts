@@ -4,6 +4,7 @@ import { authHeaders, authKeys } from './http.ts';
 import { preset, refused, refuseIfTooLarge } from './preset.ts';
 import { parseJson } from './parse-answer.ts';
 
+/** Reads from a Spring Cloud Config Server, and merges its property sources into one .properties file. */
 export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>({
   open: (spec) => ({
     address: spec.address,
@@ -18,7 +19,7 @@ export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>
     read: ({ body }) => {
       const environment = parseJson(Environment, body);
       if (environment === null) return refused('Unreadable', 'the answer has no propertySources: is this a Spring Cloud Config Server?');
-      const properties = merged(environment.propertySources);
+      const properties = mergeSources(environment.propertySources);
       if (properties.size === 0)
         return refused('Empty', `the server has no properties of ${spec.application} in the profile ${spec.profile}`);
       // For a value that it cannot decrypt, the server returns invalid.db.password=<n/a> in place of db.password.
@@ -27,7 +28,9 @@ export const springCloudConfig = preset<typeof SERVERS.springCloudConfig.schema>
           'Unreadable',
           'the server cannot decrypt all properties, and leaves some out: give it the key, or correct their {cipher}',
         );
-      const tooLarge = refuseIfTooLarge([...properties].reduce((sum, [name, value]) => sum + leastLength(name) + leastLength(value), 0));
+      const tooLarge = refuseIfTooLarge(
+        [...properties].reduce((sum, [name, value]) => sum + minEscapedLength(name) + minEscapedLength(value), 0),
+      );
       if (tooLarge !== null) return tooLarge;
       const lines = [...properties].map(([name, value]) => `${escaped(name, true)}=${escaped(value, false)}\n`);
       return {
@@ -46,16 +49,16 @@ const Environment = z.object({
 });
 
 /** The first source that has a property wins. A list counts as one property, as in Spring: `hosts[0]` hides `hosts[1]` and `hosts` of later sources. */
-function merged(sources: z.output<typeof Environment>['propertySources']): ReadonlyMap<string, string> {
+function mergeSources(sources: z.output<typeof Environment>['propertySources']): ReadonlyMap<string, string> {
   const properties = new Map<string, string>();
-  const taken = new Set<string>();
+  const hiddenRoots = new Set<string>();
   for (const { source } of sources) {
-    const fresh = Object.entries(source).filter(([name]) => !properties.has(name) && !taken.has(splitAtIndex(name).root));
-    for (const [name, value] of fresh) {
+    const newProperties = Object.entries(source).filter(([name]) => !properties.has(name) && !hiddenRoots.has(splitAtIndex(name).root));
+    for (const [name, value] of newProperties) {
       properties.set(name, value === null ? '' : String(value));
       const { root, index } = splitAtIndex(name);
       // A list begins at 0. `page[404]` is a key of a map, and Spring merges maps.
-      if (index === null || index === '0') taken.add(root);
+      if (index === null || index === '0') hiddenRoots.add(root);
     }
   }
   return properties;
@@ -68,7 +71,7 @@ function splitAtIndex(name: string): { readonly root: string; readonly index: st
 }
 
 /** Returns a lower bound for the escaped length. Escaping 2 MB would take a second. */
-function leastLength(text: string): number {
+function minEscapedLength(text: string): number {
   let length = 0;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);

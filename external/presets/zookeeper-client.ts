@@ -33,10 +33,11 @@ export class ZooKeeperError extends Error {
   }
 }
 
+/** ZooKeeper's operation codes. */
 const GET_DATA = 4;
 const GET_CHILDREN = 8;
 const AUTH = 100;
-const END = -11;
+const CLOSE_SESSION = -11;
 /** Special request ids: for a watch event, and for a login. */
 const WATCH = -1;
 const LOGIN = -4;
@@ -54,27 +55,28 @@ const STRING_BYTES = 64;
 export const SESSION_MS = 40_000;
 
 export function openZooKeeper(socket: Socket): ZooKeeper {
-  const waiting: { readonly resolve: (body: Buffer) => void; readonly reject: (error: Error) => void }[] = [];
+  const pendingRequests: { readonly resolve: (body: Buffer) => void; readonly reject: (error: Error) => void }[] = [];
   const watch = Promise.withResolvers<boolean>();
   let bytes = 0;
   let pathBytes = 0;
-  let isBegun = false;
-  let asked = 0;
+  let hasSession = false;
+  let lastRequestId = 0;
   let sessionMs = SESSION_MS;
 
   const fail = (error: Error) => {
-    for (const { reject } of waiting.splice(0)) reject(error);
+    for (const { reject } of pendingRequests.splice(0)) reject(error);
     watch.reject(error);
   };
   watch.promise.catch(() => {});
-  onEachMessage(socket, take, fail);
+  onEachMessage(socket, onMessage, fail);
 
   return {
     begin: async (login) => {
+      // A ConnectRequest: protocol version, last zxid, timeout, session id, password, read-only flag.
       const session = [int(0), long(0n), int(SESSION_MS), long(0n), text(Buffer.alloc(16)), Buffer.of(0)];
-      sessionMs = Math.min(SESSION_MS, (await answerTo(session)).readInt32BE(4));
-      isBegun = true;
-      if (login !== null) await answerTo([int(LOGIN), int(AUTH), int(0), text('digest'), text(login)]);
+      sessionMs = Math.min(SESSION_MS, (await sendRequest(session)).readInt32BE(4));
+      hasSession = true;
+      if (login !== null) await sendRequest([int(LOGIN), int(AUTH), int(0), text('digest'), text(login)]);
     },
     read: async (path) => {
       const body = await ask(GET_DATA, path);
@@ -106,38 +108,39 @@ export function openZooKeeper(socket: Socket): ZooKeeper {
     },
     news: async (signal) => {
       // This client sends no pings, so the wait must end before the session expires.
-      const over = AbortSignal.any([signal, AbortSignal.timeout(Math.floor(Math.max(1, sessionMs) * 0.7))]);
-      over.addEventListener('abort', () => watch.resolve(false), { once: true });
+      const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.floor(Math.max(1, sessionMs) * 0.7))]);
+      abortedOrTimedOut.addEventListener('abort', () => watch.resolve(false), { once: true });
       return watch.promise;
     },
     end: () => {
-      if (socket.writable) socket.end(framed([int(0), int(END)]));
+      if (socket.writable) socket.end(framed([int(0), int(CLOSE_SESSION)]));
     },
   };
 
   function ask(type: number, path: string): Promise<Buffer> {
-    asked += 1;
-    return answerTo([int(asked), int(type), text(path), Buffer.of(1)]);
+    lastRequestId += 1;
+    return sendRequest([int(lastRequestId), int(type), text(path), Buffer.of(1)]);
   }
 
-  function answerTo(parts: readonly Buffer[]): Promise<Buffer> {
+  function sendRequest(parts: readonly Buffer[]): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (socket.destroyed) return reject(new Error('the server ended the connection'));
-      waiting.push({ resolve, reject });
+      pendingRequests.push({ resolve, reject });
       socket.write(framed(parts));
     });
   }
 
-  function take(message: Buffer): void {
+  function onMessage(message: Buffer): void {
     bytes += message.length;
     if (bytes > MAX_BYTES) return fail(new ZooKeeperError('TooLarge', `the server answered more than ${MAX_BYTES / 1024} KiB`));
-    if (isBegun && message.length < 16) return fail(new RangeError('a message has no header'));
-    if (isBegun && message.readInt32BE() === WATCH) return watch.resolve(true);
-    const question = waiting.shift();
-    if (question === undefined) return;
-    const code = isBegun ? message.readInt32BE(12) : 0;
-    if (code === 0) return question.resolve(isBegun ? message.subarray(16) : message);
-    question.reject(new ZooKeeperError(...(ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const))));
+    // After the handshake, each message has a header: request id (4 bytes), zxid (8), error code (4).
+    if (hasSession && message.length < 16) return fail(new RangeError('a message has no header'));
+    if (hasSession && message.readInt32BE() === WATCH) return watch.resolve(true);
+    const request = pendingRequests.shift();
+    if (request === undefined) return;
+    const code = hasSession ? message.readInt32BE(12) : 0;
+    if (code === 0) return request.resolve(hasSession ? message.subarray(16) : message);
+    request.reject(new ZooKeeperError(...(ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const))));
   }
 }
 
@@ -146,8 +149,11 @@ export const MAX_BYTES = 2 * 1024 * 1024;
 
 const HEAD_BYTES = 4;
 
-/** ZooKeeper writes the length of each message before it. If `take` throws, the connection ends. `fail` may be called more than once. */
-export function onEachMessage(socket: Socket, take: (message: Buffer) => void, fail: (error: Error) => void): void {
+/**
+ * ZooKeeper writes the length of each message before it. If `onMessage` throws, the connection ends.
+ * `fail` may be called more than once.
+ */
+export function onEachMessage(socket: Socket, onMessage: (message: Buffer) => void, fail: (error: Error) => void): void {
   // One buffer, and no list of pieces: a server may send a message byte by byte, and each piece takes some 200 bytes.
   let buffer = Buffer.alloc(0);
   let filled = 0;
@@ -162,7 +168,7 @@ export function onEachMessage(socket: Socket, take: (message: Buffer) => void, f
       const size = HEAD_BYTES + length;
       if (filled < size) return;
       try {
-        take(buffer.subarray(HEAD_BYTES, size));
+        onMessage(buffer.subarray(HEAD_BYTES, size));
       } catch (error) {
         return void socket.destroy(error as Error);
       }

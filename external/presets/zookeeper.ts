@@ -15,21 +15,21 @@ export const zookeeper = preset<typeof SERVERS.zookeeper.schema>({
     ca: spec.ca,
     login: passwordKeys(spec.login),
     waitMs: SESSION_MS,
-    talk: (socket, since, values, signal) => readTree(spec, socket, since, values, signal),
+    talk: (socket, since, login, signal) => readTree(spec, socket, since, login, signal),
   }),
 });
 
 type Tree = { readonly key?: string | undefined; readonly prefix?: string | undefined };
 
-async function readTree(tree: Tree, socket: Socket, since: string | null, values: readonly string[], signal: AbortSignal): Promise<Read> {
+async function readTree(tree: Tree, socket: Socket, since: string | null, login: readonly string[], signal: AbortSignal): Promise<Read> {
   const client = openZooKeeper(socket);
   try {
-    await client.begin(values.length === 0 ? null : values.join(':'));
-    const top = `/${(tree.key ?? tree.prefix ?? '').replace(/^\/+|\/+$/g, '')}`;
+    await client.begin(login.length === 0 ? null : login.join(':'));
+    const rootPath = `/${(tree.key ?? tree.prefix ?? '').replace(/^\/+|\/+$/g, '')}`;
     const nodes: Node[] = [];
     // The tree is read one level at a time. The server answers in the order of the requests.
-    for (let paths: readonly string[] = [top]; paths.length > 0; ) {
-      if (nodes.length + paths.length > MAX_NODES) return refused('TooLarge', `there are more than ${MAX_NODES} nodes below ${top}`);
+    for (let paths: readonly string[] = [rootPath]; paths.length > 0; ) {
+      if (nodes.length + paths.length > MAX_NODES) return refused('TooLarge', `there are more than ${MAX_NODES} nodes below ${rootPath}`);
       const level = await Promise.all(paths.map(client.read));
       nodes.push(...level);
       const parents = tree.prefix === undefined ? [] : level.filter(({ hasChildren }) => hasChildren);
@@ -37,19 +37,21 @@ async function readTree(tree: Tree, socket: Socket, since: string | null, values
     }
     // The digest covers every node, because a node may change while others are read. A deletion changes the parent's pzxid.
     const changes = nodes.map(({ path, changed, childrenChanged }) => `${path} ${changed} ${childrenChanged}\n`);
-    const now = createHash('sha256').update(changes.join('')).digest('hex');
-    if (now === since) return (await client.news(signal)) ? { kind: 'news', since } : { kind: 'same' };
+    const digest = createHash('sha256').update(changes.join('')).digest('hex');
+    // `since` is the digest of the last poll. If nothing has changed, wait for a watch. After `news`, the caller polls again.
+    if (digest === since) return (await client.news(signal)) ? { kind: 'news', since } : { kind: 'same' };
+    // The root has a value only for a single key. An empty node with children is only a folder.
     const pairs = nodes
-      .filter(({ path, data, hasChildren }) => (path === top ? tree.key !== undefined : data.length > 0 || !hasChildren))
+      .filter(({ path, data, hasChildren }) => (path === rootPath ? tree.key !== undefined : data.length > 0 || !hasChildren))
       .map(({ path, data }) => ({ path: path.slice(1), base64: data.toString('base64') }));
-    const found = valuesIn({ ...(tree.prefix !== undefined && { prefix: `${top.slice(1)}/` }) }, pairs);
+    const found = valuesIn({ ...(tree.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) }, pairs);
     if (found.kind === 'refused') return found;
     // The version has the format of zkCli.sh.
     const version = `0x${nodes
       .map(({ changed }) => changed)
       .reduce(larger)
       .toString(16)}`;
-    return { kind: 'content', content: { data: found.data, version, changedBy: null }, since: now };
+    return { kind: 'content', content: { data: found.data, version, changedBy: null }, since: digest };
   } catch (error) {
     if (error instanceof RangeError) return refused('Unreadable', 'the server answered what is no message of ZooKeeper');
     if (!(error instanceof ZooKeeperError)) throw error;

@@ -3,7 +3,7 @@ import type { ExternalConfig } from '../../crds/external-config.ts';
 import { createAsk } from '../../lib/http/ask.ts';
 import { machineClock } from '../../lib/process/process.ts';
 import { originOf } from '../presets/preset.ts';
-import { AT_ONCE, createCopying } from '../copy/copying.ts';
+import { MAX_CONCURRENT_POLLS, createCopying } from '../copy/copying.ts';
 import { createListening } from '../events/listening.ts';
 import { aShop, noRoles } from './a-shop.ts';
 
@@ -20,7 +20,7 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
   const shop = aShop();
   const edge = {
     kube: { ...shop.kube, patch },
-    ask: createAsk(machineClock, () => true, AT_ONCE),
+    ask: createAsk(machineClock, () => true, MAX_CONCURRENT_POLLS),
     locate: async (url: URL) => ({ origin: originOf(url), headers: { host: url.host }, servername: '', mayAsk: () => true }),
     assumeRole,
     log: { debug: silent, info: silent, warn: (fields: object, says: string) => warnings.push({ ...fields, says }), error: silent },
