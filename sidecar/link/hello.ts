@@ -6,7 +6,7 @@
 import type { Journal } from '../state/journal.ts';
 import { type Hello, PROTOCOL_VERSION } from '../../lib/protocol/protocol.ts';
 
-const SIDECAR_VERSION = '0.1.0';
+const VERSION = '0.1.0';
 
 /**
  * Builds the frame. `now` is monotonic, in ms.
@@ -21,7 +21,7 @@ export function hello(
   return {
     type: 'hello',
     protocol: PROTOCOL_VERSION,
-    sidecar: SIDECAR_VERSION,
+    sidecar: VERSION,
     epoch,
     running:
       lastApplied === null || appMayRunOtherFiles
