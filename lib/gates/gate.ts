@@ -1,3 +1,8 @@
+/**
+ * Types and helpers for all kinds of gates. A gate is a check that must pass before a rollout opens its next wave.
+ * It is measured during the bake: the time after the wave's pods got the new config. Those pods are the canary.
+ */
+
 import type { z } from 'zod';
 import type { GateQuestion } from '../protocol/protocol.ts';
 import type { Gate as Planned, Measure, Measurement, Millis } from '../../operator/plan/situation.ts';
@@ -13,7 +18,7 @@ export type GateRunner<Entry> = {
   /** Tells the planner how to judge the measurements: as values, as answers of pods, or as a Job. */
   readonly plan: (entry: Entry) => Planned;
   /** Creates the gate that measures during one bake. */
-  readonly measure: (entry: Entry, edge: GateContext) => Gate;
+  readonly measure: (entry: Entry, context: GateContext) => Gate;
 };
 
 /** One gate of one bake. */
@@ -55,6 +60,7 @@ export type GateContext = {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
   readonly podOf: PodOf;
   readonly ask: Ask;
+  /** Runs CPU-heavy work, such as parsing, in the namespace's turn. So one namespace cannot block the others. */
   readonly inTurn: InTurn;
   /** Limits the measurements of a namespace that run at once. Gates use it if they keep a large answer in memory until `inTurn` runs. */
   readonly fewAtOnce: InTurn;

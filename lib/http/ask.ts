@@ -1,3 +1,5 @@
+/** An HTTP client for URLs that users write. It limits time and size, and refuses addresses such as the cloud's metadata service. */
+
 import dns from 'node:dns';
 import type { IncomingHttpHeaders } from 'node:http';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
@@ -47,7 +49,7 @@ export type HttpAnswer = { readonly kind: 'answer'; readonly status: number; rea
 export type Unanswered =
   /** `answered 200 with more than 64 KiB`. */
   | { readonly kind: 'too large'; readonly message: string }
-  /** The address is blocked: see `isElsewhere`. */
+  /** The address is blocked, such as a loopback or cloud metadata address. No request was sent. */
   | { readonly kind: 'never asked'; readonly message: string }
   /** `does not answer: ECONNREFUSED`. */
   | { readonly kind: 'no answer'; readonly message: string; readonly code: string | null };
@@ -56,23 +58,23 @@ export type Unanswered =
 export type Ask = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>;
 
 /** The timeout for connecting. It also applies where the answer may take longer. */
-const CONNECT_MS = 8_000;
+const CONNECT_TIMEOUT_MS = 8_000;
 
 /** `isEnough` sees this many earlier characters again, because a match may span two chunks. */
-const OVERLAP = 100;
+const OVERLAP_CHARS = 100;
 
 const NEVER_ASKED = 'ERR_NEVER_ASKED';
 /** The code of an answer that did not come in time. */
 export const TOO_SLOW = 'ERR_TOO_SLOW';
 
 /** The most requests at once, over all policies. Each answer takes memory. */
-const MAX_CONCURRENT = 32;
+const MAX_CONCURRENT_REQUESTS = 32;
 
 /**
  * Creates an HTTP client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size.
  */
-export function createAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, atOnce = MAX_CONCURRENT): Ask {
-  const inSlot = slots(atOnce);
+export function createAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, maxConcurrent = MAX_CONCURRENT_REQUESTS): Ask {
+  const inSlot = slots(maxConcurrent);
   return (request, signal) =>
     inSlot(async () => {
       signal.throwIfAborted();
@@ -105,9 +107,10 @@ async function sendRequest(
   const connect = buildConnector({
     ...tls,
     allowH2: false,
-    timeout: Math.min(timeoutMs, CONNECT_MS),
+    timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
     lookup: inLookupSlot ? lookupInSlot(lookup, inLookupSlot, () => client.destroyed) : lookup,
   });
+  // A chunked body takes more bytes on the wire, so half of `maxBytes` is allowed on top.
   const client: Client = new Client(origin, { allowH2: false, connect: limitBytesRead(connect, 1.5 * maxBytes + FRAMING_BYTES) });
   try {
     const response = await client.request({
@@ -120,26 +123,27 @@ async function sendRequest(
     });
     onHeaders?.(response.headers);
     // Copy into one buffer. In a list of chunks, a chunk of one byte would keep a whole read of 64 KiB in memory.
-    let kept = Buffer.alloc(0);
+    let received = Buffer.alloc(0);
     let bytes = 0;
     let latest = '';
     const { statusCode: status } = response;
     try {
-      for await (const piece of response.body as AsyncIterable<Buffer>) {
-        const size = bytes + piece.length;
+      for await (const chunk of response.body as AsyncIterable<Buffer>) {
+        const size = bytes + chunk.length;
         if (size > maxBytes) return { kind: 'too large', message: `answered ${status} with more than ${maxBytes / 1024} KiB` };
         if (fits?.(size) === false) return noAnswer('has to wait: too much is read at this moment');
-        if (size > kept.length) kept = Buffer.concat([kept], Math.min(2 * size, maxBytes));
-        bytes += piece.copy(kept, bytes);
+        if (size > received.length) received = Buffer.concat([received], Math.min(2 * size, maxBytes));
+        bytes += chunk.copy(received, bytes);
         // Pass only the end: an answer may come byte by byte, and searching all of it each time is quadratic.
-        latest = latest.slice(-OVERLAP) + piece.toString('latin1');
+        latest = latest.slice(-OVERLAP_CHARS) + chunk.toString('latin1');
         if (isEnough?.(latest)) break;
       }
     } catch (error) {
+      // For an endless answer the timeout is no error: the bytes so far are the answer.
       if (isEnough === undefined || !signal.aborted) throw error;
     }
-    onBody?.(kept.subarray(0, bytes));
-    return { kind: 'answer', status, body: kept.toString('utf8', 0, bytes) };
+    onBody?.(received.subarray(0, bytes));
+    return { kind: 'answer', status, body: received.toString('utf8', 0, bytes) };
   } finally {
     await client.destroy();
   }
@@ -245,7 +249,7 @@ function neverAsked(host: string): NodeJS.ErrnoException {
 }
 
 /** All public CAs together fit into this size. Parsing them blocks the event loop for 100 ms. */
-const MAX_KIB = 256;
+const MAX_CA_KIB = 256;
 
 /** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a message if they are too large. */
 export async function loadCa(certificates: string, inTurn: InTurn): Promise<SecureContext | string> {
@@ -254,7 +258,7 @@ export async function loadCa(certificates: string, inTurn: InTurn): Promise<Secu
 
 /** Why CA certificates are too large to read; null if they are not. */
 export function caFault(certificates: string): string | null {
-  return certificates.length > MAX_KIB * 1024
-    ? `ca has more than ${MAX_KIB} KiB: give only the CAs that sign the server's certificate`
+  return certificates.length > MAX_CA_KIB * 1024
+    ? `ca has more than ${MAX_CA_KIB} KiB: give only the CAs that sign the server's certificate`
     : null;
 }

@@ -42,23 +42,23 @@ export function signAwsRequest(
   const [id = '', secret = ''] = login;
   const time = at.toISOString().replace(/[-:]|\.\d+/g, '');
   const day = time.slice(0, 8);
-  const all: Readonly<Record<string, string>> = {
+  const signedHeaders: Readonly<Record<string, string>> = {
     ...headers,
     host: url.host,
     'x-amz-content-sha256': sha256(body ?? ''),
     'x-amz-date': time,
   };
-  const names = Object.keys(all).toSorted();
+  const names = Object.keys(signedHeaders).toSorted();
   const query = [...url.searchParams].map(([name, value]) => `${escapeForAws(name)}=${escapeForAws(value)}`).toSorted();
-  const lines = names.map((name) => `${name}:${all[name]}`);
+  const lines = names.map((name) => `${name}:${signedHeaders[name]}`);
   const path = url.pathname.split('/').map((part) => escapeForAws(decodeURIComponent(part)));
   const httpMethod = method ?? (body === undefined ? 'GET' : 'POST');
-  const request = [httpMethod, path.join('/'), query.join('&'), ...lines, '', names.join(';'), sha256(body ?? '')].join('\n');
+  const canonicalRequest = [httpMethod, path.join('/'), query.join('&'), ...lines, '', names.join(';'), sha256(body ?? '')].join('\n');
   const scope = `${day}/${region}/${service}/aws4_request`;
-  const key = [day, region, service, 'aws4_request'].reduce<string | Buffer>((by, text) => hmac(by, text), `AWS4${secret}`);
-  const signature = hmac(key, ['AWS4-HMAC-SHA256', time, scope, sha256(request)].join('\n')).toString('hex');
+  const key = [day, region, service, 'aws4_request'].reduce<string | Buffer>((derivedKey, text) => hmac(derivedKey, text), `AWS4${secret}`);
+  const signature = hmac(key, ['AWS4-HMAC-SHA256', time, scope, sha256(canonicalRequest)].join('\n')).toString('hex');
   const parts = [`Credential=${id}/${scope}`, `SignedHeaders=${names.join(';')}`, `Signature=${signature}`];
-  return { ...all, authorization: `AWS4-HMAC-SHA256 ${parts.join(', ')}` };
+  return { ...signedHeaders, authorization: `AWS4-HMAC-SHA256 ${parts.join(', ')}` };
 }
 
 /** Percent-encodes a part of a path or query for AWS: everything but letters, digits, -, _, . and ~. */

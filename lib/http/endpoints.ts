@@ -1,11 +1,14 @@
+/** The small HTTP server for /metrics, /healthz and /readyz. */
+
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../process/process.ts';
 import { createListener, type Limits, stopReadingAfter } from './listener.ts';
 
+/** The response of an endpoint. `type` is its content type. */
 export type Endpoint = { readonly status: number; readonly type: string; readonly body: string };
-/** `authorization`: the header of the request. */
+/** By path: the function that answers. `authorization` is the request's header. */
 export type Endpoints = Readonly<Record<string, (authorization?: string) => Endpoint | Promise<Endpoint>>>;
 export type HttpServer = { readonly port: number; readonly close: () => void };
 
@@ -38,13 +41,13 @@ export const PROBE_LIMITS: Limits = {
  * `unready` returns what the replica still waits for, or null.
  */
 export function probeEndpoints(unready: () => string | null): Endpoints {
-  const verdict = (message: string | null): Endpoint =>
+  const toResponse = (message: string | null): Endpoint =>
     message === null ? { status: 200, type: 'text/plain', body: 'ok\n' } : { status: 503, type: 'text/plain', body: `${message}\n` };
   return {
     // Any answer means alive. A restart would fix nothing that the next reconcile does not fix.
-    '/healthz': () => verdict(null),
+    '/healthz': () => toResponse(null),
     // Readiness does not depend on leading: the other replica is ready to take over.
-    '/readyz': () => verdict(unready()),
+    '/readyz': () => toResponse(unready()),
   };
 }
 
@@ -92,13 +95,13 @@ export async function serveHttp(port: number, endpoints: Endpoints, limits: Limi
 
 /** Caches the result for nine times as long as `make` took. So `make` uses at most a tenth of a core, however many clients ask. */
 function limitCpuShare(make: () => Promise<string>, now: () => number): () => Promise<string> {
-  let made: Promise<string> | null = null;
+  let cached: Promise<string> | null = null;
   let freshUntil = Infinity;
   return () => {
-    if (made !== null && now() < freshUntil) return made;
-    const since = now();
+    if (cached !== null && now() < freshUntil) return cached;
+    const startedAt = now();
     freshUntil = Infinity;
-    made = make().finally(() => (freshUntil = now() + 9 * (now() - since)));
-    return made;
+    cached = make().finally(() => (freshUntil = now() + 9 * (now() - startedAt)));
+    return cached;
   };
 }

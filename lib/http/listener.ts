@@ -1,3 +1,8 @@
+/**
+ * A TCP listener that protects a server from floods of connections. A new connection waits in a queue for its address.
+ * It is admitted when the limits allow, and then has a limited time for its handshake: TLS, the request and authentication.
+ */
+
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { Cancel, Clock } from '../process/process.ts';
 import { createBucket, type Rate } from '../limits/limiters.ts';
@@ -21,9 +26,9 @@ export type Listener = {
   readonly port: number;
   /** Marks a connection's handshake as complete, which stops its timeout. */
   readonly entered: Admission['entered'];
-  /** Lets no connection in any more, and cuts those that have not entered. */
+  /** Accepts no more connections, and cuts those that have not completed their handshake. */
   readonly shut: () => void;
-  /** Shuts, and cuts what is still open. */
+  /** Like `shut`, but cuts all connections. */
   readonly close: () => Promise<void>;
 };
 
@@ -78,7 +83,7 @@ export async function createListener({ host, port, limits, clock, enter, onBusy 
 export type Admission = {
   /** Calls `enter` when the connection has its turn, now or later. False: too many wait already, and the caller destroys the socket. */
   readonly admit: (socket: Socket, enter: () => void) => boolean;
-  /** The connection has become a stream, and is not timed any more. */
+  /** Marks a connection's handshake as complete, which stops its timeout. */
   readonly entered: (socket: Address) => void;
   /** Cuts all connections that wait or are in a handshake, and admits no more. */
   readonly shut: () => void;
@@ -88,9 +93,10 @@ export type Admission = {
 type Address = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
 
 export type Limits = Rate & {
-  /** Handshakes under way. */
+  /** The most handshakes under way: in all, and from one address. */
   readonly atOnce: number;
   readonly atOnceFromOne: number;
+  /** The most connections in the queue: in all, and from one address. */
   readonly waiting: number;
   readonly waitingFromOne: number;
   /** A handshake that takes longer is cut. */
@@ -119,10 +125,10 @@ export const LISTENER_LIMITS: Limits = {
 const RETRY_MS = 20;
 
 export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS): Admission {
-  const take = createBucket(limits, clock);
+  const takeToken = createBucket(limits, clock);
   const handshakes = createHandshakes(clock, limits, () => admitWaiting());
   /** The waiting connections and their callbacks, by address. The first address is served next. */
-  const lines = new Map<string, Map<Socket, () => void>>();
+  const queues = new Map<string, Map<Socket, () => void>>();
   let waiting = 0;
   let cancelRetry: Cancel | null = null;
   let isShut = false;
@@ -137,9 +143,10 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
   /** Lets in every connection whose turn it is. */
   function admitWaiting(): void {
     if (isShut) return;
-    for (const [from, line] of lines) {
+    for (const [from, queue] of queues) {
       const underWay = handshakes.countFrom(from);
       if (underWay >= limits.atOnceFromOne) continue;
+      // All slots are taken. A slow handshake of a busier address may be cut to free one.
       if (handshakes.isFull()) {
         if (!handshakes.hasSlow()) return retryLater();
         if (!handshakes.freeSlot(underWay + 1)) {
@@ -149,15 +156,15 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
           continue;
         }
       }
-      if (!take()) return retryLater();
-      const [first] = line;
-      lines.delete(from);
+      if (!takeToken()) return retryLater();
+      const [first] = queue;
+      queues.delete(from);
       if (first === undefined) continue;
       const [socket, enter] = first;
-      line.delete(socket);
+      queue.delete(socket);
       waiting -= 1;
       // The address goes to the end, where this loop comes to it once more.
-      if (line.size > 0) lines.set(from, line);
+      if (queue.size > 0) queues.set(from, queue);
       handshakes.begin(socket, from);
       enter();
     }
@@ -166,27 +173,27 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
   return {
     admit: (socket, enter) => {
       const from = socket.remoteAddress ?? '';
-      const line = lines.get(from) ?? new Map<Socket, () => void>();
-      if (waiting >= limits.waiting || line.size >= limits.waitingFromOne) return false;
-      const leave = () => {
-        if (line.delete(socket)) waiting -= 1;
-        if (line.size === 0 && lines.get(from) === line) lines.delete(from);
+      const queue = queues.get(from) ?? new Map<Socket, () => void>();
+      if (waiting >= limits.waiting || queue.size >= limits.waitingFromOne) return false;
+      const removeFromQueue = () => {
+        if (queue.delete(socket)) waiting -= 1;
+        if (queue.size === 0 && queues.get(from) === queue) queues.delete(from);
       };
       // A stream lives for weeks. Its listener must not keep the queue in memory.
-      const turn = () => {
-        socket.off('close', leave);
+      const onAdmitted = () => {
+        socket.off('close', removeFromQueue);
         enter();
       };
-      lines.set(from, line.set(socket, turn));
+      queues.set(from, queue.set(socket, onAdmitted));
       waiting += 1;
-      socket.once('close', leave);
+      socket.once('close', removeFromQueue);
       admitWaiting();
       return true;
     },
     entered: handshakes.end,
     shut: () => {
       isShut = true;
-      for (const line of lines.values()) for (const socket of line.keys()) socket.destroy();
+      for (const queue of queues.values()) for (const socket of queue.keys()) socket.destroy();
       handshakes.cutAll();
     },
   };
@@ -194,7 +201,7 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS):
 
 type Handshake = { readonly socket: Socket; readonly from: string; readonly cancel: Cancel; readonly since: number };
 
-/** Connections that have had their turn and have not become a stream: TLS, the request and the TokenReview together. */
+/** Tracks the handshakes of admitted connections. A handshake is TLS, the request and the TokenReview together. */
 function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
   /** By address and port, the oldest first. */
   const underWay = new Map<string, Handshake>();
@@ -207,9 +214,9 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
     if (handshake === undefined) return;
     handshake.cancel();
     underWay.delete(name);
-    const others = byAddress.get(handshake.from);
-    others?.delete(handshake.socket);
-    if (others?.size === 0) byAddress.delete(handshake.from);
+    const sameAddress = byAddress.get(handshake.from);
+    sameAddress?.delete(handshake.socket);
+    if (sameAddress?.size === 0) byAddress.delete(handshake.from);
   };
   const end = (name: string): void => {
     forget(name);
@@ -223,12 +230,12 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
     hasSlow: (): boolean => isSlow(underWay.values().next().value),
     begin: (socket: Socket, from: string): void => {
       const name = addressKey(socket);
-      const late = clock.after(limits.withinMs, () => socket.destroy());
+      const cancelTimeout = clock.after(limits.withinMs, () => socket.destroy());
       const onClose = () => {
         if (underWay.get(name) === handshake) end(name);
       };
       const cancel = () => {
-        late();
+        cancelTimeout();
         socket.off('close', onClose);
       };
       const handshake: Handshake = { socket, from, cancel, since: clock.now() };
@@ -240,10 +247,10 @@ function createHandshakes(clock: Clock, limits: Limits, onEnd: () => void) {
     },
     /** Cuts the oldest handshake of the address with the most handshakes, if it is slow and the address has more than `count`. */
     freeSlot: (count: number): boolean => {
-      let max: Set<Socket> = new Set();
-      for (const sockets of byAddress.values()) if (sockets.size > max.size) max = sockets;
-      const [oldest] = max;
-      if (oldest === undefined || max.size <= count || !isSlow(underWay.get(addressKey(oldest)))) return false;
+      let busiest: Set<Socket> = new Set();
+      for (const sockets of byAddress.values()) if (sockets.size > busiest.size) busiest = sockets;
+      const [oldest] = busiest;
+      if (oldest === undefined || busiest.size <= count || !isSlow(underWay.get(addressKey(oldest)))) return false;
       forget(addressKey(oldest));
       oldest.destroy();
       return true;

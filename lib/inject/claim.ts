@@ -1,3 +1,8 @@
+/**
+ * Decides which policies act on a pod, and which sidecar belongs to which policy. Where policies conflict, the oldest wins.
+ * A policy either reloads a pod through a sidecar, or replaces the pod by one that is pinned to a fixed copy of the config.
+ */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf, type Pod } from '../kube/pods.ts';
@@ -19,23 +24,25 @@ export function replacingPolicy(labels: Readonly<Record<string, string>>, polici
   return claimsOf(labels, policies).find(replacesPods) ?? null;
 }
 
-/** Whether new pods of a release wait until its first pod has proved itself. */
+/** Whether new pods of a release (a new pod template) wait until its first pod has run well. */
 export function provesReleases(policy: ReloadPolicy): boolean {
   return policy.spec.releases === 'Canary' && !takesNoPods(policy);
 }
 
-/** Returns the oldest policy that selects these labels and proves releases. */
+/** Returns the oldest policy that selects these labels and has `releases: Canary`. */
 export function provingPolicy(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
   return claimsOf(labels, policies).find(provesReleases) ?? null;
 }
 
-type Made = { readonly [Field in 'labels' | 'ownerReferences' | 'generateName']?: Parameters<typeof ownerOf>[0][Field] | undefined };
+type OwnerMetadata = {
+  readonly [Field in 'labels' | 'ownerReferences' | 'generateName']?: Parameters<typeof ownerOf>[0][Field] | undefined;
+};
 
 /**
  * Whether a controller replaces the pod when it ends. Only then may the pod be pinned: a pod of a Job or a game server would keep its revision for ever.
  * For controllers of other kinds, the policy's status has the answer.
  */
-export function isMadeAgain(metadata: Made | undefined, { status }: ReloadPolicy): boolean {
+export function isMadeAgain(metadata: OwnerMetadata | undefined, { status }: ReloadPolicy): boolean {
   const { owner, controller } = ownerOf((metadata ?? {}) as Parameters<typeof ownerOf>[0]);
   if (owner !== null) return true;
   return controller !== undefined && (status?.otherWorkloads ?? []).includes(`${controller.kind} ${controller.name}`);
@@ -59,7 +66,7 @@ export function isLeaving({ spec, status }: ReloadPolicy): boolean {
   return spec.leave === true && (status?.reasons ?? []).some(({ reason }) => reason === 'Leaving' || reason === 'Left');
 }
 
-/** The policy leaves, or only observes: new pods get nothing of it. */
+/** Whether the policy leaves or only observes. New pods then get no sidecar and no pin from it. */
 export function takesNoPods(policy: ReloadPolicy): boolean {
   return policy.spec.mode === 'Observe' || isLeaving(policy);
 }
@@ -91,6 +98,7 @@ export type SidecarOf = (pod: Pick<Pod, 'managed' | 'sidecars' | 'refersTo'>) =>
 
 /** Whether a pod has the policy's sidecar or pin. */
 export function ownedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
+  // Only a pinned pod has a slot.
   if (isReplacing(policy)) return ({ slot }) => slot !== undefined;
   const sidecar = sidecarOf(policy);
   return (pod) => sidecar(pod) !== null;
@@ -101,46 +109,50 @@ export function ownedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
  * which the sidecar starts on. So a policy that is made again under another name keeps its pods, and a new policy does not take the pods of another.
  */
 export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>): SidecarOf {
-  const own = sidecarNameFor(metadata.name);
+  const namedSidecar = sidecarNameFor(metadata.name);
   const sources = sourcesOf(spec.sources);
   return ({ managed, sidecars = [], refersTo = [] }) => {
-    if (sidecars.includes(own)) return own;
+    if (sidecars.includes(namedSidecar)) return namedSidecar;
+    // `managed`: the pod has a sidecar without a policy's name.
     if (!managed) return null;
-    const stables = refersTo.filter((ref) => ref.endsWith('-stable'));
+    const stableReferences = refersTo.filter((ref) => ref.endsWith('-stable'));
     // A sidecar that was written by hand may have no source to start on.
-    return stables.length === 0 || sources.some(indexReferences(stables).hasStable) ? SIDECAR_CONTAINER : null;
+    return stableReferences.length === 0 || sources.some(indexReferences(stableReferences).hasStable) ? SIDECAR_CONTAINER : null;
   };
 }
 
-/** Returns why the older policy keeps this policy from these pods. Returns null if both can share the pods. */
+/**
+ * Returns why the older policy keeps this policy from these pods. Returns null if both can share the pods.
+ * They conflict if both replace a pod, if both need the same volume, or if both claim the same sidecar.
+ */
 export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: readonly Pod[]): string | null {
   const { metadata, spec } = older;
   if (metadata.deletionTimestamp !== undefined || takesNoPods(older)) return null;
-  const shared = pods.filter(({ labels }) => matches(spec.targets.selector, labels));
-  const [first] = shared;
+  const sharedPods = pods.filter(({ labels }) => matches(spec.targets.selector, labels));
+  const [first] = sharedPods;
   if (first === undefined) return null;
   const message = (pod: Pod, what: string) => `conflict: pod ${pod.name} ${what}. This policy rolls out nothing`;
   if (isReplacing(older) && isReplacing(policy))
     return message(first, `is replaced by the older policy ${metadata.name}, which rolls out the sources of both`);
   if (replacesPods(older) && replacesPods(policy)) return message(first, `is replaced by the older policy ${metadata.name} too`);
 
-  const [ofOlder, ofPolicy] = [sidecarOf(older), sidecarOf(policy)];
+  const [sidecarOfOlder, sidecarOfPolicy] = [sidecarOf(older), sidecarOf(policy)];
   const sources = sourcesOf(policy.spec.sources);
-  const both = sourcesOf(spec.sources).filter(({ kind, name }) => sources.some((it) => it.kind === kind && it.name === name));
-  for (const pod of shared) {
-    const container = isReplacing(policy) ? null : ofPolicy(pod);
-    const isOne = container !== null && !isReplacing(older) && container === ofOlder(pod);
+  const sharedSources = sourcesOf(spec.sources).filter(({ kind, name }) => sources.some((it) => it.kind === kind && it.name === name));
+  for (const pod of sharedPods) {
+    const container = isReplacing(policy) ? null : sidecarOfPolicy(pod);
+    const sharesSidecar = container !== null && !isReplacing(older) && container === sidecarOfOlder(pod);
     // A policy with its own sidecar has its own volumes too.
-    const source = container === null || isOne ? both.find(isShownIn(pod)) : undefined;
+    const source = container === null || sharesSidecar ? sharedSources.find(isUsedBy(pod)) : undefined;
     if (source !== undefined)
       return message(pod, `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${metadata.name}`);
-    if (isOne) return message(pod, `has one sidecar, and it belongs to the older policy ${metadata.name}: recreate the pod`);
+    if (sharesSidecar) return message(pod, `has one sidecar, and it belongs to the older policy ${metadata.name}: recreate the pod`);
   }
   return null;
 }
 
 /** The pod reads the source, or has a sidecar that fills a volume with it. */
-function isShownIn({ refersTo = [] }: Pod): (source: Source) => boolean {
+function isUsedBy({ refersTo = [] }: Pod): (source: Source) => boolean {
   const { isLive, hasStable } = indexReferences(refersTo);
   return (source) => isLive(source) || hasStable(source);
 }

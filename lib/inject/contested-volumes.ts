@@ -1,3 +1,5 @@
+/** Decides which policy owns a volume, if several policies select one pod and have the same ConfigMap or Secret as a source. */
+
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
@@ -14,7 +16,7 @@ import { describeSource } from './eligibility.ts';
 export type Contested = ReadonlyMap<string, string>;
 
 /** By volume: the sources in it, such as `configmaps/web`. The volume shows them itself, or one of our sidecars writes them there. */
-type ShownIn = ReadonlyMap<string, readonly SourcePath[]>;
+type SourcesByVolume = ReadonlyMap<string, readonly SourcePath[]>;
 
 /**
  * Two policies may have the same source, such as a certificate. Each policy owns the volumes that only its own app mounts. Other volumes belong to the oldest
@@ -22,26 +24,27 @@ type ShownIn = ReadonlyMap<string, readonly SourcePath[]>;
  */
 export function contestedIn(pod: PodManifest, policies: readonly ReloadPolicy[]): (policy: ReloadPolicy) => Contested {
   if (policies.length < 2) return () => new Map();
-  const users = usersIn(pod);
+  const mountedBy = containersByVolume(pod);
   const sources = policies.map((policy) => ({ policy, paths: new Set(sourcesOf(policy.spec.sources).map(pathOfSource)) }));
-  const volumes = [...shownIn(pod)].map(([volume, paths]) => ({
+  const volumes = [...sourcesByVolume(pod)].map(([volume, paths]) => ({
     volume,
-    apps: users.get(volume) ?? new Set<string>(),
+    apps: mountedBy.get(volume) ?? new Set<string>(),
     claimants: sources.flatMap(({ policy, paths: wanted }) => (paths.some((path) => wanted.has(path)) ? policy : [])),
   }));
   /** A policy's app is the container that its handle names. Else it is the containers that mount a volume which no other policy claims. */
-  const appsFor = new Map(
+  const appsByPolicy = new Map(
     policies.map((policy) => {
       const container = signalTarget(policy.spec.handle)?.container;
-      const alone = volumes.filter(({ claimants }) => claimants.length === 1 && claimants[0] === policy);
-      return [policy, new Set(container === undefined ? alone.flatMap(({ apps }) => [...apps]) : [container])];
+      const uncontested = volumes.filter(({ claimants }) => claimants.length === 1 && claimants[0] === policy);
+      return [policy, new Set(container === undefined ? uncontested.flatMap(({ apps }) => [...apps]) : [container])];
     }),
   );
   const owners = volumes.flatMap(({ volume, apps, claimants }) => {
     const [oldest] = claimants;
     if (oldest === undefined || claimants.length < 2) return [];
-    const near = claimants.filter((policy) => apps.size > 0 && apps.isSubsetOf(appsFor.get(policy) ?? new Set()));
-    return [{ volume, claimants, owner: near.length === 1 && near[0] ? near[0] : oldest }];
+    // A policy gets the volume if no other app mounts it, and if that is true of no other policy. Otherwise the oldest gets it.
+    const soleUsers = claimants.filter((policy) => apps.size > 0 && apps.isSubsetOf(appsByPolicy.get(policy) ?? new Set()));
+    return [{ volume, claimants, owner: soleUsers.length === 1 && soleUsers[0] ? soleUsers[0] : oldest }];
   });
   return (policy) =>
     new Map(
@@ -55,7 +58,7 @@ export function contestedIn(pod: PodManifest, policies: readonly ReloadPolicy[])
 const MAX_SIDECARS = 64;
 
 /** By volume: the containers of the app that mount it. */
-function usersIn(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
+function containersByVolume(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
   const users = new Map<string, Set<string>>();
   for (const app of appsOf(pod)) {
     for (const { name } of app.volumeMounts ?? []) {
@@ -69,12 +72,12 @@ function usersIn(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string>> {
 /** Why the policy cannot have one of its sources: another policy owns all volumes that show it. Null where it can have them all. */
 export function checkContested(pod: PodManifest, sources: readonly Source[], contested: Contested): string | null {
   if (contested.size === 0) return null;
-  const shown = shownIn(pod);
+  const shown = sourcesByVolume(pod);
   for (const source of sources) {
     const volumes = [...shown].flatMap(([volume, paths]) => (paths.includes(pathOfSource(source)) ? volume : []));
-    const [lost] = volumes;
-    if (lost === undefined || !volumes.every((volume) => contested.has(volume))) continue;
-    return `volume ${lost} shows ${describeSource(source)}, which belongs to policy ${contested.get(lost)} in this pod: give each app a volume of its own for it, or let one policy have the sources of both`;
+    const [firstVolume] = volumes;
+    if (firstVolume === undefined || !volumes.every((volume) => contested.has(volume))) continue;
+    return `volume ${firstVolume} shows ${describeSource(source)}, which belongs to policy ${contested.get(firstVolume)} in this pod: give each app a volume of its own for it, or let one policy have the sources of both`;
   }
   return null;
 }
@@ -98,7 +101,7 @@ export function withoutVolumes(
   };
 }
 
-function shownIn(pod: PodManifest): ShownIn {
+function sourcesByVolume(pod: PodManifest): SourcesByVolume {
   const shown = new Map<string, SourcePath[]>();
   const add = (volume: string, path: SourcePath) => {
     const paths = shown.get(volume);

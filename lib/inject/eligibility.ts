@@ -50,17 +50,18 @@ function checkNames(input: InjectionInput): string | null {
   if (found.kind === 'stranger')
     return `the pod has a container ${container} that is not ours, and ours is known by that name: give it another one`;
   if (found.kind === 'injected') return null;
-  const own = new Set(ownVolumes(input).map(({ name }) => name));
+  const sidecarVolumes = new Set(ownVolumes(input).map(({ name }) => name));
   // Several sidecars of one pod share the volumes of the token and the CA.
   const shared = new Set(
     allContainers(pod)
       .filter(({ name }) => isSidecar(name))
       .flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)),
   );
-  const taken = pod.spec.volumes?.find(({ name }) => own.has(name) && !shared.has(name));
+  const taken = pod.spec.volumes?.find(({ name }) => sidecarVolumes.has(name) && !shared.has(name));
   return taken ? `the pod has a volume ${taken.name}, and the sidecar brings one of that name: give it another one` : null;
 }
 
+/** Refuses a pod without a writable volume for downloaded models. `writes` is that volume's name, or null if none is needed. */
 function checkModelVolume({ pod: { spec }, writes }: InjectionInput): string | null {
   if (writes === null) return null;
   const volume = spec.volumes?.find(({ name }) => name === writes);
@@ -84,15 +85,15 @@ function checkDns({ pod: { spec }, operator }: InjectionInput): string | null {
 }
 
 /** Ten times the size of 400 files with an item and a mount each. The API server allows 3 MiB. */
-const MAX_KIB = 256;
+const MAX_VOLUMES_KIB = 256;
 
 /** Refuses a pod that is so large that its review would delay other pods. */
 function checkPodSize({ pod, found }: InjectionInput): string | null {
   const relevant = [pod.spec.volumes, allContainers(pod).map(({ volumeMounts }) => volumeMounts), found];
   const kib = Math.ceil(JSON.stringify(relevant).length / 1024);
-  return kib <= MAX_KIB
+  return kib <= MAX_VOLUMES_KIB
     ? null
-    : `the pod's volumes and mounts are ${kib} KiB of JSON, and ${MAX_KIB} is the most: mount whole folders, without items`;
+    : `the pod's volumes and mounts are ${kib} KiB of JSON, and ${MAX_VOLUMES_KIB} is the most: mount whole folders, without items`;
 }
 
 /** Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name is taken. */
@@ -100,10 +101,10 @@ function checkMountPoints({ pod, sources, found }: InjectionInput): string | nul
   const filled = [...(found.kind === 'injected' ? found.filled : []), ...filledBy(sources, pod)];
   for (const { name, sources: shown, mountPoints = [] } of withMountPoints(filled, pod)) {
     const items = new Map(shown.flatMap(({ items = [] }) => items.map(({ path }) => [firstSegment(posix.normalize(path)), path])));
-    for (const at of mountPoints) {
-      const inside = `the pod mounts something at ${at} inside volume ${name}`;
-      if (at.startsWith('..')) return `${inside}, and names that begin with '..' are the sidecar's there: mount it elsewhere`;
-      const hidden = items.get(firstSegment(at));
+    for (const mountPoint of mountPoints) {
+      const inside = `the pod mounts something at ${mountPoint} inside volume ${name}`;
+      if (mountPoint.startsWith('..')) return `${inside}, and names that begin with '..' are the sidecar's there: mount it elsewhere`;
+      const hidden = items.get(firstSegment(mountPoint));
       if (hidden !== undefined)
         return `${inside}, which hides the volume's item ${hidden}: mount it elsewhere, or give the item another path`;
     }
@@ -147,18 +148,20 @@ function checkInitOnlyReaders(input: InjectionInput): string | null {
 
 /** Refuses a pod with a container that reads a source only as it starts. */
 function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string | null {
-  const shows = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
+  const sourceVolumes = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
   const filled = new Set(found.kind === 'injected' ? found.filled.map(({ name }) => name) : []);
-  const names = new Set([...shows.map(({ name }) => name), ...filled]);
+  const names = new Set([...sourceVolumes.map(({ name }) => name), ...filled]);
   for (const { name, volumeMounts = [], ...container } of allContainers(pod)) {
     for (const mount of volumeMounts.filter((each) => names.has(each.name))) {
-      const alone = mount.subPathExpr || singlePathOf(mount, filled.has(mount.name));
-      if (!alone) continue;
-      const part = `container ${name} mounts volume ${mount.name} with subPath ${alone}`;
-      if (mount.subPathExpr || alone.startsWith('..')) return `${part}, which shows a running container no edit: mount the folder whole`;
+      const subPath = mount.subPathExpr || singlePathOf(mount, filled.has(mount.name));
+      if (!subPath) continue;
+      const description = `container ${name} mounts volume ${mount.name} with subPath ${subPath}`;
+      if (mount.subPathExpr || subPath.startsWith('..'))
+        return `${description}, which shows a running container no edit: mount the folder whole`;
       const handleKind = handleKindIn(handle);
+      // `swapTells`: the app notices the atomic swap of its folder by itself. A file with a subPath is written in place, with no swap.
       if (handleKind?.kind.swapTells)
-        return `${part}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the folder whole`;
+        return `${description}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the folder whole`;
     }
     const message = handle.restartOn?.variables ? null : checkVariables({ name, ...container }, sources);
     if (message !== null) return message;
@@ -168,13 +171,14 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
 
 /** The containers that mount a source, or take a variable from one. */
 function readersIn({ pod, sources }: InjectionInput): readonly Container[] {
-  const shows = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
-  const names = new Set(shows.map(({ name }) => name));
+  const sourceVolumes = (pod.spec.volumes ?? []).filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
+  const names = new Set(sourceVolumes.map(({ name }) => name));
   return allContainers(pod).filter(
     (container) => container.volumeMounts?.some(({ name }) => names.has(name)) || checkVariables(container, sources) !== null,
   );
 }
 
+/** Refuses a container that takes an environment variable from a source. */
 function checkVariables({ name, env = [], envFrom = [] }: Container, sources: readonly Source[]): string | null {
   for (const { name: variable, valueFrom } of env) {
     for (const [kind, ref] of [
@@ -183,19 +187,20 @@ function checkVariables({ name, env = [], envFrom = [] }: Container, sources: re
     ] as const) {
       const source = ref && sourceIn(sources, { kind, name: ref.name ?? '' });
       // The policy does not roll out keys that it does not take.
-      if (source && (source.keys?.includes(ref.key) ?? true)) return unchanging(`container ${name} takes its variable ${variable}`, source);
+      if (source && (source.keys?.includes(ref.key) ?? true))
+        return describeFixedVariable(`container ${name} takes its variable ${variable}`, source);
     }
   }
   for (const { configMapRef, secretRef } of envFrom) {
     const source =
       sourceIn(sources, { kind: 'ConfigMap', name: configMapRef?.name ?? '' }) ??
       sourceIn(sources, { kind: 'Secret', name: secretRef?.name ?? '' });
-    if (source) return unchanging(`container ${name} takes its variables (envFrom)`, source);
+    if (source) return describeFixedVariable(`container ${name} takes its variables (envFrom)`, source);
   }
   return null;
 }
 
-function unchanging(what: string, source: Source): string {
+function describeFixedVariable(what: string, source: Source): string {
   return `${what} from ${describeSource(source)}, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables`;
 }
 
@@ -216,11 +221,12 @@ export function describeSource({ kind, name }: Pick<Source, 'kind' | 'name'>): s
   return `${kind} ${name}`;
 }
 
+/** Refuses a projected volume that mixes the policy's sources with anything else. */
 function checkProjection({ name, projected }: Volume, sources: readonly Source[]): string | null {
   const shown = shownBy({ name, projected } as Volume);
-  const at = shown.findIndex((each) => !sourceIn(sources, each));
-  if (at === -1) return null;
-  const other = shown[at] ? describeSource(shown[at]) : `a ${Object.keys(projected?.sources?.[at] ?? {}).join()}`;
+  const otherIndex = shown.findIndex((each) => !sourceIn(sources, each));
+  if (otherIndex === -1) return null;
+  const other = shown[otherIndex] ? describeSource(shown[otherIndex]) : `a ${Object.keys(projected?.sources?.[otherIndex] ?? {}).join()}`;
   return `the projected volume ${name} shows ${other} beside the policy's sources, and the sidecar has these only: split it into two volumes`;
 }
 
@@ -229,9 +235,9 @@ export function checkVolumeKeys({ name, ...volume }: Volume, sources: readonly S
   for (const shown of shownBy({ name, ...volume })) {
     const keys = sourceIn(sources, shown)?.keys ?? null;
     if (shown === null || keys === null) continue;
-    const lacks = missingKeys(shown, keys);
-    if (lacks !== null)
-      return `volume ${name} shows ${lacks} of ${describeSource(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or let the policy take more keys`;
+    const missing = missingKeys(shown, keys);
+    if (missing !== null)
+      return `volume ${name} shows ${missing} of ${describeSource(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or let the policy take more keys`;
   }
   return null;
 }

@@ -1,3 +1,8 @@
+/**
+ * Injection replaces each volume of a policy's ConfigMaps and Secrets (its sources) by an emptyDir, which the sidecar fills with files.
+ * This file describes these filled volumes to the sidecar, and adapts the app's mounts of them.
+ */
+
 import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
@@ -77,8 +82,8 @@ function itemsOf({ items = [] }: Shown, modeOf: (mode: number) => number): { rea
  */
 function modeFor(fsGroup: number | undefined, isReadByOwnerAlone: boolean): (mode: number) => number {
   return (mode) => {
-    const kubelets = typeof fsGroup === 'number' ? mode | 0o440 : mode;
-    return isReadByOwnerAlone && (kubelets & 0o007) === 0 ? (kubelets & 0o700) | 0o400 : kubelets;
+    const kubeletMode = typeof fsGroup === 'number' ? mode | 0o440 : mode;
+    return isReadByOwnerAlone && (kubeletMode & 0o007) === 0 ? (kubeletMode & 0o700) | 0o400 : kubeletMode;
   };
 }
 
@@ -86,12 +91,12 @@ function modeFor(fsGroup: number | undefined, isReadByOwnerAlone: boolean): (mod
 function readByOwnerAlone(pod: PodManifest, owner: number | undefined): (volume: string) => boolean {
   if (owner === undefined || owner === 0) return () => false;
   // The sidecar runs as the user of the pod's only container, also where the image alone says which user that is.
-  const isOnly = allContainers(pod).filter(({ name }) => !isSidecar(name)).length === 1;
-  const others = allContainers(pod).filter(({ securityContext }) => {
+  const hasOneContainer = allContainers(pod).filter(({ name }) => !isSidecar(name)).length === 1;
+  const otherUsersContainers = allContainers(pod).filter(({ securityContext }) => {
     const user = securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
-    return user === undefined ? !isOnly : user !== owner;
+    return user === undefined ? !hasOneContainer : user !== owner;
   });
-  const readByOthers = new Set(others.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
+  const readByOthers = new Set(otherUsersContainers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
   return (volume) => !readByOthers.has(volume);
 }
 
@@ -102,6 +107,7 @@ export type FoundSidecar =
   | { readonly kind: 'injected'; readonly sidecar: Container; readonly filled: readonly FilledVolume[] }
   /** Somebody wrote our sidecar into the manifest: we change nothing of it. */
   | { readonly kind: 'byHand' }
+  /** Another container has that name. */
   | { readonly kind: 'stranger' };
 
 export function findSidecar(pod: PodManifest, container: string): FoundSidecar {
@@ -120,13 +126,13 @@ export function filledVolumesIn(text: string): readonly FilledVolume[] | null {
   if (text.length > FILLED_KIB * 1024) return null;
   try {
     const filled: unknown = JSON.parse(text);
-    return Array.isArray(filled) && filled.every(isFilled) ? filled : null;
+    return Array.isArray(filled) && filled.every(isFilledVolume) ? filled : null;
   } catch {
     return null;
   }
 }
 
-function isFilled({ name, sources }: { readonly name?: unknown; readonly sources?: unknown }): boolean {
+function isFilledVolume({ name, sources }: { readonly name?: unknown; readonly sources?: unknown }): boolean {
   return typeof name === 'string' && Array.isArray(sources) && sources.every(hasPaths);
 }
 
@@ -135,13 +141,16 @@ function hasPaths({ items = [] }: { readonly items?: unknown }): boolean {
 }
 
 /** The subPaths by which an app mounts a filled volume: the folder with all files, or one path, whose files are written in place. */
-const WHOLE = 'files';
-const ALONE = 'alone/';
+const ALL_FILES_SUB_PATH = 'files';
+const SINGLE_PATH_PREFIX = 'alone/';
 
-/** The one path of a volume that is mounted; null where all files are. `isFilled`: a sidecar fills the volume already, so the subPath has our folder. */
-export function singlePathOf({ subPath }: Mount, isFilled: boolean): string | null {
-  if (!subPath || (isFilled && subPath === WHOLE)) return null;
-  return posix.normalize(isFilled && subPath.startsWith(ALONE) ? subPath.slice(ALONE.length) : subPath);
+/**
+ * Returns the app's own subPath of a mount, or null if it mounts all files.
+ * `hasSidecarLayout`: a sidecar fills the volume already, so the subPath begins with one of our two folders.
+ */
+export function singlePathOf({ subPath }: Mount, hasSidecarLayout: boolean): string | null {
+  if (!subPath || (hasSidecarLayout && subPath === ALL_FILES_SUB_PATH)) return null;
+  return posix.normalize(hasSidecarLayout && subPath.startsWith(SINGLE_PATH_PREFIX) ? subPath.slice(SINGLE_PATH_PREFIX.length) : subPath);
 }
 
 /** Adds to each volume the paths that containers mount alone. `filled`: names of the volumes that a sidecar fills already. */
@@ -160,14 +169,14 @@ export function withAlone(volumes: readonly FilledVolume[], pod: PodManifest, fi
 
 /** Makes mounts of filled volumes read-only, since only the sidecar writes there. */
 export function withReadOnlyMounts(container: Container, volumes: ReadonlySet<string>, filled: ReadonlySet<string>): Container {
-  const read = (mount: Mount): Mount => {
+  const asReadOnly = (mount: Mount): Mount => {
     if (!volumes.has(mount.name)) return mount;
     const alone = singlePathOf(mount, filled.has(mount.name));
-    const subPath = alone === null ? WHOLE : ALONE + alone;
+    const subPath = alone === null ? ALL_FILES_SUB_PATH : SINGLE_PATH_PREFIX + alone;
     if (mount.readOnly === true && mount.subPath === subPath) return mount;
     return { ...mount, readOnly: true, subPath };
   };
-  const volumeMounts = container.volumeMounts?.map(read);
+  const volumeMounts = container.volumeMounts?.map(asReadOnly);
   return (volumeMounts?.every((mount, i) => mount === container.volumeMounts?.[i]) ?? true) ? container : { ...container, volumeMounts };
 }
 
@@ -193,13 +202,14 @@ function mountPointsIn(pod: PodManifest): ReadonlyMap<string, ReadonlySet<string
 
 /** Each mount that is inside another one, with the volume of the innermost mount around it. */
 function* nestedIn({ volumeMounts = [] }: Container): Generator<readonly [volume: string, path: string]> {
-  // Sorted paths have a folder before its content: /etc/app/, /etc/app/tls/, /etc/app/tls/keys/, /srv/. So the last of `around` is the innermost mount.
+  // Sorted paths have a folder before its content: /etc/app/, /etc/app/tls/, /etc/app/tls/keys/, /srv/.
+  // So the last of `enclosing` is the innermost mount.
   const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [`${posix.resolve('/', mountPath)}/`, name]));
-  const around: { readonly path: string; readonly volume: string }[] = [];
+  const enclosing: { readonly path: string; readonly volume: string }[] = [];
   for (const path of [...mounts.keys()].toSorted()) {
-    while (around.length > 0 && !path.startsWith(around.at(-1)?.path ?? '')) around.pop();
-    const outer = around.at(-1);
+    while (enclosing.length > 0 && !path.startsWith(enclosing.at(-1)?.path ?? '')) enclosing.pop();
+    const outer = enclosing.at(-1);
     if (outer !== undefined) yield [outer.volume, path.slice(outer.path.length, -1)];
-    around.push({ path, volume: mounts.get(path) ?? '' });
+    enclosing.push({ path, volume: mounts.get(path) ?? '' });
   }
 }

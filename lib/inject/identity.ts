@@ -1,3 +1,5 @@
+/** Chooses the user that the sidecar runs as, and checks whether the pod's containers may share a process namespace. */
+
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -15,13 +17,17 @@ const MAX_ID = 2 ** 31 - 1;
 export type Identity = { readonly kind: 'known'; readonly user: User } | { readonly kind: 'refused'; readonly message: string };
 
 /** The user of that container in another pod of the same owner, such as `101:101`. */
-export type Reported = (container: string) => string | undefined;
+export type ReportedUser = (container: string) => string | undefined;
 
 /**
  * The sidecar runs as the app's user, where the pod says which one that is: so its signals reach the app, and the app can read files that only their owner may
  * read. Else it runs as root, where the pod allows root.
  */
-export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handle'], reported: Reported = () => undefined): Identity {
+export function identityOf(
+  pod: PodManifest,
+  handle: ReloadPolicy['spec']['handle'],
+  reportedUser: ReportedUser = () => undefined,
+): Identity {
   const apps = appsOf(pod);
   const target = signalTarget(handle);
   const targets = target?.container === undefined ? apps : apps.filter(({ name }) => name === target.container);
@@ -31,18 +37,19 @@ export function identityOf(pod: PodManifest, handle: ReloadPolicy['spec']['handl
     );
   const users = targets.map((each) => userOf(pod, each));
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
-  const found = annotation === undefined ? identityAmong(users) : parseUser(annotation);
+  // The annotation counts first, then the pod's spec. If the app is signalled, the user that running pods report counts last.
+  const declared = annotation === undefined ? identityAmong(users) : parseUser(annotation);
   // Without a signal the sidecar can run as another user.
-  const identity = found ?? (target ? reportedFor(targets, users, reported) : null);
-  if (identity === null) return target ? refuseSignal(targets, users, target.handle) : inherited(pod);
+  const identity = declared ?? (target ? reportedIdentity(targets, users, reportedUser) : null);
+  if (identity === null) return target ? refuseSignal(targets, users, target.handle) : inheritedIdentity(pod);
   if (identity.kind === 'known' && !identity.user.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
     return refused('the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out');
   return identity;
 }
 
 /** The user that running pods report, where only the images say it. Null where there are several users, or one is not known. */
-function reportedFor(targets: readonly Container[], users: readonly User[], reported: Reported): Identity | null {
-  const all = new Set(users.map(({ runAsUser }, i) => (runAsUser === undefined ? reported(targets[i]?.name ?? '') : undefined)));
+function reportedIdentity(targets: readonly Container[], users: readonly User[], reportedUser: ReportedUser): Identity | null {
+  const all = new Set(users.map(({ runAsUser }, i) => (runAsUser === undefined ? reportedUser(targets[i]?.name ?? '') : undefined)));
   const [first] = all;
   return all.size === 1 && first !== undefined ? parseUser(first) : null;
 }
@@ -51,21 +58,21 @@ function reportedFor(targets: readonly Container[], users: readonly User[], repo
 function identityAmong(users: readonly User[]): Identity | null {
   const [first] = users;
   if (typeof first?.runAsUser === 'number' && users.every(({ runAsUser }) => runAsUser === first.runAsUser))
-    return known(first.runAsUser, first.runAsGroup);
-  return users.some(({ runAsUser, runAsNonRoot }) => (runAsUser ?? 0) === 0 && !runAsNonRoot) ? known(0, undefined) : null;
+    return knownIdentity(first.runAsUser, first.runAsGroup);
+  return users.some(({ runAsUser, runAsNonRoot }) => (runAsUser ?? 0) === 0 && !runAsNonRoot) ? knownIdentity(0, undefined) : null;
 }
 
 /** The containers that run as long as the pod does: also native sidecars, which are among the init containers. */
 export function appsOf({ spec }: PodManifest): readonly Container[] {
-  const stay = (spec.initContainers ?? []).filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name));
-  return [...spec.containers, ...stay];
+  const nativeSidecars = (spec.initContainers ?? []).filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name));
+  return [...spec.containers, ...nativeSidecars];
 }
 
 function refuseSignal(targets: readonly Container[], users: readonly User[], handle: string): Identity {
-  const other = users.findIndex(({ runAsUser }) => runAsUser !== users[0]?.runAsUser);
-  if (other > 0)
+  const differingIndex = users.findIndex(({ runAsUser }) => runAsUser !== users[0]?.runAsUser);
+  if (differingIndex > 0)
     return refused(
-      `containers ${targets[0]?.name} and ${targets[other]?.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`,
+      `containers ${targets[0]?.name} and ${targets[differingIndex]?.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`,
     );
   return refused(
     `container ${targets[0]?.name} has no runAsUser, and the sidecar must run as the same user to send it a signal: set securityContext.runAsUser, or the annotation ${RUN_AS_USER}`,
@@ -78,15 +85,15 @@ function parseUser(annotation: string): Identity {
     return refused(
       `the annotation ${RUN_AS_USER} is ${JSON.stringify(annotation.slice(0, 40))}: write a user such as "101", or "101:101" with its group`,
     );
-  return known(Number(uid), gid === undefined ? undefined : Number(gid));
+  return knownIdentity(Number(uid), gid === undefined ? undefined : Number(gid));
 }
 
 /** Any user but root: the pod's, or the one of the sidecar's image. */
-function inherited({ spec }: PodManifest): Identity {
+function inheritedIdentity({ spec }: PodManifest): Identity {
   return { kind: 'known', user: { runAsNonRoot: spec.securityContext?.runAsUser !== 0 } };
 }
 
-function known(runAsUser: number, runAsGroup: number | undefined): Identity {
+function knownIdentity(runAsUser: number, runAsGroup: number | undefined): Identity {
   return { kind: 'known', user: { runAsUser, ...(typeof runAsGroup === 'number' && { runAsGroup }), runAsNonRoot: runAsUser !== 0 } };
 }
 
@@ -121,7 +128,7 @@ export function userSeen({ status }: ReloadPolicy, { metadata }: PodManifest, co
 }
 
 /** A pod's annotation: `true` lets containers see each other's processes, as `shareProcessNamespace: true` does. */
-const SHARES = 'fleetreload.dev/share-processes';
+const SHARE_PROCESSES_ANNOTATION = 'fleetreload.dev/share-processes';
 
 /**
  * Returns why the pod's containers may not share their processes, which a signal needs. Returns null if they may.
@@ -132,12 +139,12 @@ const SHARES = 'fleetreload.dev/share-processes';
  */
 export function checkProcessSharing(pod: PodManifest, { signal }: ReloadPolicy['spec']['handle']): string | null {
   const { spec, metadata } = pod;
-  if (!signal || spec.shareProcessNamespace === true || metadata?.annotations?.[SHARES] === 'true') return null;
+  if (!signal || spec.shareProcessNamespace === true || metadata?.annotations?.[SHARE_PROCESSES_ANNOTATION] === 'true') return null;
   if (!appsOf(pod).some((app) => hasSecret(pod, app))) return null;
   const apps = appsOf(pod).map(({ name, securityContext }) => ({ name, user: { ...spec.securityContext, ...securityContext }.runAsUser }));
   if (new Set(apps.map(({ user }) => user)).size === apps.length) return null;
   const names = apps.map(({ name }) => name).join(', ');
-  return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: agree by the annotation ${SHARES}: "true", or reload by http`;
+  return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: agree by the annotation ${SHARE_PROCESSES_ANNOTATION}: "true", or reload by http`;
 }
 
 function hasSecret({ spec: { volumes = [] } }: PodManifest, app: Container): boolean {

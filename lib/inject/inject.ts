@@ -27,7 +27,7 @@ export type Injection =
 /** A pod gets sidecars for at most this many policies, the oldest first. */
 const MAX_SIDECARS = 8;
 
-const JOB =
+const JOB_POD_MESSAGE =
   'the pod has restartPolicy Never or OnFailure, like a Job pod: it reads its ConfigMaps and Secrets directly, and is never reloaded';
 
 /**
@@ -42,17 +42,17 @@ export function injectEach(
 ): readonly [Injection, ...Injection[]] {
   const labels = pod.metadata?.labels ?? {};
   if (labels[INJECT_LABEL] === 'false') return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
-  const claims = claimsOf(labels, policies);
-  const replacing = claims.find(isReplacing);
-  const [oldest, ...others] = claims.filter((policy) => !isReplacing(policy)).slice(0, MAX_SIDECARS);
-  if (claims.length === 0) return [{ kind: 'none', message: 'no ReloadPolicy selects the pod' }];
+  const selecting = claimsOf(labels, policies);
+  const replacing = selecting.find(isReplacing);
+  const [oldest, ...others] = selecting.filter((policy) => !isReplacing(policy)).slice(0, MAX_SIDECARS);
+  if (selecting.length === 0) return [{ kind: 'none', message: 'no ReloadPolicy selects the pod' }];
   if (oldest === undefined) return [{ kind: 'none', message: `policy ${replacing?.metadata.name} restarts pods: they need no sidecar` }];
 
-  if (isJob(pod.spec)) return [{ kind: 'none', message: JOB }];
+  if (isJob(pod.spec)) return [{ kind: 'none', message: JOB_POD_MESSAGE }];
 
   const contestedFor = contestedIn(
     pod,
-    claims.filter((policy) => policy === replacing || policy === oldest || others.includes(policy)),
+    selecting.filter((policy) => policy === replacing || policy === oldest || others.includes(policy)),
   );
   let injected = pod;
   const injectNext = (policy: ReloadPolicy): Injection => {
@@ -74,8 +74,8 @@ export function injectEach(
 
 /** Like `injectEach`, with one result: the pod with all its sidecars, or why it gets none. */
 export function inject(pod: PodManifest, policies: readonly ReloadPolicy[], options: InjectOptions): Injection {
-  const each = injectEach(pod, policies, options);
-  return each.findLast(({ kind }) => kind === 'injected') ?? each.find(({ kind }) => kind === 'refused') ?? each[0];
+  const results = injectEach(pod, policies, options);
+  return results.findLast(({ kind }) => kind === 'injected') ?? results.find(({ kind }) => kind === 'refused') ?? results[0];
 }
 
 type Claim = {
@@ -87,6 +87,13 @@ type Claim = {
   readonly options: InjectOptions;
 };
 
+/**
+ * Adds one policy's sidecar, or says why not. The checks run in this order:
+ * 1. The policy owns a volume for each source, can make a revision, and has not exempted the pod's template.
+ * 2. The pod's volumes and settings suit a sidecar. Volumes of other policies are hidden for this.
+ * 3. There is a user that the sidecar can run as.
+ * 4. The containers may share their processes, if the app is reloaded by a signal.
+ */
 function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod: PodManifest): Injection {
   const { handle } = policy.spec;
   const { name } = policy.metadata;
@@ -96,28 +103,32 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
 
   const sources = sourcesOf(policy.spec.sources);
   const refused = (message: string): Injection => ({ kind: 'refused', policy: name, message });
-  const lost =
+  const refusal =
     checkContested(pod, sources, contested) ??
     (found.kind === 'injected' ? null : (tooLargeFor(policy) ?? exemptedBy(policy, pod, 'sidecar')));
-  if (lost !== null) return refused(lost);
-  const { pod: ownPart, restore } = withoutVolumes(pod, contested);
+  if (refusal !== null) return refused(refusal);
+  const { pod: uncontestedPod, restore } = withoutVolumes(pod, contested);
   const own = {
     container,
     sources,
-    files: filesOf(policy),
+    files: maxFileCount(policy),
     bounds: policy.status?.containerBounds ?? {},
     startsOn,
     logins: loginsFor(policy.spec),
     writes: writtenVolume(handle),
   };
-  const message = checkEligibility({ ...own, pod: ownPart, handle, found, operator: options.operator });
+  const message = checkEligibility({ ...own, pod: uncontestedPod, handle, found, operator: options.operator });
   if (message !== null) return refused(message);
-  const identity = identityOf(ownPart, handle, (each) => userSeen(policy, pod, each));
+  const identity = identityOf(uncontestedPod, handle, (each) => userSeen(policy, pod, each));
   if (identity.kind === 'refused') return refused(identity.message);
-  const unshared = checkProcessSharing(ownPart, handle);
-  if (unshared !== null) return refused(unshared);
+  const sharingRefusal = checkProcessSharing(uncontestedPod, handle);
+  if (sharingRefusal !== null) return refused(sharingRefusal);
   const signals = signalTarget(handle) !== null;
-  return { kind: 'injected', policy: name, pod: restore(withSidecar({ pod: ownPart, own, found, user: identity.user, signals, options })) };
+  return {
+    kind: 'injected',
+    policy: name,
+    pod: restore(withSidecar({ pod: uncontestedPod, own, found, user: identity.user, signals, options })),
+  };
 }
 
 export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
@@ -125,7 +136,7 @@ export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
 }
 
 /** How many files the largest revision has. Until the policy has a stable revision, this number is unknown. A volume never grows, so assume the maximum. */
-function filesOf({ status }: ReloadPolicy): number {
+function maxFileCount({ status }: ReloadPolicy): number {
   if (status === undefined) return 0;
   return status.stableRevision === undefined ? MAX_REVISION_FILES : (status.files ?? 0);
 }
@@ -147,7 +158,7 @@ function sidecarsOf({ spec }: PodManifest): Parameters<SidecarOf>[0] {
   };
 }
 
-type Injected = {
+type SidecarInjection = {
   readonly pod: PodManifest;
   readonly own: SidecarConfig;
   readonly found: FoundSidecar;
@@ -156,28 +167,29 @@ type Injected = {
   readonly options: InjectOptions;
 };
 
-function withSidecar({ pod, own, found, user, signals, options }: Injected): PodManifest {
+function withSidecar({ pod, own, found, user, signals, options }: SidecarInjection): PodManifest {
   const { spec } = pod;
   const filled = filledBy(own.sources, pod, user.runAsUser);
-  const before = found.kind === 'injected' ? found.filled : [];
-  const ours = new Set(before.map(({ name }) => name));
-  const all = withAlone(withMountPoints([...before, ...filled], pod), pod, ours);
-  const sidecar = found.kind === 'injected' ? withMoreVolumes(found, all) : sidecarFor({ own, pod, filled: all, user, signals, options });
-  const names = new Set(all.map(({ name }) => name));
+  const alreadyFilled = found.kind === 'injected' ? found.filled : [];
+  const alreadyFilledNames = new Set(alreadyFilled.map(({ name }) => name));
+  const allFilled = withAlone(withMountPoints([...alreadyFilled, ...filled], pod), pod, alreadyFilledNames);
+  const sidecar =
+    found.kind === 'injected' ? withMoreVolumes(found, allFilled) : sidecarFor({ own, pod, filled: allFilled, user, signals, options });
+  const filledNames = new Set(allFilled.map(({ name }) => name));
   const newNames = new Set(filled.map(({ name }) => name));
-  const present = new Set((spec.volumes ?? []).map(({ name }) => name));
-  const mayRead = (container: Container) => withReadOnlyMounts(container, names, ours);
+  const existingVolumes = new Set((spec.volumes ?? []).map(({ name }) => name));
+  const mountReadOnly = (container: Container) => withReadOnlyMounts(container, filledNames, alreadyFilledNames);
   return {
     ...pod,
     spec: {
       ...spec,
       ...(signals && { shareProcessNamespace: true }),
       // The sidecar comes first, so that all other containers find their files.
-      initContainers: [sidecar, ...(spec.initContainers ?? []).filter(({ name }) => name !== own.container).map(mayRead)],
-      containers: spec.containers.map(mayRead),
+      initContainers: [sidecar, ...(spec.initContainers ?? []).filter(({ name }) => name !== own.container).map(mountReadOnly)],
+      containers: spec.containers.map(mountReadOnly),
       volumes: [
         ...(spec.volumes ?? []).map((volume) => (newNames.has(volume.name) ? inMemory(volume, own.files) : volume)),
-        ...(found.kind === 'injected' ? [] : ownVolumes(own).filter(({ name }) => !present.has(name))),
+        ...(found.kind === 'injected' ? [] : ownVolumes(own).filter(({ name }) => !existingVolumes.has(name))),
       ],
     },
   };

@@ -1,3 +1,5 @@
+/** The volumes and mounts that the sidecar needs for itself, and the sizes of the in-memory volumes. */
+
 import { createHash } from 'node:crypto';
 import type { Source } from '../../crds/source.ts';
 import { MAX_REVISION_BYTES, type MountedKey } from '../protocol/protocol.ts';
@@ -34,11 +36,11 @@ export type SidecarConfig = {
 /** The volumes that the pod gets for the sidecar itself. */
 export function ownVolumes({ container, sources, files, startsOn, logins }: SidecarConfig): readonly Volume[] {
   return [
-    ...sources.map((source) => bootstrapVolume(nameFor(source, sources, container), source, startsOn(source))),
-    // The journal has digests of Secrets, so it must not be on a node's disk.
-    { name: volumeOf(container, 'state'), emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` } },
+    ...sources.map((source) => bootstrapVolume(bootstrapVolumeName(source, sources, container), source, startsOn(source))),
+    // This volume has the sidecar's journal: its state across restarts. That has digests of Secrets, so it must not be on a disk.
+    { name: ownVolumeName(container, 'state'), emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` } },
     ...SHARED_VOLUMES,
-    ...(logins.length === 0 ? [] : [loginVolume(volumeOf(container, 'logins'), logins)]),
+    ...(logins.length === 0 ? [] : [loginVolume(ownVolumeName(container, 'logins'), logins)]),
   ];
 }
 
@@ -50,16 +52,16 @@ export function ownMounts(
   return [
     ...filled.map(fileMount),
     ...sources.map((source) => ({
-      name: nameFor(source, sources, container),
+      name: bootstrapVolumeName(source, sources, container),
       mountPath: `/fleet/bootstrap/${pathOfSource(source)}`,
       readOnly: true,
     })),
-    { name: volumeOf(container, 'state'), mountPath: '/fleet/state' },
+    { name: ownVolumeName(container, 'state'), mountPath: '/fleet/state' },
     ...SHARED_MOUNTS,
-    ...(logins.length === 0 ? [] : [{ name: volumeOf(container, 'logins'), mountPath: '/fleet/logins', readOnly: true }]),
+    ...(logins.length === 0 ? [] : [{ name: ownVolumeName(container, 'logins'), mountPath: '/fleet/logins', readOnly: true }]),
     ...(writes === null ? [] : [{ name: writes, mountPath: '/fleet/models' }]),
-    // The API server would mount a token for its API at this path, which the sidecar does not need.
-    ...(spec.automountServiceAccountToken === false ? [] : [{ name: 'fleet-token', mountPath: API_TOKEN, readOnly: true }]),
+    // The API server would mount a token for its API at this path, which the sidecar does not need. Our mount prevents that.
+    ...(spec.automountServiceAccountToken === false ? [] : [{ name: 'fleet-token', mountPath: API_TOKEN_PATH, readOnly: true }]),
   ];
 }
 
@@ -89,7 +91,7 @@ function loginVolume(name: string, keys: readonly MountedKey[]): Volume {
   return { name, projected: { sources } };
 }
 
-const API_TOKEN = '/var/run/secrets/kubernetes.io/serviceaccount';
+const API_TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 const SHARED_MOUNTS: readonly Mount[] = [
   { name: 'fleet-token', mountPath: '/fleet/token', readOnly: true },
@@ -104,17 +106,17 @@ function bootstrapVolume(name: string, source: Source, stable: string): Volume {
 }
 
 /** A volume's name, such as `fleet-state`. It has a digest where the pod has several sidecars. */
-function volumeOf(container: string, use: 'state' | 'logins'): string {
+function ownVolumeName(container: string, use: 'state' | 'logins'): string {
   return container === SIDECAR_CONTAINER ? `fleet-${use}` : `fleet-${digestOf(container)}-${use}`;
 }
 
 /** A volume's name, such as `web-config-stable`. It has a digest where that is no valid name, or where two sources or sidecars would have the same. */
-function nameFor(source: Source, sources: readonly Source[], container: string): string {
+function bootstrapVolumeName(source: Source, sources: readonly Source[], container: string): string {
   const plain = `${source.name}-stable`;
-  const isAlone = container === SIDECAR_CONTAINER;
-  const shared = sources.some(({ kind, name }) => name === source.name && kind !== source.kind);
-  if (isAlone && !shared && plain.length <= 63 && !plain.includes('.')) return plain;
-  const digest = digestOf(isAlone ? pathOfSource(source) : `${container}/${pathOfSource(source)}`);
+  const isOnlySidecar = container === SIDECAR_CONTAINER;
+  const isNameAmbiguous = sources.some(({ kind, name }) => name === source.name && kind !== source.kind);
+  if (isOnlySidecar && !isNameAmbiguous && plain.length <= 63 && !plain.includes('.')) return plain;
+  const digest = digestOf(isOnlySidecar ? pathOfSource(source) : `${container}/${pathOfSource(source)}`);
   return `${source.name.replaceAll('.', '-').slice(0, 40)}-${digest}-stable`;
 }
 
@@ -123,14 +125,14 @@ function digestOf(text: string): string {
 }
 
 /** A filled volume has up to five revisions: the present one, the last one, the next one, and two that the app sees. */
-const COPIES = 5;
+const REVISIONS_PER_VOLUME = 5;
 /** The size of one more revision is added, because files take whole pages. */
-const BASE_SIZE_MIB = ((COPIES + 1) * MAX_REVISION_BYTES) / 2 ** 20;
+const BASE_SIZE_MIB = ((REVISIONS_PER_VOLUME + 1) * MAX_REVISION_BYTES) / 2 ** 20;
 const PAGE_BYTES = 4096;
 
 /** Returns the size of a filled volume. `files` is the file count of the largest revision in use. Each file takes at least a page. */
 export function volumeSizeMib(files: number): number {
-  return BASE_SIZE_MIB + mibOf(COPIES * countIfMany(files) * PAGE_BYTES);
+  return BASE_SIZE_MIB + mibOf(REVISIONS_PER_VOLUME * countIfMany(files) * PAGE_BYTES);
 }
 
 /** The MiB of the sidecar's own volume. It has the journal, and the next journal while that is written. Each names the files of three revisions. */
@@ -141,6 +143,7 @@ function journalSizeMib(files: number): number {
 /** The longest entry of a file in the journal. */
 const LONGEST_ENTRY_BYTES = 700;
 
+/** Up to FEW_FILES files fit into the base size, and need no extra room. */
 function countIfMany(files: number): number {
   return files > FEW_FILES ? files : 0;
 }

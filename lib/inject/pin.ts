@@ -14,6 +14,7 @@ export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 export type PinOptions = {
   readonly revision: string;
   readonly sources: readonly SourceRef[];
+  /** The leader's permission for this pod to start on the revision. It is recorded in an annotation. */
   readonly slot: string;
   /** The sources that a controller renews. The pod reads them live, and an annotation records the digests that it started with. */
   readonly renewed?: readonly Renewed[] | undefined;
@@ -28,83 +29,89 @@ export type PinOptions = {
 export function pinPod(pod: PodManifest, { revision, sources, slot, renewed = [], sidecar }: PinOptions): PodManifest | null {
   const refersTo = new Set(referencesIn(pod.spec as Referring));
   const optional = new Set(optionalIn(pod.spec as Referring));
+  /** The names by which the pod refers to a source before it is pinned. */
   const namesOf = (source: SourceRef): readonly string[] => {
     if (sidecar === undefined) return [source.name];
     const own = stableNameFor(source.name, sidecar.policy);
-    const bootsOn = refersTo.has(`${source.kind}/${own}`) ? own : stableName(source.name);
-    return sidecar.variables ? [bootsOn, source.name] : [bootsOn];
+    const bootstrapName = refersTo.has(`${source.kind}/${own}`) ? own : stableName(source.name);
+    return sidecar.variables ? [bootstrapName, source.name] : [bootstrapName];
   };
   // A pod may have thousands of references, so the names of each source are worked out once.
-  const meant = sources.map((source) => ({ source, names: namesOf(source), pinPrefix: withoutDigest(pinnedName(source.name, null)) }));
+  const candidates = sources.map((source) => ({ source, names: namesOf(source), pinPrefix: withoutDigest(pinnedName(source.name, null)) }));
   const renamed = withOtherSources(pod, (kind, name) => {
     const prefix = isPin(name) ? withoutDigest(name) : null;
-    const source = meant.find(
+    const source = candidates.find(
       ({ source, names, pinPrefix }) => source.kind === kind && (pinPrefix === prefix || names.includes(name)),
     )?.source;
     // A required source that is absent keeps its name. The pod then waits for it, and starts as soon as it is created.
     if (source === undefined || (source.digest == null && !optional.has(`${kind}/${name}`))) return null;
     return pinnedName(source.name, source.digest);
   });
-  const startsWith = renewed.filter(({ source }) => refersTo.has(source)).map(({ source, digest }) => `${source}=${digest}`);
-  if (renamed === null && startsWith.length === 0) return null;
+  const renewedDigests = renewed.filter(({ source }) => refersTo.has(source)).map(({ source, digest }) => `${source}=${digest}`);
+  if (renamed === null && renewedDigests.length === 0) return null;
   const annotations = {
     ...pod.metadata?.annotations,
     [REVISION_ANNOTATION]: revision,
     [SLOT_ANNOTATION]: slot,
-    ...(startsWith.length > 0 && { [RENEWED_ANNOTATION]: startsWith.join(',') }),
+    ...(renewedDigests.length > 0 && { [RENEWED_ANNOTATION]: renewedDigests.join(',') }),
   };
   return { ...(renamed ?? pod), metadata: { ...pod.metadata, annotations } };
 }
 
-/** Replaces the ConfigMaps and Secrets that a pod refers to. `other` gives the new name, or null to keep an object. Null where none is replaced. */
-export function withOtherSources(pod: PodManifest, other: (kind: SourceKind, name: string) => string | null): PodManifest | null {
-  let found = false;
-  const nameOf = (kind: SourceKind, name: string | undefined) => {
-    const others = name === undefined ? null : other(kind, name);
-    if (others === null) return name;
-    found = true;
-    return others;
+/**
+ * Renames the ConfigMaps and Secrets that a pod refers to. Returns null if none is renamed.
+ * `newNameFor` gives the new name, or null to keep an object.
+ */
+export function withOtherSources(pod: PodManifest, newNameFor: (kind: SourceKind, name: string) => string | null): PodManifest | null {
+  let hasRenamed = false;
+  const resolveName = (kind: SourceKind, name: string | undefined) => {
+    const newName = name === undefined ? null : newNameFor(kind, name);
+    if (newName === null) return name;
+    hasRenamed = true;
+    return newName;
   };
   /** The reference with its new name. */
   const renamed = <T extends { readonly name?: string | undefined }>(kind: SourceKind, ref: T): T => {
-    const name = nameOf(kind, ref.name);
+    const name = resolveName(kind, ref.name);
     return name === ref.name ? ref : { ...ref, name };
   };
   const { spec } = pod;
-  const container = (before: Container): Container => ({
+  const renameInContainer = (before: Container): Container => ({
     ...before,
-    ...(before.env && { env: before.env.map(variable) }),
-    ...(before.envFrom && { envFrom: before.envFrom.map(variables) }),
+    ...(before.env && { env: before.env.map(renameInEnv) }),
+    ...(before.envFrom && { envFrom: before.envFrom.map(renameInEnvFrom) }),
   });
   const result: PodManifest = {
     ...pod,
     spec: {
       ...spec,
-      ...(spec.initContainers && { initContainers: spec.initContainers.map(container) }),
-      containers: spec.containers.map(container),
-      ...(spec.volumes && { volumes: spec.volumes.map(volume) }),
+      ...(spec.initContainers && { initContainers: spec.initContainers.map(renameInContainer) }),
+      containers: spec.containers.map(renameInContainer),
+      ...(spec.volumes && { volumes: spec.volumes.map(renameInVolume) }),
     },
   };
-  return found ? result : null;
+  return hasRenamed ? result : null;
 
-  function variable(ref: EnvVar): EnvVar {
+  function renameInEnv(ref: EnvVar): EnvVar {
     const { configMapKeyRef, secretKeyRef } = ref.valueFrom ?? {};
     if (configMapKeyRef) return { ...ref, valueFrom: { ...ref.valueFrom, configMapKeyRef: renamed('ConfigMap', configMapKeyRef) } };
     return secretKeyRef ? { ...ref, valueFrom: { ...ref.valueFrom, secretKeyRef: renamed('Secret', secretKeyRef) } } : ref;
   }
 
-  function variables(ref: EnvFrom): EnvFrom {
+  function renameInEnvFrom(ref: EnvFrom): EnvFrom {
     if (ref.configMapRef) return { ...ref, configMapRef: renamed('ConfigMap', ref.configMapRef) };
     return ref.secretRef ? { ...ref, secretRef: renamed('Secret', ref.secretRef) } : ref;
   }
 
-  function volume(ref: Volume): Volume {
+  function renameInVolume(ref: Volume): Volume {
     if (ref.configMap) return { ...ref, configMap: renamed('ConfigMap', ref.configMap) };
-    if (ref.secret) return { ...ref, secret: { ...ref.secret, ...withSecretName(nameOf('Secret', ref.secret.secretName)) } };
-    return ref.projected?.sources ? { ...ref, projected: { ...ref.projected, sources: ref.projected.sources.map(projection) } } : ref;
+    if (ref.secret) return { ...ref, secret: { ...ref.secret, ...withSecretName(resolveName('Secret', ref.secret.secretName)) } };
+    return ref.projected?.sources
+      ? { ...ref, projected: { ...ref.projected, sources: ref.projected.sources.map(renameInProjection) } }
+      : ref;
   }
 
-  function projection(ref: Projection): Projection {
+  function renameInProjection(ref: Projection): Projection {
     if (ref.configMap) return { ...ref, configMap: renamed('ConfigMap', ref.configMap) };
     return ref.secret ? { ...ref, secret: renamed('Secret', ref.secret) } : ref;
   }

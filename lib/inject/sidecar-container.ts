@@ -1,3 +1,5 @@
+/** Builds the sidecar's container: its environment, startup probe, resources and securityContext. */
+
 import { FILLED, type FilledVolume } from './filled-volumes.ts';
 import { fileMount, type SidecarConfig, ownMounts, volumeSizeMib } from './own-volumes.ts';
 import { allContainers, type Container, type PodManifest, type Resources, type User } from './pod-spec.ts';
@@ -81,7 +83,7 @@ export function filledVariable(filled: readonly FilledVolume[]): string {
 const PROGRAM_MIB = 80;
 
 /** The CPU limit, in millicores. The sidecar needs far less. */
-const CPU = 200;
+const CPU_LIMIT_MILLICORES = 200;
 
 /** CPU in thousandths, memory in MiB. `limit`: null where the container has none. */
 type RequestAndLimit = { readonly request: number; readonly limit: number | null };
@@ -93,37 +95,41 @@ type RequestAndLimit = { readonly request: number; readonly limit: number | null
 export function resourcesFor(pod: PodManifest, filled: readonly FilledVolume[], files: number, bounds: ContainerBounds): Resources {
   // The pod has resources as a whole. The requests of its containers have to fit into these.
   if (pod.spec.resources !== undefined) return {};
-  const max = PROGRAM_MIB + volumeSizeMib(files) * timesShown(filled);
-  const isFixed = isGuaranteed(pod);
-  const cpu = withinBounds({ request: isFixed ? CPU : 5, limit: isFixed || hasCpuLimits(pod) ? CPU : null }, bounds.cpu, CPU);
-  const memory = withinBounds({ request: isFixed ? max : 24, limit: max }, bounds.memory, max);
+  const memoryLimitMib = PROGRAM_MIB + volumeSizeMib(files) * maxCopiesOfSource(filled);
+  const isGuaranteedPod = isGuaranteed(pod);
+  const cpu = withinBounds(
+    { request: isGuaranteedPod ? CPU_LIMIT_MILLICORES : 5, limit: isGuaranteedPod || hasCpuLimits(pod) ? CPU_LIMIT_MILLICORES : null },
+    bounds.cpu,
+    CPU_LIMIT_MILLICORES,
+  );
+  const memory = withinBounds({ request: isGuaranteedPod ? memoryLimitMib : 24, limit: memoryLimitMib }, bounds.memory, memoryLimitMib);
   return {
     requests: { cpu: `${cpu.request}m`, memory: `${memory.request}Mi` },
     limits: { memory: `${memory.limit}Mi`, ...(cpu.limit !== null && { cpu: `${cpu.limit}m` }) },
   };
 }
 
-/** A maximum and a ratio demand a limit. `usual`: the limit of a sidecar that has none otherwise. */
+/** Fits a request and a limit into a LimitRange. If that has a maximum or a ratio, a container without a limit gets `defaultLimit`. */
 function withinBounds(
   { request, limit }: RequestAndLimit,
   { min = 0, max = Infinity, ratio = Infinity }: Bounds = {},
-  usual: number,
+  defaultLimit: number,
 ): RequestAndLimit {
-  const wanted = limit ?? (max < Infinity || ratio < Infinity ? usual : null);
+  const wanted = limit ?? (max < Infinity || ratio < Infinity ? defaultLimit : null);
   if (wanted === null) return { request: Math.max(request, min), limit: null };
   const highest = Math.min(max, Math.max(min, wanted));
   return { request: Math.min(highest, Math.max(request, min, Math.ceil(highest / ratio))), limit: highest };
 }
 
 /** Returns the most volumes that show one source. Each volume has its own copy, which counts as the sidecar's memory. */
-function timesShown(filled: readonly FilledVolume[]): number {
+function maxCopiesOfSource(filled: readonly FilledVolume[]): number {
   const times = new Map<string, number>();
   let max = 0;
   for (const { sources } of filled)
     for (const { source } of sources) {
-      const now = (times.get(source) ?? 0) + 1;
-      times.set(source, now);
-      max = Math.max(max, now);
+      const count = (times.get(source) ?? 0) + 1;
+      times.set(source, count);
+      max = Math.max(max, count);
     }
   return max;
 }

@@ -1,3 +1,5 @@
+/** The in-memory store behind a watch, like client-go's, and two helpers for caches. */
+
 import type { KubeObject } from './watch-events.ts';
 
 /** A change of one object. If another object takes the same name (it has another uid), the old one is removed, then the new one added. */
@@ -21,56 +23,56 @@ export function keyOf({ metadata: { namespace, name } }: { metadata: { namespace
   return namespace ? `${namespace}/${name}` : name;
 }
 
-type Kept<T> = { readonly uid: string; readonly version: string; readonly object: T };
+type Entry<T> = { readonly uid: string; readonly version: string; readonly object: T };
 
 /**
- * The stripped objects of one reflector. An object that comes again with the same uid and resourceVersion is no change. `before`: what was kept of the same
- * object.
+ * Creates the cache of one watched collection. `strip` returns the part of an object that is kept. Its `before` is the cached part.
+ * An object that comes again with the same uid and resourceVersion is no change.
  */
 export function createCache<R extends KubeObject, T>(
   strip: (object: R, before?: T) => T,
   onChange: (change: Change<T>) => void,
 ): Cache<R, T> {
   // Objects are kept by namespace, so that listing one namespace does not scan the others.
-  const kept = new Map<string, Map<string, Kept<T>>>();
-  const find = (key: string) => kept.get(namespaceOf(key))?.get(key);
+  const byNamespace = new Map<string, Map<string, Entry<T>>>();
+  const find = (key: string) => byNamespace.get(namespaceOf(key))?.get(key);
 
   const remove = (key: string) => {
     const namespace = namespaceOf(key);
-    const objects = kept.get(namespace);
-    const last = objects?.get(key);
-    if (!objects || !last) return;
+    const objects = byNamespace.get(namespace);
+    const cached = objects?.get(key);
+    if (!objects || !cached) return;
     objects.delete(key);
-    if (objects.size === 0) kept.delete(namespace);
-    onChange({ kind: 'removed', key, object: last.object });
+    if (objects.size === 0) byNamespace.delete(namespace);
+    onChange({ kind: 'removed', key, object: cached.object });
   };
 
   return {
     get: (key) => find(key)?.object,
     list: (namespace) => {
-      const chosen = namespace === undefined ? kept.values() : [kept.get(namespace) ?? new Map<string, Kept<T>>()];
+      const chosen = namespace === undefined ? byNamespace.values() : [byNamespace.get(namespace) ?? new Map<string, Entry<T>>()];
       const objects: T[] = [];
-      for (const keptThere of chosen) for (const { object } of keptThere.values()) objects.push(object);
+      for (const entries of chosen) for (const { object } of entries.values()) objects.push(object);
       return objects;
     },
     put: (raw) => {
       const { uid, resourceVersion: version } = raw.metadata;
       const key = keyOf(raw);
-      const last = find(key);
-      if (last?.uid === uid && last.version === version) return;
-      const object = strip(raw, last?.uid === uid ? last.object : undefined);
-      if (last && last.uid !== uid) remove(key);
+      const cached = find(key);
+      if (cached?.uid === uid && cached.version === version) return;
+      const object = strip(raw, cached?.uid === uid ? cached.object : undefined);
+      if (cached && cached.uid !== uid) remove(key);
       const namespace = namespaceOf(key);
-      const objects = kept.get(namespace) ?? new Map<string, Kept<T>>();
-      kept.set(namespace, objects.set(key, { uid, version, object }));
-      onChange(last?.uid === uid ? { kind: 'changed', key, object, before: last.object } : { kind: 'added', key, object });
+      const objects = byNamespace.get(namespace) ?? new Map<string, Entry<T>>();
+      byNamespace.set(namespace, objects.set(key, { uid, version, object }));
+      onChange(cached?.uid === uid ? { kind: 'changed', key, object, before: cached.object } : { kind: 'added', key, object });
     },
     drop: (raw) => {
       const key = keyOf(raw);
       if (find(key)?.uid === raw.metadata.uid) remove(key);
     },
     keepOnly: (keys) => {
-      for (const objects of kept.values()) for (const key of objects.keys()) if (!keys.has(key)) remove(key);
+      for (const objects of byNamespace.values()) for (const key of objects.keys()) if (!keys.has(key)) remove(key);
     },
   };
 }
@@ -91,20 +93,21 @@ const MAX_RECENT_CHARS = 500_000;
 /** Values are compared as JSON, and must not be changed. A value is freed with the last object that has it. */
 export function createInterner(maxRecent = MAX_RECENT_VALUES): Interner {
   let recent = new Map<string, unknown>();
-  let before = new Map<string, unknown>();
+  let older = new Map<string, unknown>();
   let chars = 0;
 
   return (object, ...fields) => {
-    const kept = { ...object };
-    for (const field of fields) if (field in object) kept[field] = intern(object[field]);
-    return kept;
+    const copy = { ...object };
+    for (const field of fields) if (field in object) copy[field] = intern(object[field]);
+    return copy;
   };
 
   function intern<V>(value: V): V {
     const json = JSON.stringify(value ?? null);
-    const known = (recent.get(json) ?? before.get(json) ?? value) as V;
+    const known = (recent.get(json) ?? older.get(json) ?? value) as V;
     if (recent.has(json)) return known;
-    if (recent.size >= maxRecent || chars >= MAX_RECENT_CHARS) [recent, before, chars] = [new Map(), recent, 0];
+    // Two generations limit the memory: when `recent` is full, it replaces `older`.
+    if (recent.size >= maxRecent || chars >= MAX_RECENT_CHARS) [recent, older, chars] = [new Map(), recent, 0];
     recent.set(json, known);
     chars += json.length;
     return known;
@@ -119,24 +122,24 @@ export type RecentlyCreated = {
   readonly size: number;
 };
 
-const WATCH_MS = 5_000;
+const MAX_WATCH_LAG_MS = 5_000;
 
 export function createRecentlyCreated(): RecentlyCreated {
-  const made = new Map<string, number>();
+  const createdAt = new Map<string, number>();
   return {
-    isRecent: (key, now) => now < (made.get(key) ?? Number.NEGATIVE_INFINITY) + WATCH_MS,
+    isRecent: (key, now) => now < (createdAt.get(key) ?? Number.NEGATIVE_INFINITY) + MAX_WATCH_LAG_MS,
     add: (key, now) => {
-      made.delete(key);
-      made.set(key, now);
+      createdAt.delete(key);
+      createdAt.set(key, now);
       // The map is in the order of time, so the oldest come first.
-      for (const [known, at] of made) {
-        if (now < at + WATCH_MS) return;
-        made.delete(known);
+      for (const [known, at] of createdAt) {
+        if (now < at + MAX_WATCH_LAG_MS) return;
+        createdAt.delete(known);
       }
     },
-    delete: (key) => void made.delete(key),
+    delete: (key) => void createdAt.delete(key),
     get size() {
-      return made.size;
+      return createdAt.size;
     },
   };
 }

@@ -14,7 +14,7 @@ export type ConnectOptions = {
   readonly server?: string | undefined;
   /** The timeout of one request, from the first to the last byte. Default: 10 s. */
   readonly timeoutMs?: number | undefined;
-  /** `maxWeight` of each list that names none. Set it in a program that reads the objects of all tenants. */
+  /** The default memory limit of a list's answer, in bytes. Set it in a program that reads the objects of all tenants. */
   readonly listWeight?: number | undefined;
 };
 
@@ -63,16 +63,16 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
   const transport = createTransport(credentials, `${FIELD_MANAGER}/${options.version}`);
   const timeoutMs = options.timeoutMs ?? 10_000;
 
-  const bounded = (given: CallOptions = {}) => ({ ...given, timeoutMs: given.timeoutMs ?? timeoutMs });
-  const call = <T>(method: RawRequest['method'], path: string, given?: CallOptions, body?: object, type = 'application/json') =>
-    requestJson<T>(transport, bounded(given), { method, path, body, type, as: 'PartialObjectMetadata' });
+  const withTimeout = (callOptions: CallOptions = {}) => ({ ...callOptions, timeoutMs: callOptions.timeoutMs ?? timeoutMs });
+  const call = <T>(method: RawRequest['method'], path: string, callOptions?: CallOptions, body?: object, type = 'application/json') =>
+    requestJson<T>(transport, withTimeout(callOptions), { method, path, body, type, as: 'PartialObjectMetadata' });
 
   return {
     server: credentials.server.origin,
     namespace: credentials.namespace,
-    get: (path, given) => call<never>('GET', path, given).catch(nullWhereMissing),
-    list: async <T>(path: string, given?: CallOptions) => {
-      const list = await requestJson<List<T>>(transport, bounded({ maxWeight: options.listWeight, ...given }), {
+    get: (path, callOptions) => call<never>('GET', path, callOptions).catch(nullIfNotFound),
+    list: async <T>(path: string, callOptions?: CallOptions) => {
+      const list = await requestJson<List<T>>(transport, withTimeout({ maxWeight: options.listWeight, ...callOptions }), {
         method: 'GET',
         path,
         as: 'PartialObjectMetadataList',
@@ -80,19 +80,19 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
       // An empty PartialObjectMetadataList has `items: null`.
       return { ...list, items: list.items ?? [] };
     },
-    create: (path, body, given) => call('POST', path, given, body),
-    replace: (path, body, given) => call('PUT', path, given, body),
-    patch: (path, body, kind, given) => {
-      const query = kind === 'apply' ? { fieldManager: FIELD_MANAGER, ...given?.query } : given?.query;
-      return call('PATCH', path, { ...given, query }, body, PATCHES[kind]);
+    create: (path, body, callOptions) => call('POST', path, callOptions, body),
+    replace: (path, body, callOptions) => call('PUT', path, callOptions, body),
+    patch: (path, body, kind, callOptions) => {
+      const query = kind === 'apply' ? { fieldManager: FIELD_MANAGER, ...callOptions?.query } : callOptions?.query;
+      return call('PATCH', path, { ...callOptions, query }, body, PATCHES[kind]);
     },
-    remove: async (path, body, given) => (await call('DELETE', path, given, body).catch(nullWhereMissing)) !== null,
-    watch: (path, given) => openWatch(transport, path, given),
+    remove: async (path, body, callOptions) => (await call('DELETE', path, callOptions, body).catch(nullIfNotFound)) !== null,
+    watch: (path, callOptions) => openWatch(transport, path, callOptions),
     close: transport.close,
   };
 }
 
-function nullWhereMissing(error: unknown): null {
+function nullIfNotFound(error: unknown): null {
   if (isKube(error, 'NotFound')) return null;
   throw error;
 }
@@ -111,19 +111,19 @@ export async function* listInPages<T>(
   options: CallOptions = {},
 ): AsyncGenerator<List<T>> {
   let limit = max;
-  let next: string | undefined;
+  let continueToken: string | undefined;
   for (;;) {
-    const query = { ...options.query, limit, continue: next };
-    const page = await kube.list<T>(path, { ...options, query, maxWeight: limit === 1 ? Infinity : LIST_WEIGHT }).catch(unlessTooHeavy);
+    const query = { ...options.query, limit, continue: continueToken };
+    const page = await kube.list<T>(path, { ...options, query, maxWeight: limit === 1 ? Infinity : LIST_WEIGHT }).catch(nullIfTooHeavy);
     limit = page === null ? Math.ceil(limit / 8) : Math.min(max, limit * 2);
     if (page === null) continue;
     yield page;
-    next = page.metadata.continue;
-    if (!next) return;
+    continueToken = page.metadata.continue;
+    if (!continueToken) return;
   }
 }
 
-function unlessTooHeavy(error: unknown): null {
+function nullIfTooHeavy(error: unknown): null {
   if (isKube(error, 'TooHeavy')) return null;
   throw error;
 }

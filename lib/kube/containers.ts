@@ -1,3 +1,5 @@
+/** Reads container statuses: when each container started, and why a pod does not run. */
+
 import { cut } from '../text/cut.ts';
 import { isSidecar } from './pod-marks.ts';
 
@@ -30,6 +32,7 @@ type ContainerState = State & {
   readonly terminated?: { readonly startedAt?: string; readonly finishedAt?: string };
 };
 
+/** Returns the cached form of a container. `before` has the pod's containers from the cache, by name. */
 export function containerOf(
   { name, ready, containerID, state, lastState }: ContainerStatus,
   before: ReadonlyMap<string, Container>,
@@ -101,8 +104,8 @@ const IMAGE_REASONS = new Set([
 /** A container that starts normally waits with these reasons. */
 const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing', undefined]);
 /** A busy kubelet has not read a new ConfigMap or Secret within a second. It tries again, and the content is not the reason. */
-const SLOW_CACHE = /^failed to sync (configmap|secret) cache: /;
-const WORDS_MAX = 120;
+const SLOW_CACHE_MESSAGE = /^failed to sync (configmap|secret) cache: /;
+const MAX_MESSAGE_LENGTH = 120;
 
 /** Returns why a pod does not run. Returns null while it runs or starts normally. */
 export function troubleOf({ conditions = [], initContainerStatuses = [], containerStatuses = [] }: Troubled): Trouble | null {
@@ -110,6 +113,7 @@ export function troubleOf({ conditions = [], initContainerStatuses = [], contain
   if (unscheduled)
     return { cause: 'outside', message: `no node takes it (${unscheduled.reason})`, words: cleanMessage(unscheduled.message) };
   const troubles = [...initContainerStatuses, ...containerStatuses].flatMap((status) => containerTrouble(status) ?? []);
+  // A problem that the config may have caused counts first.
   return troubles.find(({ cause }) => cause !== 'outside') ?? troubles[0] ?? null;
 }
 
@@ -131,12 +135,12 @@ function containerTrouble({ name, state, lastState }: Status): Trouble | null {
       words: cleanMessage(ended.message),
     };
   }
-  if (!waiting || STARTING_REASONS.has(waiting.reason) || SLOW_CACHE.test(waiting.message ?? '')) return null;
+  if (!waiting || STARTING_REASONS.has(waiting.reason) || SLOW_CACHE_MESSAGE.test(waiting.message ?? '')) return null;
   return { cause: 'config', message: `container ${name} does not start (${waiting.reason})`, words: cleanMessage(waiting.message) };
 }
 
 /** Returns the message as one short line without control characters, or null if it is empty. */
 function cleanMessage(message: string | undefined): string | null {
   const line = (message ?? '').replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim();
-  return line === '' ? null : cut(line, WORDS_MAX);
+  return line === '' ? null : cut(line, MAX_MESSAGE_LENGTH);
 }

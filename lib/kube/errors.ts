@@ -30,8 +30,8 @@ export type ApiStatus = {
 };
 
 /** These causes are more exact than the reason. */
-const TOO_LARGE = 'ResourceVersionTooLarge';
-const ENDING = 'NamespaceTerminating';
+const VERSION_TOO_LARGE = 'ResourceVersionTooLarge';
+const NAMESPACE_TERMINATING = 'NamespaceTerminating';
 
 type ErrorDetails = {
   readonly status: number | null;
@@ -72,7 +72,7 @@ export function isRefused(error: unknown): error is KubeError {
 
 /** The resourceVersion is too old (410), or too new (etcd was restored from a backup). The caller must list again. */
 export function isExpired(error: unknown): boolean {
-  return error instanceof KubeError && (error.status === 410 || error.reason === TOO_LARGE);
+  return error instanceof KubeError && (error.status === 410 || error.reason === VERSION_TOO_LARGE);
 }
 
 /** Builds the error for an error response. `request` is such as `GET /api/v1/pods`. `retryAfter` is the Retry-After header. */
@@ -89,7 +89,7 @@ export function refusalOf(request: string, httpStatus: number, status: ApiStatus
 }
 
 function reasonOf(code: number, status: ApiStatus | null): ErrorReason {
-  const cause = [TOO_LARGE, ENDING].find((known) => status?.details?.causes?.some(({ reason }) => reason === known));
+  const cause = [VERSION_TOO_LARGE, NAMESPACE_TERMINATING].find((known) => status?.details?.causes?.some(({ reason }) => reason === known));
   if (cause !== undefined) return cause;
   if (code === 404 && !status?.details?.name) return 'UnknownKind';
   // A `test` of a JSON patch failed. A schema violation is a 422 too, but it names the object.

@@ -1,3 +1,5 @@
+/** What the Jobs of gates and of preflight checks have in common: labels, names, and how a failure is read. */
+
 import { createHash } from 'node:crypto';
 import { cut } from '../text/cut.ts';
 import type { Kube } from './client.ts';
@@ -50,8 +52,8 @@ export function digest(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-const LINES = 3;
-const WORDS_MAX = 160;
+const MAX_LINES = 3;
+const MAX_MESSAGE_LENGTH = 160;
 
 type Pod = {
   readonly status?: { readonly initContainerStatuses?: readonly Status[]; readonly containerStatuses?: readonly Status[] };
@@ -59,8 +61,8 @@ type Pod = {
 type Status = { readonly name: string; readonly state?: { readonly terminated?: Terminated } };
 type Terminated = { readonly exitCode: number; readonly reason?: string; readonly message?: string };
 
-/** Returns the last output of a failed Job's container if `isQuoted`, else its exit code. Returns null if no failed pod is left. */
-export async function readLastOutput(kube: Pick<Kube, 'list'>, { metadata }: Job, isQuoted: boolean): Promise<string | null> {
+/** Returns the last output of a failed Job's container if `mayQuoteOutput`, else its exit code. Returns null if no failed pod is left. */
+export async function readLastOutput(kube: Pick<Kube, 'list'>, { metadata }: Job, mayQuoteOutput: boolean): Promise<string | null> {
   const { items } = await kube.list<Pod>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: metadata.namespace }), {
     query: { labelSelector: `batch.kubernetes.io/controller-uid=${metadata.uid}` },
   });
@@ -70,8 +72,8 @@ export async function readLastOutput(kube: Pick<Kube, 'list'>, { metadata }: Job
     .at(-1);
   if (failed === undefined) return null;
   return (
-    lastLines(isQuoted ? (failed.message ?? '') : '') ??
-    cut(`container ${escaped(failed.name)} ended with ${failed.exitCode} (${failed.reason ?? 'Error'})`, WORDS_MAX)
+    lastLines(mayQuoteOutput ? (failed.message ?? '') : '') ??
+    cut(`container ${escaped(failed.name)} ended with ${failed.exitCode} (${failed.reason ?? 'Error'})`, MAX_MESSAGE_LENGTH)
   );
 }
 
@@ -81,9 +83,9 @@ export function lastLines(text: string): string | null {
     .split(/[\r\n]+/)
     .map((line) => escaped(line.trim()))
     .filter((line) => line !== '')
-    .slice(-LINES);
-  while (lines.length > 1 && lines.join(' | ').length > WORDS_MAX) lines.shift();
-  return lines.length === 0 ? null : cut(lines.join(' | '), WORDS_MAX);
+    .slice(-MAX_LINES);
+  while (lines.length > 1 && lines.join(' | ').length > MAX_MESSAGE_LENGTH) lines.shift();
+  return lines.length === 0 ? null : cut(lines.join(' | '), MAX_MESSAGE_LENGTH);
 }
 
 /** Returns why the API server refuses a Job, and what to do. Returns null if a retry may succeed. */
@@ -99,5 +101,5 @@ export function isJobForbidden({ status, message }: KubeError): boolean {
 
 /** Returns the error's message without the prefix `POST /apis/…: 403 Forbidden: `, which users do not need. */
 export function messageForUser({ message }: KubeError): string {
-  return firstLine(message.replace(/^[A-Z]+ \S+: (\d{3} \w+: )?/, ''), WORDS_MAX);
+  return firstLine(message.replace(/^[A-Z]+ \S+: (\d{3} \w+: )?/, ''), MAX_MESSAGE_LENGTH);
 }

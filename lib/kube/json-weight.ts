@@ -15,6 +15,7 @@ export function weighJson(json: Uint8Array): number {
 /** Like `weighJson`, for a text that comes in pieces. Each call returns the weight of all pieces so far. */
 export function createWeighing(): (piece: Uint8Array) => number {
   let weight = 0;
+  // The position relative to a JSON string. `first` is its first character.
   let position: 'outside' | 'first' | 'inside' | 'escaped' = 'outside';
   let mayBeIndex = false;
   return (piece) => {
@@ -27,6 +28,7 @@ export function createWeighing(): (piece: Uint8Array) => number {
         else if (byte === COMMA || byte === OBJECT || byte === LIST) weight += VALUE_BYTES;
       } else if (position === 'escaped') position = 'inside';
       else {
+        // A key that begins with a digit or an escape may be an array index.
         if (position === 'first') mayBeIndex = byte === BACKSLASH || (byte >= ZERO && byte <= NINE);
         position = byte === QUOTE ? 'outside' : byte === BACKSLASH ? 'escaped' : 'inside';
       }

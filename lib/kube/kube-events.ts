@@ -25,14 +25,14 @@ type FailedCreateEvent = {
 };
 
 /** The time and the reason of the newest Event. */
-type Newest = { readonly at: number; readonly why: ReturnType<typeof stuckFor> };
+type NewestEvent = { readonly at: number; readonly why: ReturnType<typeof stuckFor> };
 
 export const EVENT_POLL_MS = 10_000;
 /** Older Events are ignored. A controller retries with backoff, and a repeated Event is written only every 5 minutes. */
-const RECENT_MS = 600_000;
+const MAX_EVENT_AGE_MS = 600_000;
 const MAX_CACHED = 1_000;
 /** A controller repeats one Event, so a small list is enough. A tenant could write thousands, of a megabyte each. */
-const LIST = { limit: 50, maxWeight: 1 << 20 };
+const LIST_LIMITS = { limit: 50, maxWeight: 1 << 20 };
 
 /** Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits until its other pods are Ready. */
 export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
@@ -41,7 +41,7 @@ export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): bo
 }
 
 export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now): Refusals {
-  const cache = new Map<string, { readonly at: number; readonly newest: Newest | null }>();
+  const cache = new Map<string, { readonly at: number; readonly newest: NewestEvent | null }>();
   return {
     withStuckReason: async (workload, pods) => {
       const key = `${workload.namespace}/${workload.owner}`;
@@ -53,17 +53,17 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
         cache.set(key, { at: now(), newest });
       }
       const newestPodAt = Math.max(0, ...pods.map(({ bornAt }) => bornAt));
-      return newest !== null && newest.at > Math.max(newestPodAt, now() - RECENT_MS) ? { ...workload, ...newest.why } : workload;
+      return newest !== null && newest.at > Math.max(newestPodAt, now() - MAX_EVENT_AGE_MS) ? { ...workload, ...newest.why } : workload;
     },
   };
 
-  async function readNewest({ namespace, owner }: Workload): Promise<Newest | null> {
+  async function readNewest({ namespace, owner }: Workload): Promise<NewestEvent | null> {
     const [kind, name] = owner.split(' ');
     const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name},reason=FailedCreate`;
     try {
       const { items } = await kube.list<FailedCreateEvent>(pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace }), {
-        query: { fieldSelector, limit: LIST.limit },
-        maxWeight: LIST.maxWeight,
+        query: { fieldSelector, limit: LIST_LIMITS.limit },
+        maxWeight: LIST_LIMITS.maxWeight,
       });
       const all = items.map((it) => ({ at: Date.parse(it.lastTimestamp ?? '') || 0, why: stuckFor(it.message, it.firstTimestamp) }));
       return all.toSorted((a, b) => b.at - a.at)[0] ?? null;

@@ -1,3 +1,5 @@
+/** The state of a leader election, and the changes that it makes to a Lease. lease.ts has the loop that uses them. */
+
 import { randomUUID } from 'node:crypto';
 import type { CallOptions, Kube } from './client.ts';
 import type { Log } from '../process/process.ts';
@@ -46,8 +48,9 @@ export type Leadership = {
   transitions: number;
   /** Until when we lead, on the monotonic clock. It counts from the start of the last successful write. */
   heldUntil: number;
+  /** Aborts when this leadership ends. */
   readonly over: AbortController;
-  /** Ends with the last write. Writes follow one another, so that `raise` and a renewal do not conflict. */
+  /** Resolves when the last write to the Lease has ended. Writes follow one another, so that they do not conflict. */
   writing: Promise<unknown>;
 };
 
@@ -59,9 +62,9 @@ export function createElector(options: ElectOptions, durations: Durations): Elec
   return { ...options, path: pathOf(LEASES, { namespace, name }), identity, durations, leadership: null, holder: null, wake: () => {} };
 }
 
-/** `askedAt`: when the write began, since the server may count from then on. */
-export function createLeadership({ durations }: Elector, lease: Lease, askedAt: number): Leadership {
-  const heldUntil = askedAt + durations.renewDeadlineMs;
+/** `writeStartedAt`: when the write began, since the server may count from then on. */
+export function createLeadership({ durations }: Elector, lease: Lease, writeStartedAt: number): Leadership {
+  const heldUntil = writeStartedAt + durations.renewDeadlineMs;
   return { lease, transitions: lease.spec?.leaseTransitions ?? 0, heldUntil, over: new AbortController(), writing: Promise.resolve() };
 }
 
@@ -113,14 +116,14 @@ export function observe(before: LeaseObservation | null, { spec = {} }: Lease, n
 /** Whether we may take the Lease. It was released, or not renewed in time, or it is ours already, since the answer to our write was lost. */
 export function isFree({ spec = {} }: Lease, identity: string, observed: LeaseObservation, now: number, leaseMs: number): boolean {
   if (!spec.holderIdentity || spec.holderIdentity === identity) return true;
-  const promisedMs = spec.leaseDurationSeconds ? spec.leaseDurationSeconds * 1000 : leaseMs;
-  return now - observed.at >= promisedMs;
+  const durationMs = spec.leaseDurationSeconds ? spec.leaseDurationSeconds * 1000 : leaseMs;
+  return now - observed.at >= durationMs;
 }
 
 /** The Lease with us as its holder. Each leadership has its own number, also the second one of the same process. */
-export function taken(lease: Lease, identity: string, leaseMs: number, wall: number): Lease {
+export function taken(lease: Lease, identity: string, leaseMs: number, wallClockMs: number): Lease {
   const leaseTransitions = (lease.spec?.leaseTransitions ?? 0) + 1;
-  const time = microTime(wall);
+  const time = microTime(wallClockMs);
   const spec = {
     holderIdentity: identity,
     leaseDurationSeconds: Math.ceil(leaseMs / 1000),
@@ -132,16 +135,16 @@ export function taken(lease: Lease, identity: string, leaseMs: number, wall: num
 }
 
 /** The Lease, renewed. `transitions` is never lowered. */
-export function renewed(lease: Lease, transitions: number, wall: number): Lease {
+export function renewed(lease: Lease, transitions: number, wallClockMs: number): Lease {
   const leaseTransitions = Math.max(transitions, lease.spec?.leaseTransitions ?? 0);
-  return { ...lease, spec: { ...lease.spec, renewTime: microTime(wall), leaseTransitions } };
+  return { ...lease, spec: { ...lease.spec, renewTime: microTime(wallClockMs), leaseTransitions } };
 }
 
-export function released(lease: Lease, wall: number): Lease {
-  return { ...lease, spec: { ...lease.spec, holderIdentity: null, leaseDurationSeconds: 1, renewTime: microTime(wall) } };
+export function released(lease: Lease, wallClockMs: number): Lease {
+  return { ...lease, spec: { ...lease.spec, holderIdentity: null, leaseDurationSeconds: 1, renewTime: microTime(wallClockMs) } };
 }
 
 /** The API server wants exactly six digits after the second. */
-function microTime(wall: number): string {
-  return new Date(wall).toISOString().replace('Z', '000Z');
+function microTime(wallClockMs: number): string {
+  return new Date(wallClockMs).toISOString().replace('Z', '000Z');
 }

@@ -28,7 +28,7 @@ export type Election = {
   readonly holder: () => string | null;
   /** Raises this leadership's number to at least `transitions`, and answers with the new number. Throws where we do not lead. */
   readonly raise: (transitions: number) => Promise<number>;
-  /** Reads the Lease now. Call it when the result of `hasEnded` may have changed. */
+  /** Reads the Lease now. Call it when the holder's process may have ended. */
   readonly poll: () => void;
   /** Resolves when the election has ended. Rejects if onLead or onLost throws. */
   readonly ended: Promise<void>;
@@ -79,9 +79,14 @@ async function acquire(elector: Elector): Promise<Leadership | null> {
 
 async function take(elector: Elector, lease: Lease | null): Promise<Lease> {
   const { kube, path, identity, durations } = elector;
-  const ours = taken(lease ?? { metadata: { name: elector.name, namespace: elector.namespace } }, identity, durations.leaseMs, Date.now());
+  const acquired = taken(
+    lease ?? { metadata: { name: elector.name, namespace: elector.namespace } },
+    identity,
+    durations.leaseMs,
+    Date.now(),
+  );
   const options = callOptions(elector, elector.signal);
-  return lease ? kube.replace(path, ours, options) : kube.create(path.slice(0, path.lastIndexOf('/')), ours, options);
+  return lease ? kube.replace(path, acquired, options) : kube.create(path.slice(0, path.lastIndexOf('/')), acquired, options);
 }
 
 function logFailure({ log, path }: Elector, error: unknown): void {
@@ -108,6 +113,7 @@ async function lead(elector: Elector, leadership: Leadership): Promise<void> {
     elector.leadership = null;
     log.info({ path, transitions: leadership.transitions, message: String(leadership.over.signal.reason) }, 'we lead no more');
     await elector.onLost();
+    // Release the Lease only if we were told to stop. In any other case it is lost already.
     if (signal.aborted && leadership.over.signal.reason === signal.reason) await release(elector, leadership);
   }
 }
@@ -116,7 +122,7 @@ async function lead(elector: Elector, leadership: Leadership): Promise<void> {
 async function raise(elector: Elector, transitions: number): Promise<number> {
   const { leadership } = elector;
   if (!isHeld(leadership)) throw new Error('only the leader may raise the transitions of the Lease');
-  await write(elector, leadership, transitions);
+  await queueRenewal(elector, leadership, transitions);
   return leadership.transitions;
 }
 
@@ -124,29 +130,30 @@ async function renewUntilOver(elector: Elector, leadership: Leadership): Promise
   for (;;) {
     await waitForRetry(elector, leadership.over.signal);
     if (!isHeld(leadership)) return;
-    await write(elector, leadership, 0).catch((error: unknown) => {
+    await queueRenewal(elector, leadership, 0).catch((error: unknown) => {
       if (isHeld(leadership)) elector.log.warn({ path: elector.path, err: error }, 'the Lease could not be renewed');
     });
   }
 }
 
-function write(elector: Elector, leadership: Leadership, atLeast: number): Promise<void> {
-  const written = leadership.writing.then(() => renew(elector, leadership, atLeast, 3));
+function queueRenewal(elector: Elector, leadership: Leadership, minTransitions: number): Promise<void> {
+  const written = leadership.writing.then(() => renew(elector, leadership, minTransitions, 3));
+  // The caller gets the error. The next write only waits for this one.
   leadership.writing = written.catch(() => {});
   return written;
 }
 
-async function renew(elector: Elector, leadership: Leadership, atLeast: number, tries: number): Promise<void> {
-  const askedAt = performance.now();
-  const next = renewed(leadership.lease, Math.max(atLeast, leadership.transitions), Date.now());
+async function renew(elector: Elector, leadership: Leadership, minTransitions: number, triesLeft: number): Promise<void> {
+  const writeStartedAt = performance.now();
+  const next = renewed(leadership.lease, Math.max(minTransitions, leadership.transitions), Date.now());
   try {
     leadership.lease = await elector.kube.replace<Lease>(elector.path, next, callOptions(elector, leadership.over.signal));
     leadership.transitions = leadership.lease.spec?.leaseTransitions ?? leadership.transitions;
-    leadership.heldUntil = askedAt + elector.durations.renewDeadlineMs;
+    leadership.heldUntil = writeStartedAt + elector.durations.renewDeadlineMs;
   } catch (error) {
-    if (tries === 1 || !(isKube(error, 'Conflict') || isKube(error, 'NotFound'))) throw error;
+    if (triesLeft === 1 || !(isKube(error, 'Conflict') || isKube(error, 'NotFound'))) throw error;
     await readAgain(elector, leadership);
-    await renew(elector, leadership, atLeast, tries - 1);
+    await renew(elector, leadership, minTransitions, triesLeft - 1);
   }
 }
 

@@ -1,3 +1,5 @@
+/** One list or one watch of a collection, applied to a cache. reflector.ts repeats them, as client-go's Reflector does. */
+
 import { type Cache, type Change, keyOf } from './cache.ts';
 import { type Kube, listInPages, type Query } from './client.ts';
 import { KubeError } from './errors.ts';
@@ -47,6 +49,7 @@ export type ReflectorState = {
   readonly counts: { lists: number; reconnects: number; stalls: number; garbled: number; handlerErrors: number };
 };
 
+/** Everything that one running reflector needs. `R` is the API server's object, and `T` its cached part. */
 export type Run<R extends KubeObject, T> = ReflectOptions<R, T> & {
   readonly tuning: Tuning;
   readonly cache: Cache<R, T>;
@@ -55,20 +58,20 @@ export type Run<R extends KubeObject, T> = ReflectOptions<R, T> & {
   readonly onListed: () => void;
 };
 
-const PAGE = 500;
+const PAGE_SIZE = 500;
 /** Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has the whole list in memory. */
 const WATCH_LIST = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan' };
 
 /** Lists in pages. Objects are known as their page comes. Deleted objects are known at the end. */
 export async function listPages<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
   const { kube, path, query, metadataOnly, signal, tuning } = run;
-  const seen = new Set<string>();
+  const listedKeys = new Set<string>();
   let version = '';
-  for await (const page of listInPages<R>(kube, path, PAGE, { query, metadataOnly, signal, timeoutMs: tuning.stallMs })) {
-    for (const object of page.items) put(run, object, seen);
+  for await (const page of listInPages<R>(kube, path, PAGE_SIZE, { query, metadataOnly, signal, timeoutMs: tuning.stallMs })) {
+    for (const object of page.items) put(run, object, listedKeys);
     version = page.metadata.resourceVersion;
   }
-  finishList(run, seen, version);
+  finishList(run, listedKeys, version);
 }
 
 /** Watches until the stream ends, from the version that we have. Without a version, the same stream lists first. */
@@ -76,7 +79,7 @@ export async function watchOnce<R extends KubeObject, T>(run: Run<R, T>): Promis
   const { state, path } = run;
   const startedAt = performance.now();
   const watchdog = createWatchdog(run.tuning.stallMs, run.signal);
-  const seen = state.version === null ? new Set<string>() : null;
+  const listedKeys = state.version === null ? new Set<string>() : null;
   try {
     const start = state.version === null ? WATCH_LIST : { resourceVersion: state.version };
     const query = { ...run.query, ...start, allowWatchBookmarks: true, timeoutSeconds: timeoutSeconds(run.tuning) };
@@ -85,8 +88,8 @@ export async function watchOnce<R extends KubeObject, T>(run: Run<R, T>): Promis
       watchdog.reset();
       state.lastHeardAt = Date.now();
       state.failing = null;
-      if (event.kind === 'too long') skip(run);
-      else applyEvent(run, event, state.version === null ? seen : null);
+      if (event.kind === 'too long') skipOversizedObject(run);
+      else applyEvent(run, event, state.version === null ? listedKeys : null);
     }
   } catch (error) {
     if (watchdog.hasFired()) throw interrupted(path, 'Stalled', `silent for ${run.tuning.stallMs} ms`);
@@ -107,33 +110,34 @@ function timeoutSeconds({ stallMs, random }: Tuning): number {
   return Math.max(1, Math.floor((stallMs / 1000) * (0.75 + random() / 6)));
 }
 
-/** `seen` collects the keys of a list under way. */
-function applyEvent<R extends KubeObject, T>(run: Run<R, T>, event: WatchEvent<R>, seen: Set<string> | null): void {
+/** `listedKeys` collects the keys of a list under way. */
+function applyEvent<R extends KubeObject, T>(run: Run<R, T>, event: WatchEvent<R>, listedKeys: Set<string> | null): void {
   switch (event.kind) {
     case 'put':
-      put(run, event.object, seen);
+      put(run, event.object, listedKeys);
       break;
     case 'drop':
-      seen?.delete(keyOf(event.object));
+      listedKeys?.delete(keyOf(event.object));
       run.cache.drop(event.object);
       break;
     case 'bookmark':
-      if (seen && event.whole) finishList(run, seen, event.version);
+      if (listedKeys && event.whole) finishList(run, listedKeys, event.version);
       break;
   }
-  if (seen) return;
+  // The events of a list come in no order of versions. So the version counts only after the list.
+  if (listedKeys) return;
   run.state.version = event.version;
   run.state.failures = 0;
 }
 
-function skip<R extends KubeObject, T>({ state, log, path }: Run<R, T>): void {
+function skipOversizedObject<R extends KubeObject, T>({ state, log, path }: Run<R, T>): void {
   state.counts.garbled += 1;
   log.error({ path, maxBytes: MAX_LINE_BYTES }, 'an object is too large to read; the watch goes on without it');
 }
 
-function put<R extends KubeObject, T>({ cache, state, log, path }: Run<R, T>, object: R, seen: Set<string> | null): void {
+function put<R extends KubeObject, T>({ cache, state, log, path }: Run<R, T>, object: R, listedKeys: Set<string> | null): void {
   const key = keyOf(object);
-  seen?.add(key);
+  listedKeys?.add(key);
   try {
     cache.put(object);
   } catch (error) {
@@ -142,8 +146,12 @@ function put<R extends KubeObject, T>({ cache, state, log, path }: Run<R, T>, ob
   }
 }
 
-function finishList<R extends KubeObject, T>({ cache, state, onListed }: Run<R, T>, seen: ReadonlySet<string>, version: string): void {
-  cache.keepOnly(seen);
+function finishList<R extends KubeObject, T>(
+  { cache, state, onListed }: Run<R, T>,
+  listedKeys: ReadonlySet<string>,
+  version: string,
+): void {
+  cache.keepOnly(listedKeys);
   state.version = version;
   state.lastHeardAt = Date.now();
   state.failing = null;

@@ -22,31 +22,33 @@ export type RawLimitRange = KubeObject & {
   };
 };
 
-const RESOURCES = { cpu: 1 / 1000, memory: 2 ** 20 } as const;
+/** The units of `Bounds`: a millicore in cores, and a MiB in bytes. */
+const UNIT_SIZES = { cpu: 1 / 1000, memory: 2 ** 20 } as const;
 
 export function stripLimitRange({ metadata, spec }: RawLimitRange): LimitRange {
   const items = (spec?.limits ?? []).filter(({ type }) => type === 'Container');
-  const ofItem = (resource: keyof typeof RESOURCES) =>
+  const boundsPerItem = (resource: keyof typeof UNIT_SIZES) =>
     items.map(({ min, max, maxLimitRequestRatio }) => ({
-      min: Math.ceil(parseQuantity(min?.[resource]) / RESOURCES[resource]),
-      max: Math.floor(parseQuantity(max?.[resource]) / RESOURCES[resource]),
+      min: Math.ceil(parseQuantity(min?.[resource]) / UNIT_SIZES[resource]),
+      max: Math.floor(parseQuantity(max?.[resource]) / UNIT_SIZES[resource]),
       ratio: Math.floor(parseQuantity(maxLimitRequestRatio?.[resource])),
     }));
   return {
     namespace: metadata.namespace ?? '',
-    bounds: withoutEmpty({ cpu: tightest(ofItem('cpu')), memory: tightest(ofItem('memory')) }),
+    bounds: withoutEmpty({ cpu: tightest(boundsPerItem('cpu')), memory: tightest(boundsPerItem('memory')) }),
   };
 }
 
 /** Returns the tightest bounds, because a container must satisfy every LimitRange of its namespace. */
 export function joinBounds(ranges: readonly LimitRange[]): ContainerBounds {
-  const each = (resource: keyof typeof RESOURCES) => tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
-  return withoutEmpty({ cpu: each('cpu'), memory: each('memory') });
+  const tightestFor = (resource: keyof typeof UNIT_SIZES) => tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
+  return withoutEmpty({ cpu: tightestFor('cpu'), memory: tightestFor('memory') });
 }
 
 function tightest(all: readonly Bounds[]): Bounds {
-  const known = (field: keyof Bounds) => all.flatMap((bounds) => (bounds[field] ? [bounds[field]] : []));
-  const [mins, maxes, ratios] = [known('min'), known('max'), known('ratio')];
+  // 0 stands for a bound that is not set.
+  const valuesOf = (field: keyof Bounds) => all.flatMap((bounds) => (bounds[field] ? [bounds[field]] : []));
+  const [mins, maxes, ratios] = [valuesOf('min'), valuesOf('max'), valuesOf('ratio')];
   return {
     ...(mins.length > 0 && { min: Math.max(...mins) }),
     ...(maxes.length > 0 && { max: Math.min(...maxes) }),
@@ -99,12 +101,12 @@ export function stripBudget({ metadata, spec, status }: RawBudget): DisruptionBu
   if (conditionsIn(spec?.selector ?? {}) > MAX_CONDITIONS)
     return { name: metadata.name, namespace: metadata.namespace ?? '', selector: {}, left: 0 };
   // The controller's count is of no use until it is for the present spec.
-  const isCounted = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+  const isStatusCurrent = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
   return {
     name: metadata.name,
     namespace: metadata.namespace ?? '',
     selector: spec?.selector ?? null,
-    left: isCounted ? (status?.disruptionsAllowed ?? 0) : 0,
+    left: isStatusCurrent ? (status?.disruptionsAllowed ?? 0) : 0,
   };
 }
 

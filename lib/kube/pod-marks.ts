@@ -1,19 +1,21 @@
+/** The container names, labels and annotations that we put on pods, and the limits on what is cached of a pod. */
+
 import { createHash } from 'node:crypto';
 
 /** The name of the sidecar's container, in every pod that has one. */
 export const SIDECAR_CONTAINER = 'fleet-reload';
 
 /** Where several policies reload a pod, each has a sidecar with its own name: `fleet-reload-for-proxy`. */
-const FOR = `${SIDECAR_CONTAINER}-for-`;
+const NAMED_SIDECAR_PREFIX = `${SIDECAR_CONTAINER}-for-`;
 const MAX_CONTAINER_NAME = 63;
 
 export function isSidecar(container: string): boolean {
-  return container === SIDECAR_CONTAINER || container.startsWith(FOR);
+  return container === SIDECAR_CONTAINER || container.startsWith(NAMED_SIDECAR_PREFIX);
 }
 
 /** The name of a policy's own sidecar. It has a digest where the policy's name is too long, or has dots. */
 export function sidecarNameFor(policy: string): string {
-  const plain = `${FOR}${policy}`;
+  const plain = `${NAMED_SIDECAR_PREFIX}${policy}`;
   if (plain.length <= MAX_CONTAINER_NAME && !policy.includes('.')) return plain;
   const digest = createHash('sha256').update(policy).digest('hex').slice(0, 8);
   return `${plain.replaceAll('.', '-').slice(0, MAX_CONTAINER_NAME - 9)}-${digest}`;
@@ -21,9 +23,12 @@ export function sidecarNameFor(policy: string): string {
 
 /** A label of a pod, or of a Namespace for all its pods. `true`: pods take part. `false` on a pod: it stays as it is. */
 export const INJECT_LABEL = 'fleetreload.dev/inject';
-/** An annotation of a pinned pod with its slot. The pod's revision is the one whose objects it refers to. */
+/** A pinned pod refers to immutable copies of its config. This annotation has its slot: the leader's permission to start on them. */
 export const SLOT_ANNOTATION = 'fleetreload.dev/place';
-/** An annotation with the digests of what machines renew, as the pod started with them: `Secret/app-tls=3f2a9c01d2e4b6a8`, joined by commas. */
+/**
+ * This annotation has the digests of sources that a controller renews, such as certificates, when the pod started.
+ * Entries such as `Secret/app-tls=3f2a9c01d2e4b6a8` are joined by commas.
+ */
 export const RENEWED_ANNOTATION = 'fleetreload.dev/renewed';
 /** An annotation that says why a pod could not be pinned. */
 export const UNPINNABLE_ANNOTATION = 'fleetreload.dev/unpinnable';
@@ -33,7 +38,7 @@ export const LEFT_OUT_ANNOTATION = 'fleetreload.dev/left-out';
 export const DETACHED = 'released-';
 export const TEMPLATE_HASH = 'pod-template-hash';
 
-/** The scheduling gate of a pod that waits for the first one of its release. The label is there as long as the gate. */
+/** The scheduling gate of a pod that waits for the first pod of a new template. HELD_LABEL is set as long as the gate. */
 export const WAVE_GATE = 'fleetreload.dev/wave';
 export const HELD_LABEL = 'fleetreload.dev/held';
 
@@ -56,9 +61,9 @@ export const MAX_SIDECARS = 16;
 
 /** The bound of a list. Each item takes memory, however short it is: 2,000 labels with 4,000 characters in all took 100 KB. */
 type ListLimit = { readonly items: number; readonly bytes: number };
-const LABELS: ListLimit = { items: 100, bytes: 4_096 };
+const LABEL_LIMIT: ListLimit = { items: 100, bytes: 4_096 };
 /** 64 sources with names of 100 characters fit. */
-const REFERENCES: ListLimit = { items: 256, bytes: 8_192 };
+const REFERENCE_LIMIT: ListLimit = { items: 256, bytes: 8_192 };
 
 type Owner = { readonly apiVersion?: string; readonly kind: string; readonly name: string; readonly controller?: boolean };
 
@@ -79,25 +84,25 @@ export function controllerUid(
 export function boundLabels(labels: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   const entries = Object.entries(labels);
   const sizeOf = ([key, value]: readonly [string, string]) => key.length + value.length;
-  if (fitsAll(entries, sizeOf, LABELS)) return labels;
+  if (fitsAll(entries, sizeOf, LABEL_LIMIT)) return labels;
   const shortestFirst = entries.toSorted((a, b) => sizeOf(a) - sizeOf(b));
-  return Object.fromEntries(takeFitting(shortestFirst, sizeOf, LABELS));
+  return Object.fromEntries(takeFitting(shortestFirst, sizeOf, LABEL_LIMIT));
 }
 
 /** Limits a list of references such as `ConfigMap/web`. Secrets are kept first, because a pod with a Secret must never be quoted. */
 export function boundReferences(references: readonly string[]): readonly string[] {
-  if (fitsAll(references, sizeOfText, REFERENCES)) return references;
+  if (fitsAll(references, sizeOfText, REFERENCE_LIMIT)) return references;
   const { secrets = [], others = [] } = Object.groupBy(references, (it) => (it.startsWith('Secret/') ? 'secrets' : 'others'));
-  return takeFitting([...secrets, ...others], sizeOfText, REFERENCES);
+  return takeFitting([...secrets, ...others], sizeOfText, REFERENCE_LIMIT);
 }
 
 /**
  * Limits a list of variables such as `ConfigMap/web/LEVEL`. If they are too many, each object stands for all its keys: `ConfigMap/web/*`.
  */
 export function boundVariables(variables: readonly string[]): readonly string[] {
-  if (fitsAll(variables, sizeOfText, REFERENCES)) return variables;
+  if (fitsAll(variables, sizeOfText, REFERENCE_LIMIT)) return variables;
   const objects = new Set(variables.map((it) => `${it.slice(0, it.lastIndexOf('/'))}/*`));
-  return takeFitting([...objects], sizeOfText, REFERENCES);
+  return takeFitting([...objects], sizeOfText, REFERENCE_LIMIT);
 }
 
 /** A text with a character that is not Latin-1 takes two bytes for each character. */
@@ -111,10 +116,10 @@ function fitsAll<T>(items: readonly T[], sizeOf: (item: T) => number, limit: Lis
 
 /** Takes the items that fit. An item that is too long is skipped, and later items may still fit. */
 function takeFitting<T>(items: readonly T[], sizeOf: (item: T) => number, limit: ListLimit): readonly T[] {
-  let left = limit.bytes;
+  let bytesLeft = limit.bytes;
   const fitting = items.filter((item) => {
-    const isFitting = sizeOf(item) <= left;
-    if (isFitting) left -= sizeOf(item);
+    const isFitting = sizeOf(item) <= bytesLeft;
+    if (isFitting) bytesLeft -= sizeOf(item);
     return isFitting;
   });
   return fitting.slice(0, limit.items);

@@ -1,3 +1,5 @@
+/** Reduces a Pod of the API server to the fields that the operator needs. Times are in ms since 1970. */
+
 import { cut } from '../text/cut.ts';
 import {
   boundLabels,
@@ -43,6 +45,7 @@ export type Pod = {
   readonly terminating: boolean;
   /** When the pod's deletion was requested. Absent if it is not being deleted. */
   readonly deletedAt?: number;
+  /** The pod's creationTimestamp. */
   readonly bornAt: number;
   /** Since when the kubelet reports the pod as not Ready. Null while it is Ready. */
   readonly unreadySince: number | null;
@@ -71,7 +74,7 @@ export type Pod = {
   readonly optional?: readonly string[];
   /** The keys that a pod with a sidecar takes variables from, such as `ConfigMap/web/LEVEL`. */
   readonly variables?: readonly string[];
-  /** The slot for which the webhook pinned the pod. */
+  /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
   readonly slot?: string;
   /** The value of RENEWED_ANNOTATION: the digests of renewed sources when the pod started. */
   readonly renewed?: string;
@@ -131,8 +134,8 @@ export type RawPod = KubeObject & {
     readonly activeDeadlineSeconds?: number;
     readonly schedulingGates?: readonly { readonly name: string }[];
     readonly securityContext?: { readonly runAsUser?: number };
-    readonly initContainers?: readonly Named[];
-    readonly containers?: readonly Named[];
+    readonly initContainers?: readonly RawContainer[];
+    readonly containers?: readonly RawContainer[];
   };
   readonly status?: {
     readonly phase?: string;
@@ -143,7 +146,7 @@ export type RawPod = KubeObject & {
   };
 };
 
-type Named = NonNullable<Referring['containers']>[number] & {
+type RawContainer = NonNullable<Referring['containers']>[number] & {
   readonly name: string;
   readonly restartPolicy?: string;
   readonly startupProbe?: {
@@ -238,8 +241,8 @@ function configOf(
   | 'endsItself'
 > {
   const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec ?? {}));
-  const startsOn = before?.startsOn ?? sharedWith(refersTo, readOnceIn(spec ?? {}));
-  const optional = before?.optional ?? sharedWith(refersTo, optionalIn(spec ?? {}));
+  const startsOn = before?.startsOn ?? intersect(refersTo, readOnceIn(spec ?? {}));
+  const optional = before?.optional ?? intersect(refersTo, optionalIn(spec ?? {}));
   const startupMs = startupMsIn(spec);
   const variables = before?.variables ?? (managed || sidecars.length > 0 ? boundVariables(variablesIn(spec ?? {})) : []);
   const {
@@ -268,14 +271,14 @@ function configOf(
 }
 
 /** The references that are in both lists. The result reuses the strings of `kept`, to save memory. */
-function sharedWith(kept: readonly string[], some: readonly string[]): readonly string[] {
-  const wanted = new Set(some);
+function intersect(kept: readonly string[], others: readonly string[]): readonly string[] {
+  const wanted = new Set(others);
   return kept.filter((reference) => wanted.has(reference));
 }
 
 /** The longest time that a startup probe allows, with the defaults of Kubernetes. Native sidecars start one after another. */
 function startupMsIn({ initContainers = [], containers = [] }: NonNullable<RawPod['spec']> = {}): number {
-  const allowedMs = (container: Named) => {
+  const allowedMs = (container: RawContainer) => {
     const { startupProbe } = container;
     if (startupProbe === undefined || isSidecar(container.name)) return 0;
     const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3, timeoutSeconds = 1 } = startupProbe;
@@ -308,13 +311,13 @@ function healthOf(status: RawPod['status'], before?: Pod): Pick<Pod, 'readySince
 }
 
 function nativeSidecarsOf(spec: RawPod['spec'], status: RawPod['status'], before?: readonly Container[]): Pick<Pod, 'nativeSidecars'> {
-  const stay = (spec?.initContainers ?? [])
+  const nativeSidecars = (spec?.initContainers ?? [])
     .filter(({ name, restartPolicy }) => restartPolicy === 'Always' && !isSidecar(name))
     .slice(0, MAX_SIDECARS);
-  if (stay.length === 0) return {};
+  if (nativeSidecars.length === 0) return {};
   const statuses = byName(status?.initContainerStatuses);
   const known = byName(before);
-  return { nativeSidecars: stay.map(({ name }) => containerOf(statuses.get(name) ?? { name, ready: false }, known)) };
+  return { nativeSidecars: nativeSidecars.map(({ name }) => containerOf(statuses.get(name) ?? { name, ready: false }, known)) };
 }
 
 function unreadySince(status: RawPod['status']): number | null {
@@ -328,19 +331,19 @@ export function ownerOf({
   ownerReferences = [],
   generateName = '',
 }: RawPod['metadata']): Pick<Pod, 'owner' | 'templateHash' | 'isDetached' | 'isOrphan' | 'controller'> {
-  const detached = labels[TEMPLATE_HASH]?.startsWith(DETACHED) ? labels[TEMPLATE_HASH].slice(DETACHED.length) : null;
+  const detachedHash = labels[TEMPLATE_HASH]?.startsWith(DETACHED) ? labels[TEMPLATE_HASH].slice(DETACHED.length) : null;
   const controller = controllerIn(ownerReferences);
   // A detached pod changes its controller. So its generateName tells which Deployment it belongs to.
-  if (detached !== null && generateName.endsWith(`-${detached}-`)) {
-    const owner = `Deployment ${generateName.slice(0, -detached.length - 2)}`;
-    return { owner, templateHash: detached, isDetached: true, ...(controller === undefined && { isOrphan: true }) };
+  if (detachedHash !== null && generateName.endsWith(`-${detachedHash}-`)) {
+    const owner = `Deployment ${generateName.slice(0, -detachedHash.length - 2)}`;
+    return { owner, templateHash: detachedHash, isDetached: true, ...(controller === undefined && { isOrphan: true }) };
   }
-  const { [TEMPLATE_HASH]: ofReplicaSet, 'controller-revision-hash': ofOthers } = labels;
+  const { [TEMPLATE_HASH]: replicaSetHash, 'controller-revision-hash': revisionHash } = labels;
   // A ReplicaSet is named `<deployment>-<hash>`, so the pod alone tells its Deployment.
-  if (controller?.kind === 'ReplicaSet' && ofReplicaSet !== undefined && controller.name.endsWith(`-${ofReplicaSet}`))
-    return { owner: `Deployment ${controller.name.slice(0, -ofReplicaSet.length - 1)}`, templateHash: ofReplicaSet };
-  if ((controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet') && ofOthers !== undefined)
-    return { owner: `${controller.kind} ${controller.name}`, templateHash: ofOthers };
+  if (controller?.kind === 'ReplicaSet' && replicaSetHash !== undefined && controller.name.endsWith(`-${replicaSetHash}`))
+    return { owner: `Deployment ${controller.name.slice(0, -replicaSetHash.length - 1)}`, templateHash: replicaSetHash };
+  if ((controller?.kind === 'StatefulSet' || controller?.kind === 'DaemonSet') && revisionHash !== undefined)
+    return { owner: `${controller.kind} ${controller.name}`, templateHash: revisionHash };
   if (controller?.apiVersion === undefined) return { owner: null, templateHash: null };
   const { apiVersion, kind, name } = controller;
   return { owner: null, templateHash: null, controller: { apiVersion, kind, name } };

@@ -1,3 +1,5 @@
+/** A work queue like client-go's, with backoff after errors. It also shares the workers fairly between groups, such as namespaces. */
+
 import { setImmediate } from 'node:timers/promises';
 import { backoffMs, KubeError } from './errors.ts';
 
@@ -5,7 +7,7 @@ export type QueueOptions = {
   /** If this throws, the key is tried again after a backoff. */
   readonly work: (key: string) => Promise<void>;
   /** Called with each error, and with the wait that follows. */
-  readonly onError: (key: string, error: unknown, awayMs: number) => void;
+  readonly onError: (key: string, error: unknown, waitMs: number) => void;
   /** The least time between two turns of a key, in ms. Default: none. */
   readonly restMs?: (key: string) => number;
   /** Called when work on a key begins, with the time that it waited. */
@@ -54,9 +56,9 @@ export type Queue = {
 
 const BACKOFF = { baseMs: 200, maxMs: 60_000 };
 /** A key that is added during its backoff is tried sooner, since the reason may be gone. It still waits for this time. */
-const PACE_MS = 1_000;
+const MIN_RETRY_MS = 1_000;
 /** With more than 31 bits, setTimeout fires at once. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 export function createQueue(options: QueueOptions): Queue {
   const { work, onError, restMs = () => 0, onStart = () => {}, workers, groups, time = REAL_TIME, random = Math.random } = options;
@@ -64,55 +66,55 @@ export function createQueue(options: QueueOptions): Queue {
   const ready = createGroupQueues(groupOf, groups?.most ?? workers);
   const allowances = groups?.allowance === undefined ? null : createAllowances(groups.allowance);
   const running = new Map<string, Promise<void>>();
-  const later = new Map<string, { readonly at: number; readonly cancel: () => void }>();
+  const timers = new Map<string, { readonly at: number; readonly cancel: () => void }>();
   /** Keys that must wait: after `times` failures in a row, or to rest. */
-  const held = new Map<string, { readonly times: number; readonly until: number }>();
+  const delayed = new Map<string, { readonly times: number; readonly until: number }>();
   let stopped = false;
   /** Cancels the timer that `wakeAfter` has set. */
   let cancelWake = (): void => {};
 
   const add = (key: string): void => {
-    const heldMs = (held.get(key)?.until ?? 0) - time.now();
-    if (heldMs > 0) return addAfter(key, heldMs);
+    const delayMs = (delayed.get(key)?.until ?? 0) - time.now();
+    if (delayMs > 0) return addAfter(key, delayMs);
     if (stopped) return;
-    forget(key);
+    cancelTimer(key);
     ready.add(key, time.now());
-    fill();
+    startWorkers();
   };
 
   const addAfter = (key: string, ms: number): void => {
     const at = time.now() + Math.max(0, ms);
-    const set = later.get(key);
+    const existing = timers.get(key);
     // The key is ready already, or will be sooner.
-    if (stopped || ready.has(key) || (set && set.at <= at)) return;
-    set?.cancel();
-    sleep(key, at);
+    if (stopped || ready.has(key) || (existing && existing.at <= at)) return;
+    existing?.cancel();
+    setTimer(key, at);
   };
 
-  const sleep = (key: string, at: number): void => {
+  const setTimer = (key: string, at: number): void => {
     const due = () => {
-      if (time.now() < at) return sleep(key, at);
-      later.delete(key);
+      if (time.now() < at) return setTimer(key, at);
+      timers.delete(key);
       add(key);
     };
-    later.set(key, { at, cancel: time.after(Math.min(Math.max(0, Math.ceil(at - time.now())), LONGEST_MS), due) });
+    timers.set(key, { at, cancel: time.after(Math.min(Math.max(0, Math.ceil(at - time.now())), MAX_TIMEOUT_MS), due) });
   };
 
-  const forget = (key: string): void => {
-    later.get(key)?.cancel();
-    later.delete(key);
+  const cancelTimer = (key: string): void => {
+    timers.get(key)?.cancel();
+    timers.delete(key);
   };
 
-  const fill = (): void => {
-    let restMs = Number.POSITIVE_INFINITY;
-    const rests = (group: string): boolean => {
+  const startWorkers = (): void => {
+    let shortestRestMs = Number.POSITIVE_INFINITY;
+    const isResting = (group: string): boolean => {
       const ms = allowances?.restMs(group, time.now()) ?? 0;
-      if (ms > 0) restMs = Math.min(restMs, ms);
+      if (ms > 0) shortestRestMs = Math.min(shortestRestMs, ms);
       return ms > 0;
     };
     while (running.size < workers) {
-      const next = ready.next(running, rests);
-      if (next === null) return wakeAfter(restMs);
+      const next = ready.next(running, isResting);
+      if (next === null) return wakeAfter(shortestRestMs);
       const { key, since } = next;
       running.set(
         key,
@@ -126,10 +128,10 @@ export function createQueue(options: QueueOptions): Queue {
     }
   };
 
-  /** Calls `fill` again when the first resting group may work. */
+  /** Calls `startWorkers` again when the first resting group may work. */
   const wakeAfter = (ms: number): void => {
     cancelWake();
-    cancelWake = Number.isFinite(ms) ? time.after(Math.ceil(ms), fill) : () => {};
+    cancelWake = Number.isFinite(ms) ? time.after(Math.ceil(ms), startWorkers) : () => {};
   };
 
   const runKey = async (key: string): Promise<void> => {
@@ -142,29 +144,31 @@ export function createQueue(options: QueueOptions): Queue {
     } finally {
       running.delete(key);
       allowances?.took(groupOf(key), time.now() - startedAt, time.now());
-      fill();
+      startWorkers();
     }
   };
 
+  /** After a success: clears the key's failures, and delays its next turn by `restMs`. */
   const rest = (key: string): void => {
     const now = time.now();
-    for (const [other, { times, until }] of held) if (times === 0 && until <= now) held.delete(other);
-    held.delete(key);
+    for (const [other, { times, until }] of delayed) if (times === 0 && until <= now) delayed.delete(other);
+    delayed.delete(key);
     const ms = restMs(key);
     if (ms <= 0) return;
-    held.set(key, { times: 0, until: now + ms });
+    delayed.set(key, { times: 0, until: now + ms });
     if (ready.remove(key)) addAfter(key, ms);
   };
 
+  /** After a failure: the key runs again after its backoff, or sooner if it is added meanwhile. Retry-After is never shortened. */
   const retry = (key: string, error: unknown): void => {
-    const times = (held.get(key)?.times ?? 0) + 1;
-    const askedMs = error instanceof KubeError && error.retryAfterMs !== null ? error.retryAfterMs * (1 + random() / 10) : 0;
-    const awayMs = askedMs || backoffMs(times, { ...BACKOFF, random });
-    const heldMs = askedMs || Math.min(awayMs, PACE_MS);
-    held.set(key, { times, until: time.now() + heldMs });
+    const times = (delayed.get(key)?.times ?? 0) + 1;
+    const retryAfterMs = error instanceof KubeError && error.retryAfterMs !== null ? error.retryAfterMs * (1 + random() / 10) : 0;
+    const waitMs = retryAfterMs || backoffMs(times, { ...BACKOFF, random });
+    const delayMs = retryAfterMs || Math.min(waitMs, MIN_RETRY_MS);
+    delayed.set(key, { times, until: time.now() + delayMs });
     const wasAdded = ready.remove(key);
-    addAfter(key, wasAdded ? heldMs : awayMs);
-    onError(key, error, awayMs);
+    addAfter(key, wasAdded ? delayMs : waitMs);
+    onError(key, error, waitMs);
   };
 
   return {
@@ -176,8 +180,8 @@ export function createQueue(options: QueueOptions): Queue {
       stopped = true;
       ready.clear();
       cancelWake();
-      for (const { cancel } of later.values()) cancel();
-      later.clear();
+      for (const { cancel } of timers.values()) cancel();
+      timers.clear();
       await Promise.all(running.values());
     },
   };
@@ -202,7 +206,7 @@ type GroupQueues = {
   /** Takes out the next key; null where none may begin. */
   readonly next: (
     running: ReadonlyMap<string, unknown>,
-    rests?: (group: string) => boolean,
+    isResting?: (group: string) => boolean,
   ) => { readonly key: string; readonly since: number } | null;
   readonly size: () => number;
   readonly clear: () => void;
@@ -213,31 +217,31 @@ type GroupQueues = {
  * So a group with a thousand keys does not block the others. `max`: the most keys of one group that run at once.
  */
 function createGroupQueues(groupOf: (key: string) => string, max: number): GroupQueues {
-  const lines = new Map<string, Map<string, number>>();
+  const queues = new Map<string, Map<string, number>>();
   const remove = (key: string): boolean => {
     const group = groupOf(key);
-    const line = lines.get(group);
-    const wasThere = line?.delete(key) ?? false;
-    if (line?.size === 0) lines.delete(group);
+    const queue = queues.get(group);
+    const wasThere = queue?.delete(key) ?? false;
+    if (queue?.size === 0) queues.delete(group);
     return wasThere;
   };
 
   return {
-    has: (key) => lines.get(groupOf(key))?.has(key) === true,
+    has: (key) => queues.get(groupOf(key))?.has(key) === true,
     add: (key, since) => {
       const group = groupOf(key);
-      const line = lines.get(group) ?? new Map<string, number>();
-      if (!line.has(key)) lines.set(group, line.set(key, since));
+      const queue = queues.get(group) ?? new Map<string, number>();
+      if (!queue.has(key)) queues.set(group, queue.set(key, since));
     },
     remove,
-    next: (running, rests = () => false) => {
-      const atWork = new Map<string, number>();
-      for (const key of running.keys()) atWork.set(groupOf(key), (atWork.get(groupOf(key)) ?? 0) + 1);
+    next: (running, isResting = () => false) => {
+      const runningByGroup = new Map<string, number>();
+      for (const key of running.keys()) runningByGroup.set(groupOf(key), (runningByGroup.get(groupOf(key)) ?? 0) + 1);
       let [fewest, chosen] = [max, null as { readonly key: string; readonly since: number } | null];
-      for (const [group, line] of lines) {
-        const count = atWork.get(group) ?? 0;
-        if (count >= fewest || rests(group)) continue;
-        for (const [key, since] of line) {
+      for (const [group, queue] of queues) {
+        const count = runningByGroup.get(group) ?? 0;
+        if (count >= fewest || isResting(group)) continue;
+        for (const [key, since] of queue) {
           // A key that is being worked on waits until that has ended.
           if (running.has(key)) continue;
           [fewest, chosen] = [count, { key, since }];
@@ -249,16 +253,16 @@ function createGroupQueues(groupOf: (key: string) => string, max: number): Group
       remove(chosen.key);
       // The group goes behind the others.
       const group = groupOf(chosen.key);
-      const rest = lines.get(group);
-      if (rest !== undefined && lines.delete(group)) lines.set(group, rest);
+      const remaining = queues.get(group);
+      if (remaining !== undefined && queues.delete(group)) queues.set(group, remaining);
       return chosen;
     },
     size: () => {
       let size = 0;
-      for (const line of lines.values()) size += line.size;
+      for (const queue of queues.values()) size += queue.size;
       return size;
     },
-    clear: () => lines.clear(),
+    clear: () => queues.clear(),
   };
 }
 

@@ -1,3 +1,5 @@
+/** Finds the ConfigMaps and Secrets that a pod's spec refers to. */
+
 /** The part of a pod's spec that can refer to ConfigMaps and Secrets. */
 export type Referring = {
   readonly volumes?: readonly (Volume & { readonly name?: string } & { readonly projected?: { readonly sources?: readonly Volume[] } })[];
@@ -19,10 +21,10 @@ type KeyRef = Ref & { readonly key?: string };
 /** References that a container reads only as it starts: variables, and files that are mounted by subPath. */
 export function readOnceIn({ volumes = [], initContainers = [], containers = [] }: Referring): readonly string[] {
   const all = [...initContainers, ...containers];
-  const alone = new Set(
+  const subPathVolumes = new Set(
     all.flatMap(({ volumeMounts = [] }) => volumeMounts.flatMap((it) => (it.subPath || it.subPathExpr ? it.name : []))),
   );
-  return referencesIn({ containers: all, volumes: volumes.filter(({ name }) => name !== undefined && alone.has(name)) });
+  return referencesIn({ containers: all, volumes: volumes.filter(({ name }) => name !== undefined && subPathVolumes.has(name)) });
 }
 
 /** The keys that containers take variables from: `ConfigMap/NAME/KEY`, or `ConfigMap/NAME/*` for all keys. */
@@ -46,16 +48,16 @@ export function variablesIn({ initContainers = [], containers = [] }: Referring)
 
 /** All ConfigMaps and Secrets that a pod mounts or takes variables from, sorted: `ConfigMap/NAME`. */
 export function referencesIn(spec: Referring): readonly string[] {
-  return [...eachIn(spec).keys()].toSorted();
+  return [...optionalByReference(spec).keys()].toSorted();
 }
 
 /** Returns the references that are optional everywhere in the pod. */
 export function optionalIn(spec: Referring): readonly string[] {
-  return [...eachIn(spec)].flatMap(([name, isOptional]) => (isOptional ? name : [])).toSorted();
+  return [...optionalByReference(spec)].flatMap(([name, isOptional]) => (isOptional ? name : [])).toSorted();
 }
 
 /** By `ConfigMap/NAME`: whether every reference to it is optional. Plain loops: with flatMap, a pod of 8,000 variables held the leader for 200 ms. */
-function eachIn({ volumes = [], initContainers = [], containers = [] }: Referring): ReadonlyMap<string, boolean> {
+function optionalByReference({ volumes = [], initContainers = [], containers = [] }: Referring): ReadonlyMap<string, boolean> {
   const found = new Map<string, boolean>();
   const note = (name: string, { optional = false }: Ref = {}) => found.set(name, optional && found.get(name) !== false);
   const add = (configMap: Volume['configMap'], secret: Volume['secret']) => {
@@ -71,7 +73,7 @@ function eachIn({ volumes = [], initContainers = [], containers = [] }: Referrin
   return found;
 }
 
-/** Whether the pod has any Secret: then its app's words may quote it. `refersTo`: the result of `referencesIn`. */
+/** Whether the pod has any Secret: then its app's output may contain it. `refersTo`: the result of `referencesIn`. */
 export function hasSecret({ refersTo = [] }: { readonly refersTo?: readonly string[] }): boolean {
   return refersTo.some((ref) => ref.startsWith('Secret/'));
 }

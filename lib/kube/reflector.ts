@@ -37,11 +37,13 @@ export type Health = {
 
 const TUNING: Tuning = { stallMs: 60_000, paceMs: 1_000, baseBackoffMs: 1_000, maxBackoffMs: 30_000, random: Math.random };
 
+/** Keeps a copy of a collection by list and watch, as client-go's Reflector does. */
 export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>): Store<T> {
   const { path, signal, log } = options;
   const counts = { lists: 0, reconnects: 0, stalls: 0, garbled: 0, handlerErrors: 0 };
   const state: ReflectorState = { version: null, failures: 0, lastHeardAt: null, failing: null, counts };
   const synced = Promise.withResolvers<void>();
+  // Nobody has to await `synced`, so its rejection must not count as unhandled.
   synced.promise.catch(() => {});
 
   const notify = (change: Change<T>) => {
@@ -56,7 +58,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   const run = { ...options, tuning: { ...TUNING, ...options.tuning }, cache, state, onListed: synced.resolve };
 
   const begin = Promise.resolve(options.after).catch(() => {});
-  const ended = begin.then(() => follow(run)).finally(() => synced.reject(signal.reason));
+  const ended = begin.then(() => runUntilAborted(run)).finally(() => synced.reject(signal.reason));
   return {
     get: cache.get,
     list: cache.list,
@@ -68,15 +70,16 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   };
 }
 
-async function follow<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
+async function runUntilAborted<R extends KubeObject, T>(run: Run<R, T>): Promise<void> {
   while (!run.signal.aborted) {
     const startedAt = performance.now();
-    const awayMs = await listAndWatch(run).then(
+    const waitMs = await listAndWatch(run).then(
       () => 0,
-      (error: unknown) => (run.signal.aborted ? 0 : afterFailure(run, error)),
+      (error: unknown) => (run.signal.aborted ? 0 : recordFailure(run, error)),
     );
     const paceMs = startedAt + run.tuning.paceMs - performance.now();
-    await sleep(Math.max(awayMs, paceMs, 0), undefined, { signal: run.signal }).catch(() => {});
+    // The sleep rejects only when the signal aborts, which ends the loop.
+    await sleep(Math.max(waitMs, paceMs, 0), undefined, { signal: run.signal }).catch(() => {});
   }
 }
 
@@ -99,7 +102,7 @@ async function listAndWatch<R extends KubeObject, T>(run: Run<R, T>): Promise<vo
 }
 
 /** Notes a failure, and returns the wait before the next try, in ms. */
-function afterFailure<R extends KubeObject, T>({ state, tuning, log, path, onRefused }: Run<R, T>, error: unknown): number {
+function recordFailure<R extends KubeObject, T>({ state, tuning, log, path, onRefused }: Run<R, T>, error: unknown): number {
   const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
   const { reason, retryAfterMs } = error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
   state.failures += 1;
@@ -108,9 +111,9 @@ function afterFailure<R extends KubeObject, T>({ state, tuning, log, path, onRef
   if (reason === 'Stalled') state.counts.stalls += 1;
   if (isExpired(error)) state.version = null;
   if (reason === 'Forbidden' && state.counts.lists === 0) onRefused?.();
-  const awayMs = retryAfterMs === null ? backoffMs(state.failures, { baseMs, maxMs, random }) : retryAfterMs * (1 + random() / 10);
-  log.warn({ path, reason, failures: state.failures, awayMs }, `watch interrupted: ${state.failing}`);
-  return awayMs;
+  const waitMs = retryAfterMs === null ? backoffMs(state.failures, { baseMs, maxMs, random }) : retryAfterMs * (1 + random() / 10);
+  log.warn({ path, reason, failures: state.failures, awayMs: waitMs }, `watch interrupted: ${state.failing}`);
+  return waitMs;
 }
 
 /** The part of a store that several stores can offer as one. */
@@ -119,6 +122,7 @@ export type Copy<T> = Pick<Store<T>, 'get' | 'list' | 'synced' | 'isSynced' | 'h
 /** Joins stores that have no object in common, such as the pods of several namespaces. */
 export function joined<T>(stores: readonly Copy<T>[]): Copy<T> {
   const synced = Promise.all(stores.map((store) => store.synced)).then(() => {});
+  // Nobody has to await `synced`, so its rejection must not count as unhandled.
   synced.catch(() => {});
   return {
     get: (key) => stores.find((store) => store.get(key) !== undefined)?.get(key),

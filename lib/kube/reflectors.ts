@@ -30,7 +30,7 @@ export type Reflectors = {
   readonly missing: () => readonly string[];
 };
 
-type Opened = {
+type StartedReflector = {
   readonly name: string;
   readonly scope: Scope;
   /** When the first list was complete, or null. */
@@ -42,44 +42,48 @@ type Opened = {
 };
 
 export function createReflectors(base: Pick<ReflectOptions<never, never>, 'kube' | 'signal'> & { readonly log: Log }): Reflectors {
-  const opened: Opened[] = [];
+  const started: StartedReflector[] = [];
   const missing = new Map<Promise<unknown>, string>();
 
   return {
-    watch: (watched) => joined(watched.in.map((scope) => open(watched, scope, []))),
+    watch: (watched) => joined(watched.in.map((scope) => start(watched, scope, []))),
     watchLast: (watched) => {
-      const before = [...opened];
-      const around = (scope: Scope) => before.filter((it) => scope === null || it.scope === scope);
-      return joined(watched.in.map((scope) => open(watched, scope, around(scope))));
+      const prerequisites = [...started];
+      const startedIn = (scope: Scope) => prerequisites.filter((it) => scope === null || it.scope === scope);
+      return joined(watched.in.map((scope) => start(watched, scope, startedIn(scope))));
     },
-    seesSince: (name, namespace) => opened.find((it) => it.name === name && (it.scope === null || it.scope === namespace))?.since() ?? null,
+    seesSince: (name, namespace) =>
+      started.find((it) => it.name === name && (it.scope === null || it.scope === namespace))?.since() ?? null,
     known: async () => void (await Promise.all(missing.keys())),
     missing: () => [...missing.values()],
   };
 
-  function open<R extends KubeObject, T>(watched: Watched<R, T>, scope: Scope, before: readonly Opened[]) {
+  function start<R extends KubeObject, T>(watched: Watched<R, T>, scope: Scope, prerequisites: readonly StartedReflector[]) {
     const { name, at, ifRefused = 'leave the namespace', strip, onChange, metadataOnly = false } = watched;
     const label = scope === null ? name : `${name} in ${scope}`;
     const refused = Promise.withResolvers<void>();
-    let isLogged = scope === null || ifRefused === 'wait';
+    // A refusal is handled once. It is ignored if the collection must be waited for.
+    let ignoresRefusal = scope === null || ifRefused === 'wait';
     const onRefused = () => {
-      if (isLogged) return;
-      isLogged = true;
+      if (ignoresRefusal) return;
+      ignoresRefusal = true;
       refused.resolve();
-      const does = ifRefused === 'do without' ? 'policies that name them are paused' : 'its policies are left alone';
-      base.log.error({ namespace: scope }, `there is no right to list ${label}: ${does}, until a Role there grants it`);
+      const consequence = ifRefused === 'do without' ? 'policies that name them are paused' : 'its policies are left alone';
+      base.log.error({ namespace: scope }, `there is no right to list ${label}: ${consequence}, until a Role there grants it`);
     };
-    const after = Promise.all(before.map((it) => it.enough));
+    const after = Promise.all(prerequisites.map((it) => it.enough));
     const store = reflect<R, T>({ ...base, ...at(scope), strip, onChange, metadataOnly, after, onRefused });
-    const left = ifRefused === 'do without' ? never : refused.promise;
-    const known = Promise.race([store.synced, refused.promise, ...before.map((it) => it.left)]);
+    const left = ifRefused === 'do without' ? NEVER_RESOLVES : refused.promise;
+    // The wait ends when the list is complete or forbidden, or when its namespace is given up.
+    const known = Promise.race([store.synced, refused.promise, ...prerequisites.map((it) => it.left)]);
     let since: number | null = null;
-    opened.push({ name, scope, since: () => since, left, enough: ifRefused === 'do without' ? known : store.synced });
+    started.push({ name, scope, since: () => since, left, enough: ifRefused === 'do without' ? known : store.synced });
     missing.set(known, label);
+    // Both promises reject only at shutdown.
     known.then(() => missing.delete(known)).catch(() => {});
     store.synced.then(() => (since = Date.now())).catch(() => {});
     return store;
   }
 }
 
-const never = new Promise<never>(() => {});
+const NEVER_RESOLVES = new Promise<never>(() => {});

@@ -16,10 +16,10 @@ export type Scales = {
 
 type Scale = { readonly spec?: { readonly replicas?: number }; readonly status?: { readonly selector?: string } };
 type Resources = { readonly resources?: readonly { readonly name: string; readonly kind: string }[] };
-type Known<T> = { readonly at: number; readonly value: Promise<T> };
+type Cached<T> = { readonly at: number; readonly value: Promise<T> };
 
-const SCALE_MS = 30_000;
-const RESOURCES_MS = 600_000;
+const SCALE_CACHE_MS = 30_000;
+const RESOURCES_CACHE_MS = 600_000;
 const MAX_CACHED = 1_000;
 /** A selector is kept, and compared with each pod in each reconcile. Pods of a controller with a longer one are left alone. */
 const LONGEST_SELECTOR = 1_024;
@@ -27,15 +27,15 @@ const LONGEST_SELECTOR = 1_024;
 const API_VERSION = /^([a-z0-9][-.a-z0-9]*\/)?v[0-9][a-z0-9]*$/;
 
 export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.now): Scales {
-  const scales = new Map<string, Known<Scale | null>>();
-  const plurals = new Map<string, Known<ReadonlyMap<string, string>>>();
+  const scales = new Map<string, Cached<Scale | null>>();
+  const plurals = new Map<string, Cached<ReadonlyMap<string, string>>>();
 
   return {
     workloadFor: async ({ namespace, labels }, controller) => {
       const { kind, name } = controller;
       if (!API_VERSION.test(controller.apiVersion)) return null;
       const key = `${namespace}/${controller.apiVersion}/${kind}/${name}`;
-      const scale = await remember(scales, key, SCALE_MS, () => readScale(namespace, controller));
+      const scale = await readCached(scales, key, SCALE_CACHE_MS, () => readScale(namespace, controller));
       if (scale === null || !selects(scale.status?.selector ?? '', labels)) return null;
       const owner = `${kind} ${name}`;
       return { namespace, owner, wanted: scale.spec?.replicas ?? 0, surge: 0, unavailable: 1, firstOrdinal: 0, minReadyMs: 0, stuck: null };
@@ -43,36 +43,36 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
   };
 
   async function readScale(namespace: string, { apiVersion, kind, name }: Controller): Promise<Scale | null> {
-    const plural = (await remember(plurals, apiVersion, RESOURCES_MS, () => readPlurals(apiVersion))).get(kind);
+    const plural = (await readCached(plurals, apiVersion, RESOURCES_CACHE_MS, () => readPlurals(apiVersion))).get(kind);
     if (plural === undefined) return null;
-    const scale = await unlessRefused(kube.get<Scale>(pathOf({ apiVersion, plural }, { namespace, name, subresource: 'scale' })));
+    const scale = await nullIfRefused(kube.get<Scale>(pathOf({ apiVersion, plural }, { namespace, name, subresource: 'scale' })));
     return (scale?.status?.selector ?? '').length > LONGEST_SELECTOR ? null : scale;
   }
 
   /** The plural names of kinds that have a `scale`. */
   async function readPlurals(apiVersion: string): Promise<ReadonlyMap<string, string>> {
-    const found = await unlessRefused(kube.get<Resources>(apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`));
+    const found = await nullIfRefused(kube.get<Resources>(apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`));
     const resources = found?.resources ?? [];
-    const hasScale = new Set(resources.map(({ name }) => name));
-    return new Map(resources.filter(({ name }) => hasScale.has(`${name}/scale`)).map(({ name, kind }) => [kind, name]));
+    const resourceNames = new Set(resources.map(({ name }) => name));
+    return new Map(resources.filter(({ name }) => resourceNames.has(`${name}/scale`)).map(({ name, kind }) => [kind, name]));
   }
 
-  function remember<T>(known: Map<string, Known<T>>, key: string, forMs: number, read: () => Promise<T>): Promise<T> {
-    const last = known.get(key);
-    if (last !== undefined && now() < last.at + forMs) return last.value;
-    known.delete(key);
-    const [oldest] = known.keys();
-    if (known.size >= MAX_CACHED && oldest !== undefined) known.delete(oldest);
+  function readCached<T>(cache: Map<string, Cached<T>>, key: string, ttlMs: number, read: () => Promise<T>): Promise<T> {
+    const last = cache.get(key);
+    if (last !== undefined && now() < last.at + ttlMs) return last.value;
+    cache.delete(key);
+    const [oldest] = cache.keys();
+    if (cache.size >= MAX_CACHED && oldest !== undefined) cache.delete(oldest);
     const value = read();
-    known.set(key, { at: now(), value });
+    cache.set(key, { at: now(), value });
     // An outage is not remembered.
-    value.catch(() => known.delete(key));
+    value.catch(() => cache.delete(key));
     return value;
   }
 }
 
 /** Null where there is no such object, or we may not see it: then its pods are left alone. */
-async function unlessRefused<T>(reading: Promise<T>): Promise<T | null> {
+async function nullIfRefused<T>(reading: Promise<T>): Promise<T | null> {
   try {
     return await reading;
   } catch (error) {
@@ -84,10 +84,11 @@ async function unlessRefused<T>(reading: Promise<T>): Promise<T | null> {
 /** Whether a selector as `kubectl get -l` takes it selects these labels. An empty one selects nothing here: it names no pod as the controller's own. */
 export function selects(selector: string, labels: Readonly<Record<string, string>>): boolean {
   const terms = selector.match(/(?:[^,(]|\([^)]*\))+/g) ?? [];
-  return terms.length > 0 && terms.every((term) => holds(term.trim(), labels));
+  return terms.length > 0 && terms.every((term) => matchesTerm(term.trim(), labels));
 }
 
-function holds(term: string, labels: Readonly<Record<string, string>>): boolean {
+/** Matches one term of a selector: `a in (x,y)`, `a notin (x)`, `a=x`, `a!=x`, `a` or `!a`. */
+function matchesTerm(term: string, labels: Readonly<Record<string, string>>): boolean {
   const set = /^(\S+)\s+(in|notin)\s+\(([^)]*)\)$/.exec(term);
   if (set !== null) {
     const [, key = '', operator, values = ''] = set;

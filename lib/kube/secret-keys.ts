@@ -1,22 +1,24 @@
+/** Reads the tokens, logins and CA certificates that policies name, from Secrets and ConfigMaps. */
+
 import type { MountedKey } from '../protocol/protocol.ts';
 import type { Kube } from './client.ts';
 import { isKube } from './errors.ts';
 import { pathOf } from './paths.ts';
 
 /** This annotation of a Secret names the origin that its content may be sent to. Without it, a policy's author could read any Secret. */
-const PROMETHEUS = 'fleetreload.dev/prometheus';
+const PROMETHEUS_ANNOTATION = 'fleetreload.dev/prometheus';
 
-type Named = { readonly secret: { readonly name: string; readonly key: string } };
+type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
 type Secret = {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
   readonly data?: Readonly<Record<string, string>>;
 };
 /** The trimmed value, or a message that says why it cannot be read. */
-type Read = { readonly value: string } | string;
+type ValueOrMessage = { readonly value: string } | string;
 
-/** Reads one key of a Secret. Returns null if `named` is undefined. Throws if the API server does not answer. */
-export function readSecret(kube: Pick<Kube, 'get'>, namespace: string, named: Named | undefined): Promise<Read | null> {
-  return read(kube, namespace, named, () => null);
+/** Reads one key of a Secret. Returns null if `ref` is undefined. Throws if the API server does not answer. */
+export function readSecret(kube: Pick<Kube, 'get'>, namespace: string, ref: SecretKeyRef | undefined): Promise<ValueOrMessage | null> {
+  return readSecretKey(kube, namespace, ref, () => null);
 }
 
 /** Reads keys of Secrets or ConfigMaps. Returns a message for the first key that cannot be read. */
@@ -36,7 +38,7 @@ export async function readKeys(
   return { values };
 }
 
-async function readConfigMap(kube: Pick<Kube, 'get'>, namespace: string, name: string, key: string): Promise<Read> {
+async function readConfigMap(kube: Pick<Kube, 'get'>, namespace: string, name: string, key: string): Promise<ValueOrMessage> {
   const path = pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name });
   const value = (await kube.get<{ readonly data?: Readonly<Record<string, string>> }>(path))?.data?.[key]?.trim();
   return value === undefined || value === '' ? `ConfigMap ${name} has no key ${key}: write it there` : { value };
@@ -50,28 +52,28 @@ export function readSecretFor(
   origin: string,
   kube: Pick<Kube, 'get'>,
   namespace: string,
-  named: Named | undefined,
-  annotation = PROMETHEUS,
-): Promise<Read | null> {
-  return read(kube, namespace, named, ({ metadata }) => {
+  ref: SecretKeyRef | undefined,
+  annotation = PROMETHEUS_ANNOTATION,
+): Promise<ValueOrMessage | null> {
+  return readSecretKey(kube, namespace, ref, ({ metadata }) => {
     if (originOf(metadata.annotations?.[annotation] ?? '') === origin) return null;
-    return `Secret ${named?.secret.name} does not let its content be sent to ${origin}: annotate it with ${annotation}=${origin}`;
+    return `Secret ${ref?.secret.name} does not let its content be sent to ${origin}: annotate it with ${annotation}=${origin}`;
   });
 }
 
-/** `refuses` runs first, so that messages do not reveal the keys of a Secret that may not be sent. */
-async function read(
+/** `checkAllowed` runs first, so that messages do not reveal the keys of a Secret that may not be sent. */
+async function readSecretKey(
   kube: Pick<Kube, 'get'>,
   namespace: string,
-  named: Named | undefined,
-  refuses: (secret: Secret) => string | null,
-): Promise<Read | null> {
-  if (named === undefined) return null;
-  const { name, key } = named.secret;
+  ref: SecretKeyRef | undefined,
+  checkAllowed: (secret: Secret) => string | null,
+): Promise<ValueOrMessage | null> {
+  if (ref === undefined) return null;
+  const { name, key } = ref.secret;
   try {
     const secret = await kube.get<Secret>(pathOf({ apiVersion: 'v1', plural: 'secrets' }, { namespace, name }));
     if (secret === null) return `Secret ${name} is not there: make it, with the key ${key}`;
-    const message = refuses(secret);
+    const message = checkAllowed(secret);
     if (message !== null) return message;
     const base64 = secret.data?.[key];
     if (base64 === undefined) return `Secret ${name} has no key ${key}`;

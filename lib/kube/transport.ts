@@ -23,7 +23,7 @@ export type Transport = {
 };
 
 /** As client-go does: a token that was renewed is noticed within a minute. */
-const REREAD_MS = 60_000;
+const REREAD_CREDENTIALS_MS = 60_000;
 const CONNECTIONS = 8;
 /** The timeout for the TLS handshake, and for the headers of a watch. */
 const TIMEOUT_MS = 10_000;
@@ -33,9 +33,9 @@ export function createTransport(credentials: Credentials, userAgent: string): Tr
   let renewing: Promise<Session> | null = null;
   let closed = false;
 
-  const current = async (): Promise<Session> => {
+  const currentSession = async (): Promise<Session> => {
     if (closed) throw new Error('the connection to the API server is closed');
-    if (session && performance.now() - session.readAt < REREAD_MS) return session;
+    if (session && performance.now() - session.readAt < REREAD_CREDENTIALS_MS) return session;
     renewing ??= renew(session, credentials)
       .then((next) => (session = next))
       .finally(() => (renewing = null));
@@ -44,17 +44,18 @@ export function createTransport(credentials: Credentials, userAgent: string): Tr
 
   return {
     send: async ({ method, path, headers, body, over, signal }) => {
-      const used = await current();
-      const agent = over === 'watch' ? used.watches : used.calls;
+      const usedSession = await currentSession();
+      const agent = over === 'watch' ? usedSession.watches : usedSession.calls;
       const response = await agent.request({
         origin: credentials.server.origin,
         path: `${credentials.server.pathname.replace(/\/$/, '')}${path}`,
         method,
-        headers: { ...used.credential.headers, ...headers, 'user-agent': userAgent },
+        headers: { ...usedSession.credential.headers, ...headers, 'user-agent': userAgent },
         body: body ?? null,
         signal,
       });
-      if (response.statusCode === 401 && session === used) session = { ...used, readAt: Number.NEGATIVE_INFINITY };
+      // The token may have been rotated, so the next request reads the credentials again.
+      if (response.statusCode === 401 && session === usedSession) session = { ...usedSession, readAt: Number.NEGATIVE_INFINITY };
       return response;
     },
     close: async () => {
@@ -104,12 +105,13 @@ export type CallOptions = {
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** CallOptions with the default deadline in place. */
-type Bounded = CallOptions & { readonly timeoutMs: number };
+type TimedCallOptions = CallOptions & { readonly timeoutMs: number };
 
+/** `type` is the body's content type. `as` is the kind to ask for with `metadataOnly`, such as PartialObjectMetadataList. */
 export type JsonRequest = { method: RawRequest['method']; path: string; body?: object | undefined; type?: string; as: string };
 
 /** Sends one request and parses its JSON answer. Throws KubeError. */
-export async function requestJson<T>(transport: Transport, options: Bounded, request: JsonRequest): Promise<T> {
+export async function requestJson<T>(transport: Transport, options: TimedCallOptions, request: JsonRequest): Promise<T> {
   const path = withQuery(request.path, options.query);
   const label = `${request.method} ${path}`;
   return withDeadline(label, options, async (signal) => {
@@ -158,13 +160,13 @@ export async function openWatch(
 }
 
 /** Runs `work` until the caller's signal or the deadline, and turns what the network throws into our error. */
-async function withDeadline<T>(label: string, options: Bounded, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+async function withDeadline<T>(label: string, options: TimedCallOptions, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const { signal, timeoutMs } = options;
   signal?.throwIfAborted();
   const controller = new AbortController();
   // The error is created only on a timeout, because capturing a stack is costly.
-  const late = () => new KubeError(`${label}: no answer within ${timeoutMs} ms`, { status: null, reason: 'Timeout' });
-  const timer = setTimeout(() => controller.abort(late()), timeoutMs);
+  const timeoutError = () => new KubeError(`${label}: no answer within ${timeoutMs} ms`, { status: null, reason: 'Timeout' });
+  const timer = setTimeout(() => controller.abort(timeoutError()), timeoutMs);
   const onAbort = () => controller.abort(signal?.reason);
   signal?.addEventListener('abort', onAbort, { once: true });
   try {

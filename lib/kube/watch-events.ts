@@ -1,3 +1,5 @@
+/** Parses the byte stream of a watch into events. */
+
 import { setImmediate as turn } from 'node:timers/promises';
 import { KubeError, refusalOf, type ApiStatus } from './errors.ts';
 
@@ -20,16 +22,16 @@ export type WatchEvent<R> =
 
 /**
  * Parses the events of a watch. Throws KubeError with the reason 'Garbled', or with the reason of an ERROR line, such as 'Expired'.
- * `what` names the request in messages. With `metadataOnly`, managedFields are left out.
+ * `requestLabel` names the request in messages. With `metadataOnly`, managedFields are left out.
  */
 export async function* eventsOf<R extends KubeObject>(
-  what: string,
+  requestLabel: string,
   body: AsyncIterable<Uint8Array>,
   metadataOnly = false,
 ): AsyncGenerator<WatchEvent<R> | { readonly kind: 'too long' }> {
   for await (const line of linesOf(body)) {
     if (line === null) yield { kind: 'too long' };
-    else if (line.trim() !== '') yield eventOf<R>(what, metadataOnly ? withoutManagedFields(line) : line);
+    else if (line.trim() !== '') yield eventOf<R>(requestLabel, metadataOnly ? withoutManagedFields(line) : line);
   }
 }
 
@@ -39,6 +41,7 @@ export async function* eventsOf<R extends KubeObject>(
  */
 function withoutManagedFields(line: string): string {
   const from = line.indexOf(',"managedFields":[');
+  // The three braces close the metadata, the object and the event.
   return from === -1 ? line : `${line.slice(0, from)}}}}`;
 }
 
@@ -50,9 +53,9 @@ type Meta = {
   readonly annotations?: Readonly<Record<string, string>>;
 };
 
-function eventOf<R extends KubeObject>(what: string, text: string): WatchEvent<R> {
+function eventOf<R extends KubeObject>(requestLabel: string, text: string): WatchEvent<R> {
   const { type, object } = parsed(text);
-  if (type === 'ERROR') throw refusalOf(what, 500, (object ?? null) as ApiStatus | null);
+  if (type === 'ERROR') throw refusalOf(requestLabel, 500, (object ?? null) as ApiStatus | null);
   const { name, uid, resourceVersion: version, annotations } = object?.metadata ?? {};
   if (!version) throw garbled('has no resourceVersion');
   if (type === 'BOOKMARK') return { kind: 'bookmark', version, whole: annotations?.['k8s.io/initial-events-end'] === 'true' };

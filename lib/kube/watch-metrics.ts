@@ -7,10 +7,10 @@ type Watched = Readonly<Record<string, { readonly health: () => Health }>>;
 export function watchMetrics(registry: Registry) {
   const registers = [registry];
   let watched: Watched = {};
-  const each = (visit: (resource: string, health: Health) => void) => {
+  const forEachWatch = (visit: (resource: string, health: Health) => void) => {
     for (const [resource, { health }] of Object.entries(watched)) visit(resource, health());
   };
-  const counter = (name: string, help: string, of: (health: Health) => number) =>
+  const counter = (name: string, help: string, valueOf: (health: Health) => number) =>
     new Counter({
       name,
       help,
@@ -18,7 +18,7 @@ export function watchMetrics(registry: Registry) {
       registers,
       collect() {
         this.reset();
-        each((resource, health) => this.inc({ resource }, of(health)));
+        forEachWatch((resource, health) => this.inc({ resource }, valueOf(health)));
       },
     });
 
@@ -28,7 +28,7 @@ export function watchMetrics(registry: Registry) {
     labelNames: ['resource'] as const,
     registers,
     collect() {
-      each((resource, { lastHeardAt }) => {
+      forEachWatch((resource, { lastHeardAt }) => {
         if (lastHeardAt !== null) this.set({ resource }, lastHeardAt / 1000);
       });
     },
@@ -39,7 +39,7 @@ export function watchMetrics(registry: Registry) {
     labelNames: ['resource'] as const,
     registers,
     collect() {
-      each((resource, { failing }) => this.set({ resource }, failing === null ? 0 : 1));
+      forEachWatch((resource, { failing }) => this.set({ resource }, failing === null ? 0 : 1));
     },
   });
   counter(

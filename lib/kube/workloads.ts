@@ -1,3 +1,5 @@
+/** Reduces workloads and their pod templates (ReplicaSets, ControllerRevisions) to the fields that the operator needs. */
+
 import { createHash } from 'node:crypto';
 import { cut } from '../text/cut.ts';
 import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER } from './pod-marks.ts';
@@ -19,7 +21,7 @@ export type Workload = {
   readonly unavailable: number;
   /** The ordinal of a StatefulSet's first pod. */
   readonly firstOrdinal: number;
-  /** The template that a pod gets when it is replaced, where its controller does not replace pods of older templates by itself (`OnDelete`, `partition`). */
+  /** Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says which template a new pod gets. */
   readonly keepsPods?: KeepsPods;
   /** A pod counts as available after it has been Ready for this time. */
   readonly minReadyMs: number;
@@ -42,7 +44,7 @@ export const WORKLOADS = [
 /** `updateRevision`: the template of new pods; null where only the ControllerRevisions tell. Pods with a number below `partition` get `currentRevision`. */
 export type KeepsPods = { readonly updateRevision: string | null; readonly currentRevision: string | null; readonly partition: number };
 
-const WORDS_MAX = 120;
+const MAX_MESSAGE_LENGTH = 120;
 
 type IntOrPercent = number | string;
 
@@ -100,10 +102,10 @@ export function stripWorkload(kind: (typeof WORKLOADS)[number]['kind'], { metada
 }
 
 /** This prefix is cut from a message. The pod's name is of no use, because the pod was never created. */
-const REFUSED = /^.*?pods "[^"]*" is forbidden: /;
+const FORBIDDEN_PREFIX = /^.*?pods "[^"]*" is forbidden: /;
 
 export function stuckFor(message: string | undefined, since: string | undefined): Pick<Workload, 'stuck' | 'stuckSince'> {
-  return { stuck: cut((message ?? '').replace(REFUSED, ''), WORDS_MAX), stuckSince: Date.parse(since ?? '') || 0 };
+  return { stuck: cut((message ?? '').replace(FORBIDDEN_PREFIX, ''), MAX_MESSAGE_LENGTH), stuckSince: Date.parse(since ?? '') || 0 };
 }
 
 /** What the workload's own strategy allows while it replaces pods, with the defaults and the rounding of Kubernetes. */
@@ -129,8 +131,8 @@ function strategyLimits(
   }
 }
 
-function countOf(value: IntOrPercent, of: number, round: (count: number) => number): number {
-  return typeof value === 'number' ? value : round((Number.parseFloat(value) * of) / 100) || 0;
+function countOf(value: IntOrPercent, total: number, round: (count: number) => number): number {
+  return typeof value === 'number' ? value : round((Number.parseFloat(value) * total) / 100) || 0;
 }
 
 /** Null where the controller replaces pods of older templates by itself. */
@@ -169,12 +171,12 @@ export const TEMPLATES = [
   { kind: 'ControllerRevision', plural: 'controllerrevisions' },
 ] as const;
 
-type Made = {
+type PodMetadata = {
   readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly ownerReferences?: readonly { readonly kind: string; readonly name: string; readonly controller?: boolean }[] | undefined;
 };
 type Owned = {
-  readonly metadata: Made & { readonly creationTimestamp?: string; readonly annotations?: Readonly<Record<string, string>> };
+  readonly metadata: PodMetadata & { readonly creationTimestamp?: string; readonly annotations?: Readonly<Record<string, string>> };
 };
 type PodTemplate = { readonly metadata?: { readonly labels?: Readonly<Record<string, string>> }; readonly spec?: object };
 export type RawTemplate = KubeObject &
@@ -186,16 +188,16 @@ export type RawTemplate = KubeObject &
     readonly revision?: number;
   };
 
-const NUMBER = 'deployment.kubernetes.io/revision';
+const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
 /** The numbers that a ReplicaSet had before: its Deployment has gone back to it. */
-const HISTORY = 'deployment.kubernetes.io/revision-history';
+const REVISION_HISTORY_ANNOTATION = 'deployment.kubernetes.io/revision-history';
 
 /** `before` is what was kept of the same object. */
 export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, before?: Template, now: () => number = Date.now): Template {
   const { annotations = {}, ownerReferences = [] } = metadata;
   const controller = controllerIn(ownerReferences);
   const template = spec?.template ?? data?.spec?.template;
-  const number = revision ?? (Number(annotations[NUMBER]) || 0);
+  const number = revision ?? (Number(annotations[REVISION_ANNOTATION]) || 0);
   const isRenumbered = before !== undefined && before.number !== number;
   return {
     namespace: metadata.namespace ?? '',
@@ -205,7 +207,7 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
     // A template never changes.
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
-    isBack: annotations[HISTORY] !== undefined || before?.isBack === true || isRenumbered,
+    isBack: annotations[REVISION_HISTORY_ANNOTATION] !== undefined || before?.isBack === true || isRenumbered,
     since: isRenumbered ? now() : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
   };
 }
@@ -218,7 +220,7 @@ export function templateName(owner: string, hash: string): string {
 }
 
 /** Like `templateName`, for a pod that is being created. Returns null if no workload creates it. */
-export function templateOf({ labels = {}, ownerReferences = [] }: Made): string | null {
+export function templateOf({ labels = {}, ownerReferences = [] }: PodMetadata): string | null {
   const controller = ownerReferences.find((it) => it.controller === true);
   if (controller?.kind === 'ReplicaSet') return controller.name;
   const { 'controller-revision-hash': hash } = labels;
@@ -227,14 +229,14 @@ export function templateOf({ labels = {}, ownerReferences = [] }: Made): string 
 }
 
 /** The hash that kustomize appends to a name. */
-const KUSTOMIZE = /-[24-9b-df-hkmt]{10}$/;
+const KUSTOMIZE_SUFFIX = /-[24-9b-df-hkmt]{10}$/;
 const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
 
 /** Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables whose value is a digest. */
 function digestSpec(spec: object): string {
   const text = JSON.stringify(spec, (key, value: unknown) => {
     if (typeof value !== 'string') return value;
-    if (key === 'name' || key === 'secretName') return value.replace(KUSTOMIZE, '');
+    if (key === 'name' || key === 'secretName') return value.replace(KUSTOMIZE_SUFFIX, '');
     return key === 'value' && DIGEST.test(value) ? '' : value;
   });
   return createHash('sha256').update(text).digest('hex').slice(0, 16);

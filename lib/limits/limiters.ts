@@ -7,7 +7,7 @@ const KIB = 1024;
 type Rates = { readonly dials: Rate; readonly frames: Rate; readonly bytes: Rate };
 
 /**
- * Limits for one pod, and for all pods of a namespace together.
+ * Limits on the connections (dials) and WebSocket frames of sidecars: for one pod, and for all pods of a namespace together.
  * A sidecar sends at most four frames for an assignment, each of at most 64 KiB. It waits at least a second before it dials again.
  * A namespace may have 20,000 pods that answer at once.
  */
@@ -37,12 +37,12 @@ export type Allowance = {
 
 /** A pod that is over its own limit uses up nothing of its namespace's. */
 export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED): Allowance {
-  const of = ({ dials, frames, bytes }: Rates) => ({
+  const bucketsFor = ({ dials, frames, bytes }: Rates) => ({
     dials: createBuckets(dials, clock),
     frames: createBuckets(frames, clock),
     bytes: createBuckets(bytes, clock),
   });
-  const [pods, namespaces] = [of(allowed.pod), of(allowed.namespace)];
+  const [pods, namespaces] = [bucketsFor(allowed.pod), bucketsFor(allowed.namespace)];
   return {
     mayDial: ({ uid, namespace }) => pods.dials(uid) && namespaces.dials(namespace),
     hear: ({ uid, namespace }, bytes) => {
@@ -57,15 +57,15 @@ export type Rate = { readonly perSecond: number; readonly burst: number };
 
 /** A token bucket. `take(3)` is false, and takes nothing, where three would be over the rate. */
 export function createBucket({ perSecond, burst }: Rate, clock: Pick<Clock, 'now'>): (count?: number) => boolean {
-  let level = burst;
-  let at = clock.now();
+  let tokens = burst;
+  let refilledAt = clock.now();
   return (count = 1) => {
     const now = clock.now();
     // A wall clock that was set back changes nothing.
-    level = Math.min(burst, level + (Math.max(0, now - at) / 1000) * perSecond);
-    at = now;
-    if (level < count) return false;
-    level -= count;
+    tokens = Math.min(burst, tokens + (Math.max(0, now - refilledAt) / 1000) * perSecond);
+    refilledAt = now;
+    if (tokens < count) return false;
+    tokens -= count;
     return true;
   };
 }
@@ -74,16 +74,16 @@ const MAX_BUCKETS = 100_000;
 
 /** A token bucket for each key. A bucket that has become full again is forgotten. */
 export function createBuckets(rate: Rate, clock: Pick<Clock, 'now'>): (key: string, count?: number) => boolean {
-  const known = createExpiring<(count?: number) => boolean>(MAX_BUCKETS, clock.now);
+  const buckets = createExpiring<(count?: number) => boolean>(MAX_BUCKETS, clock.now);
   return (key, count) => {
     const until = clock.now() + (rate.burst / rate.perSecond) * 1000;
-    const bucket = known.get(key);
+    const bucket = buckets.get(key);
     if (bucket !== undefined) {
-      known.extend(key, until);
+      buckets.extend(key, until);
       return bucket(count);
     }
     const take = createBucket(rate, clock);
-    known.set(key, take, until);
+    buckets.set(key, take, until);
     return take(count);
   };
 }
@@ -98,37 +98,37 @@ export type Expiring<T> = {
 };
 
 export function createExpiring<T>(max: number, now: () => number): Expiring<T> {
-  const kept = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
+  const entries = new Map<string, { readonly value: T; until: number; isExtended: boolean }>();
 
   /** Deletes expired entries. Most live equally long, so expired ones are in front. An extended entry is moved to the end first. */
   const deleteExpired = () => {
-    for (const [key, entry] of kept) {
+    for (const [key, entry] of entries) {
       const hasExpired = entry.until <= now();
-      if (!hasExpired && !entry.isExtended && kept.size <= max) return;
-      kept.delete(key);
+      if (!hasExpired && !entry.isExtended && entries.size <= max) return;
+      entries.delete(key);
       if (hasExpired || !entry.isExtended) continue;
       entry.isExtended = false;
-      kept.set(key, entry);
+      entries.set(key, entry);
     }
   };
   return {
     get: (key) => {
-      const found = kept.get(key);
+      const found = entries.get(key);
       return found && found.until > now() ? found.value : undefined;
     },
     set: (key, value, until) => {
-      kept.delete(key);
-      kept.set(key, { value, until, isExtended: false });
+      entries.delete(key);
+      entries.set(key, { value, until, isExtended: false });
       deleteExpired();
     },
     extend: (key, until) => {
-      const found = kept.get(key);
+      const found = entries.get(key);
       if (found === undefined) return;
       found.until = until;
       found.isExtended = true;
     },
     get size() {
-      return kept.size;
+      return entries.size;
     },
   };
 }
@@ -142,16 +142,16 @@ export function slots(max: number): <T>(work: () => Promise<T>) => Promise<T> {
 
 /** `slots` for each key. A key without work is forgotten. */
 export function slotsByKey(max: number): <T>(key: string, work: () => Promise<T>) => Promise<T> {
-  const lines = new Map<string, { readonly inSlot: ReturnType<typeof slots>; users: number }>();
+  const limiters = new Map<string, { readonly inSlot: ReturnType<typeof slots>; users: number }>();
   return async (key, work) => {
-    const line = lines.get(key) ?? { inSlot: slots(max), users: 0 };
-    lines.set(key, line);
-    line.users += 1;
+    const limiter = limiters.get(key) ?? { inSlot: slots(max), users: 0 };
+    limiters.set(key, limiter);
+    limiter.users += 1;
     try {
-      return await line.inSlot(work);
+      return await limiter.inSlot(work);
     } finally {
-      line.users -= 1;
-      if (line.users === 0) lines.delete(key);
+      limiter.users -= 1;
+      if (limiter.users === 0) limiters.delete(key);
     }
   };
 }

@@ -1,3 +1,5 @@
+/** Keeps the operator's own CA and serving certificate valid, and publishes the CA bundle to the namespaces of pods. */
+
 import { isKube, isRefused } from '../kube/errors.ts';
 import {
   unexpired,
@@ -48,30 +50,31 @@ export async function keepAuthority(
   const path = `/api/v1/namespaces/${namespace}/secrets`;
   let secret = await kube.get<CaSecret>(`${path}/${CA_SECRET}`);
   secret ??= await create(kube, namespace, await makeAuthority(now, lifeMs));
+  // Takes rotation steps until none is due. Only the leader rotates, and only a Secret that the operator created.
   for (;;) {
-    const kept = readCaSecret(secret);
-    const after = publishedSince === null || !kept.ours ? null : await rotate(kept, publishedSince, now, lifeMs);
-    if (after === null) return trustedOf(kept, namespace, now);
+    const state = readCaSecret(secret);
+    const rotated = publishedSince === null || !state.ours ? null : await rotate(state, publishedSince, now, lifeMs);
+    if (rotated === null) return trustedOf(state, namespace, now);
     // The write has the Secret's resourceVersion: of two leaders only one takes the step.
-    secret = await kube.replace<CaSecret>(`${path}/${CA_SECRET}`, buildCaSecret(after, namespace, secret));
+    secret = await kube.replace<CaSecret>(`${path}/${CA_SECRET}`, buildCaSecret(rotated, namespace, secret));
   }
 }
 
 /** The CA after the step that is due; null where no step is due. */
-async function rotate(kept: CaState, publishedSince: number, now: number, lifeMs: number | undefined): Promise<CaState | null> {
-  const { authority, next, others } = kept;
-  switch (nextStep(rotationOf(kept), publishedSince, now)) {
+async function rotate(state: CaState, publishedSince: number, now: number, lifeMs: number | undefined): Promise<CaState | null> {
+  const { authority, next, others } = state;
+  switch (nextStep(rotationOf(state), publishedSince, now)) {
     case 'nothing':
       return null;
     case 'make the next':
-      return { ...kept, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
+      return { ...state, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
     case 'sign with the next':
       if (next === null) return null;
       // Somebody damaged the next CA: another one is made.
-      if (faultOf(next, now) !== null) return { ...kept, next: null };
-      return { ...kept, authority: { cert: next.cert, key: next.key }, next: null, others: unexpired([authority.cert, ...others], now) };
+      if (faultOf(next, now) !== null) return { ...state, next: null };
+      return { ...state, authority: { cert: next.cert, key: next.key }, next: null, others: unexpired([authority.cert, ...others], now) };
     case 'forget the expired':
-      return { ...kept, others: unexpired(others, now) };
+      return { ...state, others: unexpired(others, now) };
   }
 }
 
@@ -87,13 +90,13 @@ async function create(kube: CaClient, namespace: string, authority: Authority): 
   }
 }
 
-function trustedOf(kept: CaState, namespace: string, now: number): Trusted {
-  const fault = faultOf(kept.authority, now);
+function trustedOf(state: CaState, namespace: string, now: number): Trusted {
+  const fault = faultOf(state.authority, now);
   if (fault)
     throw new Error(
       `Secret ${namespace}/${CA_SECRET}: ${fault}. Put a CA there, or delete it: then a new one is made, and pods dial again once they have it`,
     );
-  return { authority: kept.authority, bundle: bundleOf(kept, now) };
+  return { authority: state.authority, bundle: bundleOf(state, now) };
 }
 
 /** Writes the bundle to the ConfigMap that a namespace's pods mount, where it differs. The answer is null, or why the API server refuses the write. */
@@ -157,7 +160,7 @@ export type Renewal = {
   readonly stop: () => void;
 };
 
-const REFRESH_MS = 3_600_000;
+const REFRESH_INTERVAL_MS = 3_600_000;
 
 /**
  * Issues a serving certificate, and checks it each hour, or more often if its life is short.
@@ -186,10 +189,11 @@ export async function keepServing(options: RenewOptions): Promise<Renewal> {
   /** Refreshes run one after another, because each compares with the result of the last. */
   const refresh = () => {
     const refreshed = refreshing.then(refreshOnce);
+    // The caller gets the error. The next refresh only waits for this one.
     refreshing = refreshed.catch(() => {});
     return refreshed;
   };
-  const stop = clock.every(Math.min(REFRESH_MS, lifeMs / 12), () => {
+  const stop = clock.every(Math.min(REFRESH_INTERVAL_MS, lifeMs / 12), () => {
     // The current certificate has a third of its life left, so the next refresh is soon enough.
     refresh().catch((error: unknown) => log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'));
   });

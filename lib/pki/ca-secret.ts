@@ -1,3 +1,5 @@
+/** The Secret that holds the operator's CA, and the schedule by which the CA is replaced. */
+
 import { X509Certificate } from 'node:crypto';
 import { type Authority, certificatesIn, EARLY_MS } from './certificates.ts';
 
@@ -60,25 +62,25 @@ export const CA_SECRET = 'fleet-reload-ca';
 export const CA_KEY = 'ca.crt';
 export const LABELS = { 'app.kubernetes.io/managed-by': 'fleet-reload' };
 /** When the next CA was made, in ISO 8601. */
-const SINCE = 'fleetreload.dev/next-ca-since';
+const NEXT_SINCE_ANNOTATION = 'fleetreload.dev/next-ca-since';
 
 export function readCaSecret({ metadata, data = {} }: CaSecret): CaState {
   const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
   const [cert = ''] = certificatesIn(text('tls.crt'));
   const [next] = certificatesIn(text('next.crt'));
-  const since = Date.parse(metadata.annotations?.[SINCE] ?? '');
+  const since = Date.parse(metadata.annotations?.[NEXT_SINCE_ANNOTATION] ?? '');
   return {
     authority: { cert, key: text('tls.key') },
     // Without a readable date, the overlap counts from when pods were told.
     next: next === undefined ? null : { cert: next, key: text('next.key'), since: Number.isNaN(since) ? 0 : since },
-    others: certificatesIn(text('tls.crt') + text(CA_KEY)).filter((one) => one !== cert && one !== next),
+    others: certificatesIn(text('tls.crt') + text(CA_KEY)).filter((pem) => pem !== cert && pem !== next),
     ours: metadata.labels?.['app.kubernetes.io/managed-by'] === LABELS['app.kubernetes.io/managed-by'],
   };
 }
 
 /** The Secret with this content. It has the metadata of `before`, and so its resourceVersion. */
 export function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>, namespace: string, before?: CaSecret): object {
-  const { [SINCE]: _, ...annotations } = before?.metadata.annotations ?? {};
+  const { [NEXT_SINCE_ANNOTATION]: _, ...annotations } = before?.metadata.annotations ?? {};
   const texts = {
     'tls.crt': authority.cert,
     'tls.key': authority.key,
@@ -91,7 +93,7 @@ export function buildCaSecret({ authority, next, others }: Omit<CaState, 'ours'>
     type: 'kubernetes.io/tls',
     metadata: {
       ...(before?.metadata ?? { name: CA_SECRET, namespace, labels: LABELS }),
-      annotations: next ? { ...annotations, [SINCE]: new Date(next.since).toISOString() } : annotations,
+      annotations: next ? { ...annotations, [NEXT_SINCE_ANNOTATION]: new Date(next.since).toISOString() } : annotations,
     },
     data: Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')])),
   };
@@ -103,7 +105,7 @@ export function bundleOf({ authority, next, others }: CaState, now: number): str
 }
 
 export function unexpired(certificates: readonly string[], now: number): readonly string[] {
-  return certificates.filter((one) => !isOver(lifeOf(one), now));
+  return certificates.filter((pem) => !isOver(lifeOf(pem), now));
 }
 
 export function rotationOf({ authority, next, others }: CaState): Rotation {
@@ -118,6 +120,7 @@ export function rotationOf({ authority, next, others }: CaState): Rotation {
 function lifeOf(pem: string): Life {
   try {
     const { validFromDate, validToDate } = new X509Certificate(pem);
+    // Our certificates are backdated by EARLY_MS, for clocks that are behind. That time does not count as their life.
     return { from: validFromDate.getTime() + EARLY_MS, until: validToDate.getTime() };
   } catch {
     return { from: 0, until: 0 };

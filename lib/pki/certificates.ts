@@ -11,7 +11,7 @@ export type Authority = { readonly cert: string; readonly key: string };
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
-const AUTHORITY_MS = 3650 * DAY;
+const AUTHORITY_LIFE_MS = 3650 * DAY;
 /** The life of a serving certificate. */
 export const SERVING_MS = 30 * DAY;
 /** A certificate is valid from an hour before it was made, for pods whose clock is behind ours. */
@@ -19,7 +19,7 @@ export const EARLY_MS = 60 * MINUTE;
 const P256 = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 /** Makes a CA that signs servers and no other CAs. Its key is of P-256. */
-export async function makeAuthority(now: number, lifeMs = AUTHORITY_MS): Promise<Authority> {
+export async function makeAuthority(now: number, lifeMs = AUTHORITY_LIFE_MS): Promise<Authority> {
   const keys = await crypto.subtle.generateKey(P256, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: 'CN=fleet-reload',
@@ -45,7 +45,7 @@ export async function issue(
   lifeMs = SERVING_MS,
 ): Promise<Serving & { renewAt: number }> {
   const issuer = new x509.X509Certificate(authority.cert);
-  const forMs = Math.min(lifeMs, issuer.notAfter.getTime() - now);
+  const validMs = Math.min(lifeMs, issuer.notAfter.getTime() - now);
   const keys = await crypto.subtle.generateKey(P256, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.create({
     subject: `CN=${names[0]}`,
@@ -59,7 +59,7 @@ export async function issue(
       ['sign'],
     ),
     signingAlgorithm: P256,
-    ...validity(now, forMs),
+    ...validity(now, validMs),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -69,13 +69,13 @@ export async function issue(
       await x509.AuthorityKeyIdentifierExtension.create(await issuer.publicKey.export()),
     ],
   });
-  return { cert: pemOf(certificate), key: await keyOf(keys), renewAt: now + (forMs * 2) / 3 };
+  return { cert: pemOf(certificate), key: await keyOf(keys), renewAt: now + (validMs * 2) / 3 };
 }
 
 /** The certificates in a text of PEMs, each once. */
 export function certificatesIn(pem: string): readonly string[] {
   const found = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  return [...new Set(found.map((one) => `${one.replaceAll('\r', '')}\n`))];
+  return [...new Set(found.map((certificate) => `${certificate.replaceAll('\r', '')}\n`))];
 }
 
 /** Why this CA cannot sign; null where it can. */

@@ -22,7 +22,8 @@ const NONE_LEFT_OUT: LeftOut = { jobs: 0, whyOf: () => null };
 
 /**
  * Builds the conditions that kstatus reads: Healthy is Ready, Progressing and Paused are Reconciling, Degraded is Stalled.
- * A policy with unmanaged pods is not Ready, because an edit reaches those pods all at once.
+ * A pod is unmanaged if the policy selects it but cannot control its config.
+ * A policy with such pods is not Ready, because an edit reaches them all at once.
  * Reconciling and Stalled have a message only while they are True.
  */
 export function buildConditions(
@@ -35,30 +36,31 @@ export function buildConditions(
     ({ reason }) => reason === 'PolicyConflict' || reason === 'Leaving' || reason === 'Left' || reason === 'Observing',
   );
   const unmanaged = expectsNoPods ? [] : pods.filter(({ managed }) => !managed);
-  const isPartial = phase === 'Healthy' && unmanaged.length > 0;
+  const isHealthyButUnmanaged = phase === 'Healthy' && unmanaged.length > 0;
   const message = buildMessage(
     reasons,
     (pods.length + leftOut.jobs === 0 && !expectsNoPods
       ? '. The selector matches no pod'
-      : sayUnseen(unseen) + sayUnmanaged(unmanaged, leftOut) + sayUnpinned(pods) + sayJobs(leftOut)) + sayRestless(restless),
+      : noteHiddenSecrets(unseen) + noteUnmanagedPods(unmanaged, leftOut) + noteUnpinnedPods(pods) + noteJobPods(leftOut)) +
+      noteFrequentEdits(restless),
   );
-  const reason = isPartial ? 'Unmanaged' : phase === 'Healthy' && pods.some(mayBeOlder) ? 'PodsMayBeOlder' : codeOf(reasons);
-  const condition = (type: Condition['type'], holds: boolean): Condition => {
-    const status = holds ? 'True' : 'False';
+  const reason = isHealthyButUnmanaged ? 'Unmanaged' : phase === 'Healthy' && pods.some(mayBeOlder) ? 'PodsMayBeOlder' : codeOf(reasons);
+  const condition = (type: Condition['type'], isTrue: boolean): Condition => {
+    const status = isTrue ? 'True' : 'False';
     const last = before.find((it) => it.type === type);
     const lastTransitionTime = last?.status === status ? last.lastTransitionTime : timeOf(now);
     return {
       type,
       status,
       reason,
-      message: holds || type === 'Ready' ? message : '',
+      message: isTrue || type === 'Ready' ? message : '',
       observedGeneration: generation,
       lastTransitionTime,
     };
   };
   return [
-    condition('Ready', phase === 'Healthy' && !isPartial),
-    condition('Reconciling', phase === 'Progressing' || phase === 'Paused' || isPartial),
+    condition('Ready', phase === 'Healthy' && !isHealthyButUnmanaged),
+    condition('Reconciling', phase === 'Progressing' || phase === 'Paused' || isHealthyButUnmanaged),
     condition('Stalled', phase === 'Degraded'),
   ];
 }
@@ -67,24 +69,24 @@ export function buildConditions(
 const MAX_SUFFIX_LENGTH = 256;
 
 function buildMessage(reasons: readonly Reason[], notes: string): string {
-  const more = cut(notes, MAX_SUFFIX_LENGTH);
-  return cut(sayReasons(reasons), MESSAGE_MAX - more.length) + more;
+  const suffix = cut(notes, MAX_SUFFIX_LENGTH);
+  return cut(sayReasons(reasons), MESSAGE_MAX - suffix.length) + suffix;
 }
 
-function sayRestless([first, ...others]: readonly string[]): string {
+function noteFrequentEdits([first, ...others]: readonly string[]): string {
   if (first === undefined) return '';
   const more = others.length === 0 ? '' : ` and ${others.length} more`;
   return `. ${first}${more} changed more than 20 times within an hour: let the policy name its sources without it, or set trigger.minInterval`;
 }
 
-function sayUnseen(secrets: readonly string[]): string {
+function noteHiddenSecrets(secrets: readonly string[]): string {
   if (secrets.length === 0) return '';
   const names = `${secrets.slice(0, 3).join(', ')}${secrets.length > 3 ? ', …' : ''}`;
   return `. The chart's value secrets.enabled is off, so these Secrets are not followed: ${names}`;
 }
 
-/** Names the pods without a pin. They were created before their policy, or while the webhook was down. */
-function sayUnpinned(pods: readonly TargetPod[]): string {
+/** Names the pods that are not pinned to a copy of the config. They are older than their policy, or the webhook was down. */
+function noteUnpinnedPods(pods: readonly TargetPod[]): string {
   const unpinned = pods.filter(({ managed, pin }) => managed && pin?.isPinned === false);
   const older = pods.filter(mayBeOlder);
   const others = unpinned.filter((pod) => !mayBeOlder(pod));
@@ -105,7 +107,7 @@ function firstThree(pods: readonly TargetPod[]): string {
   return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
 }
 
-function sayUnmanaged(unmanaged: readonly TargetPod[], { whyOf }: LeftOut): string {
+function noteUnmanagedPods(unmanaged: readonly TargetPod[], { whyOf }: LeftOut): string {
   const names = unmanaged.map(({ name }) => name).toSorted();
   const [first] = names;
   if (first === undefined) return '';
@@ -115,6 +117,6 @@ function sayUnmanaged(unmanaged: readonly TargetPod[], { whyOf }: LeftOut): stri
   return `. ${names.length === 1 ? '1 pod takes' : `${names.length} pods take`} no part (${listed}): ${message}`;
 }
 
-function sayJobs({ jobs }: LeftOut): string {
+function noteJobPods({ jobs }: LeftOut): string {
   return jobs === 0 ? '' : `. ${jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`} no part: Job pods are never reloaded`;
 }

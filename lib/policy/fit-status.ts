@@ -34,7 +34,7 @@ export function fitStatus(status: ReloadPolicyStatus): ReloadPolicyStatus {
     forgetQuarantined,
     forgetTemplates,
     forgetReleases,
-  ].reduce((fitting, shorten) => (isTooLarge(fitting) ? shorten(fitting) : fitting), status);
+  ].reduce((current, shorten) => (isTooLarge(current) ? shorten(current) : current), status);
 }
 
 /** The size of a value as the API server writes it. Go's JSON escapes <, >, &, U+2028 and U+2029 to six bytes each. */
@@ -61,15 +61,15 @@ function shortenNames(status: ReloadPolicyStatus): ReloadPolicyStatus {
 }
 
 function shortenTexts(status: ReloadPolicyStatus): ReloadPolicyStatus {
-  return TEXT_BYTES.reduce((fitting, bytes) => (isTooLarge(fitting) ? cutTexts(fitting, bytes) : fitting), status);
+  return TEXT_BYTES.reduce((current, bytes) => (isTooLarge(current) ? cutTexts(current, bytes) : current), status);
 }
 
 function cutTexts(status: ReloadPolicyStatus, bytes: number): ReloadPolicyStatus {
-  const short = (key: string, value: unknown) => {
+  const cutField = (key: string, value: unknown) => {
     if (key === 'names' && Array.isArray(value)) return value.map((name) => cutToBytes(String(name), bytes));
     return TEXT_FIELDS.has(key) && typeof value === 'string' ? cutToBytes(value, bytes) : value;
   };
-  return JSON.parse(JSON.stringify(status), short) as ReloadPolicyStatus;
+  return JSON.parse(JSON.stringify(status), cutField) as ReloadPolicyStatus;
 }
 
 function forgetSources(status: ReloadPolicyStatus): ReloadPolicyStatus {

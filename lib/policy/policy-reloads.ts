@@ -1,3 +1,5 @@
+/** Reads the Reloads of a policy. A Reload is either the operator's record of a rollout, named `<policy>-<n>`, or a person's request. */
+
 import type { Reload, ReloadSpec, ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
@@ -79,9 +81,9 @@ export function keptRevisions(policy: ReloadPolicy, reloads: readonly Reload[]):
     ]);
   const own = new Set(sourcesOfPolicy(policy).map(({ kind, name }) => `${kind}/${name}`));
   const isOwn = ({ kind, name }: SourceRef) => own.has(`${kind}/${name}`);
-  const alive = (policy.status?.revisions ?? []).map(({ name, sources }) => [name, sources] as const);
-  const isKept = (name: Revision, sources: Sources) => sources.length > 0 && sources.every(isOwn) && revisionName(sources) === name;
-  return new Map([...alive, ...recorded.filter(([name, sources]) => isKept(name, sources))]);
+  const inUse = (policy.status?.revisions ?? []).map(({ name, sources }) => [name, sources] as const);
+  const isGenuine = (name: Revision, sources: Sources) => sources.length > 0 && sources.every(isOwn) && revisionName(sources) === name;
+  return new Map([...inUse, ...recorded.filter(([name, sources]) => isGenuine(name, sources))]);
 }
 
 /** The status of a Reload as the watch reports it, and what the leader has written since. `written` is keyed by the Reload's uid. */
@@ -92,7 +94,7 @@ export function knownStatus(
   return { ...status, ...written.get(metadata.uid) };
 }
 
-/** These fields do not change after a rollout has ended. `retry` and the state of messages still can. */
+/** The fields that a record's digest covers. They do not change after a rollout has ended. `retry` and the state of messages still can. */
 const SEALED_SPEC = [
   'policy',
   'rollout',

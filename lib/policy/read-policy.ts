@@ -1,3 +1,5 @@
+/** Parses ReloadPolicies for the cache, and refuses those that would take too much memory or CPU. */
+
 import { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { conditionsIn } from '../kube/selector.ts';
 import type { KubeObject } from '../kube/watch-events.ts';
@@ -25,35 +27,36 @@ export const MAX_SPEC_BYTES = 64 * 1024;
 /** The most labels, expressions and values in a selector. Each pod is compared with every policy of its namespace. */
 export const MAX_CONDITIONS = 100;
 /** The memory for all specs of one namespace, in each replica. About 5,000 usual policies fit. */
-const NAMESPACE_MIB = 16;
+const MAX_NAMESPACE_MIB = 16;
 /** Limits the list that an admission review waits for. Any user can make the webhook list ten times a second. */
-const LIST = { query: { limit: 50 }, maxWeight: 2 << 20 };
+const LIST_OPTIONS = { query: { limit: 50 }, maxWeight: 2 << 20 };
 
 /**
  * Parses a policy. A policy that is too large is kept without its spec, and its status says so.
  * `before` is the cached entry of the same policy: a spec of the same generation is not parsed again.
- * `keptIn` returns the cached entries of a namespace.
+ * `cachedIn` returns the cached entries of a namespace.
  */
 export function readPolicy(
   raw: KubeObject,
   before?: PolicyEntry,
-  keptIn: (namespace: string) => readonly PolicyEntry[] = () => [],
+  cachedIn: (namespace: string) => readonly PolicyEntry[] = () => [],
 ): PolicyEntry {
   const { spec, metadata } = raw as KubeObject & { readonly spec?: unknown; readonly metadata: { readonly generation?: number } };
-  const isKnown =
+  const isSpecUnchanged =
     before?.kind === 'policy' && metadata.generation !== undefined && before.policy.metadata.generation === metadata.generation;
-  const { refused, weight = 0 } = isKnown
+  const { refused, weight = 0 } = isSpecUnchanged
     ? before
     : admitSpec(
         spec,
-        keptIn(metadata.namespace ?? '').filter((entry) => entry !== before),
+        cachedIn(metadata.namespace ?? '').filter((entry) => entry !== before),
       );
-  const parsed = ReloadPolicy.safeParse(isKnown || refused !== undefined ? { ...raw, spec: EMPTY_SPEC } : raw);
+  // EMPTY_SPEC skips the parsing of the spec. An unchanged spec is put back below.
+  const parsed = ReloadPolicy.safeParse(isSpecUnchanged || refused !== undefined ? { ...raw, spec: EMPTY_SPEC } : raw);
   if (!parsed.success) {
     const message = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
     return { kind: 'unreadable', message };
   }
-  const policy = stripPolicy(isKnown ? { ...parsed.data, spec: before.policy.spec } : parsed.data);
+  const policy = stripPolicy(isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data);
   return { kind: 'policy', policy, weight, ...(refused !== undefined && { refused }) };
 }
 
@@ -61,10 +64,10 @@ function admitSpec(spec: unknown, others: readonly PolicyEntry[]): { readonly re
   const refused = tooLarge(spec);
   if (refused !== undefined) return { refused };
   const weight = weighJson(Buffer.from(JSON.stringify(spec ?? null)));
-  const together = others.reduce((sum, entry) => sum + (entry.kind === 'policy' ? (entry.weight ?? 0) : 0), weight);
-  if (together <= NAMESPACE_MIB << 20) return { weight };
+  const namespaceWeight = others.reduce((sum, entry) => sum + (entry.kind === 'policy' ? (entry.weight ?? 0) : 0), weight);
+  if (namespaceWeight <= MAX_NAMESPACE_MIB << 20) return { weight };
   return {
-    refused: `the policies of this namespace need more than ${NAMESPACE_MIB} MiB of memory: shorten or delete others, then delete this one and apply it again`,
+    refused: `the policies of this namespace need more than ${MAX_NAMESPACE_MIB} MiB of memory: shorten or delete others, then delete this one and apply it again`,
   };
 }
 
@@ -93,7 +96,7 @@ export async function listPolicies(
   timeoutMs: number,
 ): Promise<readonly ReloadPolicy[] | null> {
   try {
-    const { items, metadata } = await kube.list<KubeObject>(pathIn(POLICIES, namespace), { ...LIST, timeoutMs });
+    const { items, metadata } = await kube.list<KubeObject>(pathIn(POLICIES, namespace), { ...LIST_OPTIONS, timeoutMs });
     if (metadata.continue) return null;
     return items.flatMap((item) => {
       const raw = { apiVersion: API_VERSION, kind: 'ReloadPolicy', ...item };

@@ -17,8 +17,8 @@ const VERDICTS = { pass: 'Pass', wait: 'Wait', fail: 'Fail', unknown: 'Unknown',
  * Whether another digest key named the revisions in this status. Stored content cannot be checked against such names.
  * The policy then starts like a new one, and its sources go through the waves. The epoch stays, because pods have seen it.
  */
-export function isNamedByOther({ digestKey }: ReloadPolicyStatus, own: string): boolean {
-  return digestKey !== undefined && digestKey !== own;
+export function isNamedByOther({ digestKey }: ReloadPolicyStatus, ownDigestKey: string): boolean {
+  return digestKey !== undefined && digestKey !== ownDigestKey;
 }
 
 export type StatusFacts = {
@@ -33,8 +33,11 @@ export type StatusFacts = {
   /** The file count of the largest revision in use. */
   readonly files?: number;
   readonly pods: readonly TargetPod[];
+  /** Why pods take no part in rollouts. */
   readonly leftOut?: LeftOut;
+  /** Sources that change too often to be config. */
   readonly restless?: readonly string[];
+  /** Secrets that the pods read and the operator may not see. */
   readonly unseen?: readonly string[];
   readonly otherWorkloads?: readonly string[];
   /** The users of containers whose user is set only in the image. */
@@ -81,14 +84,14 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
   });
 }
 
-type Counted = Pick<StatusFacts, 'pods' | 'assignments' | 'progress'>;
+type PodFacts = Pick<StatusFacts, 'pods' | 'assignments' | 'progress'>;
 
 /** Counts the pods for `status.pods`, in one loop: there may be thousands. A pod with an open attempt is neither applied nor confirmed. */
-export function countPods({ pods, assignments, progress }: Counted): NonNullable<ReloadPolicyStatus['pods']> {
+export function countPods({ pods, assignments, progress }: PodFacts): NonNullable<ReloadPolicyStatus['pods']> {
   const wanted = progress.candidate ?? progress.stable;
   const assigned = new Set(assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid));
-  const none = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0, ready: 0 };
-  const counts = { ...none, total: pods.length, assigned: assigned.size };
+  const zeroCounts = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0, ready: 0 };
+  const counts = { ...zeroCounts, total: pods.length, assigned: assigned.size };
   const isObserving = progress.reasons[0]?.reason === 'Observing';
   for (const { uid, managed, link, ready, running, asked, refused, pin } of pods) {
     if (managed) counts.managed += 1;
@@ -98,6 +101,7 @@ export function countPods({ pods, assignments, progress }: Counted): NonNullable
     if (isObserving) counts[pin?.mayBeOlder ? 'unknown' : 'applied'] += 1;
     if (!assigned.has(uid)) continue;
     if (refused?.revision === wanted) counts.refused += 1;
+    // The pod is not pinned and started before the last edit, so its content is unknown.
     if (managed && pin?.mayBeOlder) {
       counts.unknown += 1;
       continue;
@@ -107,6 +111,7 @@ export function countPods({ pods, assignments, progress }: Counted): NonNullable
       counts.applied += 1;
       if (ready) counts.confirmed += 1;
     }
+    // A pod with a sidecar reports its revision. `asked` is an attempt that it has not answered yet.
     if (asked !== null || running?.revision !== wanted) continue;
     counts.applied += 1;
     if (running.proof === 'Confirmed') counts.confirmed += 1;
@@ -115,11 +120,11 @@ export function countPods({ pods, assignments, progress }: Counted): NonNullable
 }
 
 /** Lists the pods that refused the candidate, stable, or the revision that was quarantined last. */
-function listOffenders({ pods, progress }: Omit<Counted, 'assignments'>): NonNullable<ReloadPolicyStatus['offenders']> {
-  const alive = [progress.candidate, progress.stable, progress.quarantined.at(-1)?.revision];
+function listOffenders({ pods, progress }: Omit<PodFacts, 'assignments'>): NonNullable<ReloadPolicyStatus['offenders']> {
+  const relevantRevisions = [progress.candidate, progress.stable, progress.quarantined.at(-1)?.revision];
   return pods
     .flatMap(({ name, refused }) =>
-      refused && alive.includes(refused.revision)
+      refused && relevantRevisions.includes(refused.revision)
         ? [{ member: name, message: cut(`refused ${refused.revision}: ${refused.message}`, LISTED_MESSAGE_MAX) }]
         : [],
     )

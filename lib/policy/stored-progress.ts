@@ -35,8 +35,8 @@ function readRelease({ revision, since, readyAt, message, ...rest }: StoredRelea
   };
 }
 
-/** The newest RECENT_MAX quarantined revisions keep their whole message. Older messages are cut to OLD_MESSAGE_MAX. */
-const RECENT_MAX = 4;
+/** The newest RECENT_QUARANTINED_COUNT quarantined revisions keep their whole message. Older messages are cut to OLD_MESSAGE_MAX. */
+const RECENT_QUARANTINED_COUNT = 4;
 const OLD_MESSAGE_MAX = 60;
 
 /** A reconcile has fewer reasons than this. */
@@ -161,7 +161,7 @@ export function storeProgress(progress: Progress): ReloadPolicyStatus {
       revision: it.revision,
       at: timeOf(it.at),
       reason: it.reason,
-      message: cut(it.message, i < quarantined.length - RECENT_MAX ? OLD_MESSAGE_MAX : LISTED_MESSAGE_MAX),
+      message: cut(it.message, i < quarantined.length - RECENT_QUARANTINED_COUNT ? OLD_MESSAGE_MAX : LISTED_MESSAGE_MAX),
       ...(it.rollout > 0 && { rollout: it.rollout }),
       ...(it.isFinal && { isFinal: true }),
     })),

@@ -1,3 +1,5 @@
+/** Decides when rollouts may go forward: in the policy's cron windows, and while no Namespace annotation freezes them. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { Cron } from 'croner';
 import { millis } from '../../crds/duration.ts';
@@ -34,11 +36,12 @@ export function windowNow(known: Map<string, KnownWindows>, { metadata, spec }: 
 
 /** Returns `known` while it is valid. A search costs milliseconds, and every reconcile asks. */
 export function knownWindows(known: KnownWindows | undefined, specs: readonly Spec[], now: Millis): KnownWindows {
-  if (known !== undefined && now >= known.since && !hasTurned(known.windows, now) && isDeepStrictEqual(known.specs, specs)) return known;
+  if (known !== undefined && now >= known.since && !hasOpenedOrClosed(known.windows, now) && isDeepStrictEqual(known.specs, specs))
+    return known;
   return { specs, since: now, windows: windowOf(specs, now) };
 }
 
-function hasTurned(windows: Windows, now: Millis): boolean {
+function hasOpenedOrClosed(windows: Windows, now: Millis): boolean {
   return windows.kind === 'window' && windows.window.changesAt !== null && windows.window.changesAt <= now;
 }
 
@@ -57,30 +60,33 @@ export function windowOf(specs: readonly Spec[] = [], now: Millis): Windows {
 
 /** Joins windows that overlap or touch. The result closes when the last of them closes. */
 function joinOpenings(openings: readonly Opening[], now: Millis): Window {
-  const coming = openings.map((opening) => ({ opening, opensAt: now }));
-  let until = now;
+  const upcoming = openings.map((opening) => ({ opening, opensAt: now }));
+  let openUntil = now;
+  // Each step takes the earliest opening. If it begins by `openUntil`, it may extend the window.
   for (let stepsLeft = openings.length + MAX_JOINED; stepsLeft > 0; stepsLeft--) {
-    const next = coming.reduce((first, it) => (it.opensAt < first.opensAt ? it : first));
-    if (next.opensAt > until) break;
-    const by = until;
-    until = Math.max(until, lastClosingTime(next.opening, by));
-    next.opensAt = next.opening.cron.nextRun(new Date(by))?.getTime() ?? Number.POSITIVE_INFINITY;
+    const next = upcoming.reduce((first, it) => (it.opensAt < first.opensAt ? it : first));
+    if (next.opensAt > openUntil) break;
+    const time = openUntil;
+    openUntil = Math.max(openUntil, lastClosingTime(next.opening, time));
+    next.opensAt = next.opening.cron.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY;
   }
-  return until > now ? { open: true, changesAt: until } : { open: false, changesAt: Math.min(...coming.map(({ opensAt }) => opensAt)) };
+  return openUntil > now
+    ? { open: true, changesAt: openUntil }
+    : { open: false, changesAt: Math.min(...upcoming.map(({ opensAt }) => opensAt)) };
 }
 
-/** Returns the end of the last opening that began at or before `by`. */
-function lastClosingTime({ cron, lastsMs }: Opening, by: Millis): Millis {
-  // An opening at exactly `by` counts. Croner searches strictly before a time, in whole seconds.
-  const [opened] = cron.previousRuns(1, new Date(Math.floor(by / 1000) * 1000 + 1000));
+/** Returns the end of the last opening that began at or before `time`. */
+function lastClosingTime({ cron, lastsMs }: Opening, time: Millis): Millis {
+  // An opening at exactly `time` counts. Croner searches strictly before a time, in whole seconds.
+  const [opened] = cron.previousRuns(1, new Date(Math.floor(time / 1000) * 1000 + 1000));
   return opened === undefined ? Number.NEGATIVE_INFINITY : opened.getTime() + lastsMs;
 }
 
 /** Returns a message if the window is invalid, or never opens. */
 function parseOpening({ cron: text, duration, timeZone }: Spec, index: number, now: Millis): Opening | string {
-  const at = `spec.windows[${index}]`;
+  const field = `spec.windows[${index}]`;
   const timezone = canonicalZone(timeZone);
-  if (timezone === null) return `${at}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`;
+  if (timezone === null) return `${field}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`;
   const year = new Date(now).getUTCFullYear();
   try {
     // Daylight saving works as in Vixie cron: a skipped time opens right after the skip, and a repeated time opens the first time.
@@ -88,9 +94,9 @@ function parseOpening({ cron: text, duration, timeZone }: Spec, index: number, n
     const options = { timezone, mode: '7-part', fixedTimeRule: 'no-wildcard', paused: true } as const;
     const cron = new Cron(`0 ${text} ${year - 1}-${year + YEARS_AHEAD}`, options);
     if (cron.nextRun(new Date(now)) !== null) return { cron, lastsMs: millis(duration) };
-    return `${at}.cron "${text}" never opens in the next ${YEARS_AHEAD} years: name a day and a time that come, or remove it`;
+    return `${field}.cron "${text}" never opens in the next ${YEARS_AHEAD} years: name a day and a time that come, or remove it`;
   } catch (error) {
-    return `${at}.cron "${text}" is not understood: ${error instanceof Error ? error.message.replace(/^CronPattern: /, '') : String(error)}`;
+    return `${field}.cron "${text}" is not understood: ${error instanceof Error ? error.message.replace(/^CronPattern: /, '') : String(error)}`;
   }
 }
 
@@ -116,9 +122,13 @@ export function freezeIn(annotations: Readonly<Record<string, string>> | undefin
   return line === '' ? 'no reason given' : cut(line, LISTED_MESSAGE_MAX);
 }
 
-/** Returns why rollouts in the namespace are frozen, or null. `own` is the operator's namespace. `reasonIn` reads the watch's cache. */
-export function freezeOf(namespace: string, own: string, reasonIn: (namespace: string) => string | null | undefined): string | null {
-  const everywhere = reasonIn(own) ?? null;
+/** Returns why rollouts in the namespace are frozen, or null. `reasonIn` reads the watch's cache. */
+export function freezeOf(
+  namespace: string,
+  operatorNamespace: string,
+  reasonIn: (namespace: string) => string | null | undefined,
+): string | null {
+  const everywhere = reasonIn(operatorNamespace) ?? null;
   if (everywhere !== null) return `the cluster is frozen: ${everywhere}`;
   const here = reasonIn(namespace) ?? null;
   return here === null ? null : `the namespace ${namespace} is frozen: ${here}`;

@@ -1,3 +1,5 @@
+/** A preflight check: a Job runs the app's own checker on copies of the edited ConfigMaps and Secrets, before any pod gets the edit. */
+
 import { randomBytes } from 'node:crypto';
 import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
@@ -48,11 +50,11 @@ export type Check = {
 };
 
 /** A finished Job is kept for this time, so that people can read its log. */
-const KEPT_SECONDS = 3600;
+const JOB_TTL_SECONDS = 3600;
 const RUNNING: CheckVerdict = { kind: 'running' };
 
 /** This annotation of the Job has a random part for the names of its source copies. An earlier Job's copies may still exist. */
-const TRY = 'fleetreload.dev/try';
+const COPY_SUFFIX_ANNOTATION = 'fleetreload.dev/try';
 
 type JobPod = { readonly status?: Troubled & { readonly phase?: string } };
 
@@ -62,33 +64,34 @@ export function createCheck(
   input: CheckInput,
   now: () => number = Date.now,
 ): Check {
-  const { namespace, name, checker, sources, marks = {} } = input;
+  const { namespace, name, checker, sources, marks: copyLabels = {} } = input;
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
   let completeJobUid: string | null = null;
-  let runsSince: number | null = null;
-  let trouble: string | null = null;
+  let podRunningSince: number | null = null;
+  let podProblem: string | null = null;
 
   return { poll, end: async () => void (await kube.remove(path, { propagationPolicy: 'Background' })) };
 
+  /** Creates the Job, or replaces one that was made for other input. Then creates missing source copies, and reads the verdict. */
   async function poll(): Promise<CheckVerdict> {
     if (input.isSelected) return failed('spec.targets selects all pods, and so this one, too: name labels of the app there');
     const template = input.owner === null ? null : await readTemplate(input.owner);
     if (template === null) return failed('no Deployment, StatefulSet or DaemonSet makes the pods, which would say what to run');
     const spec = buildPodSpec(template, '');
     if (typeof spec === 'string') return failed(spec);
-    const madeFor = digest(JSON.stringify([input.revision, checker, spec])).slice(0, 16);
+    const fingerprint = digest(JSON.stringify([input.revision, checker, spec])).slice(0, 16);
     const job = await kube.get<Job>(path);
-    if (job === null) return await createJob(template, madeFor);
+    if (job === null) return await createJob(template, fingerprint);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     if (job.metadata.labels?.[MANAGED_BY] !== 'fleet-reload') return failed(`a Job ${name} is there that is not ours: delete it`);
-    if (job.metadata.annotations?.[MADE_FOR] !== madeFor) {
+    if (job.metadata.annotations?.[MADE_FOR] !== fingerprint) {
       await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid: job.metadata.uid } });
       return RUNNING;
     }
     if (completeJobUid !== job.metadata.uid) {
-      const filled = await createSourceCopies(job);
-      if (filled.kind === 'failed') return filled;
+      const copied = await createSourceCopies(job);
+      if (copied.kind === 'failed') return copied;
     }
     return await judge(
       job,
@@ -96,26 +99,29 @@ export function createCheck(
     );
   }
 
-  async function judge(job: Job, isQuoted: boolean): Promise<CheckVerdict> {
-    const end = finalCondition(job);
-    if (end?.type === 'Complete')
+  /** A command passes if it exits with 0. With `staysUp`, the app passes if it keeps running for that time. */
+  async function judge(job: Job, mayQuoteOutput: boolean): Promise<CheckVerdict> {
+    const condition = finalCondition(job);
+    if (condition?.type === 'Complete')
       return checker.staysUp === undefined ? { kind: 'passed' } : failed('it ended by itself, with exit code 0');
-    if (end?.reason === 'DeadlineExceeded')
-      return failed(`it had not passed after ${checker.timeout}${trouble === null ? '' : `: ${trouble}`}`);
-    if (end !== null) {
-      const words = (await readLastOutput(kube, job, isQuoted)) ?? end.message ?? 'its pod is gone';
-      return failed(isQuoted ? words : `${words}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`);
+    if (condition?.reason === 'DeadlineExceeded')
+      return failed(`it had not passed after ${checker.timeout}${podProblem === null ? '' : `: ${podProblem}`}`);
+    if (condition !== null) {
+      const detail = (await readLastOutput(kube, job, mayQuoteOutput)) ?? condition.message ?? 'its pod is gone';
+      return failed(
+        mayQuoteOutput ? detail : `${detail}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`,
+      );
     }
     const [pod] = await listPods(job);
-    trouble =
+    podProblem =
       pod === undefined ? 'no pod was made for it, which kubectl describe job explains' : (troubleOf(pod.status ?? {})?.message ?? null);
     if (checker.staysUp === undefined || pod?.status?.phase !== 'Running') return RUNNING;
-    runsSince ??= now();
-    return now() - runsSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
+    podRunningSince ??= now();
+    return now() - podRunningSince < millis(checker.staysUp) ? RUNNING : { kind: 'passed' };
   }
 
-  async function createJob(template: PodManifest, madeFor: string): Promise<CheckVerdict> {
-    const run = randomBytes(4).toString('hex');
+  async function createJob(template: PodManifest, fingerprint: string): Promise<CheckVerdict> {
+    const copySuffix = randomBytes(4).toString('hex');
     const { labels = {}, ownerReferences = [] } = input.metadata ?? {};
     const job = await kube.create<Job>(pathOf(JOBS, { namespace }), {
       apiVersion: 'batch/v1',
@@ -123,73 +129,77 @@ export function createCheck(
       metadata: {
         name,
         labels: { [MANAGED_BY]: 'fleet-reload', ...labels },
-        annotations: { [MADE_FOR]: madeFor, [TRY]: run },
+        annotations: { [MADE_FOR]: fingerprint, [COPY_SUFFIX_ANNOTATION]: copySuffix },
         ownerReferences,
       },
       spec: {
         ...ONE_TRY,
         activeDeadlineSeconds: Math.ceil(millis(checker.timeout) / 1000),
-        ttlSecondsAfterFinished: KEPT_SECONDS,
-        template: { metadata: { labels: CHECKER_LABELS }, spec: buildPodSpec(template, run) },
+        ttlSecondsAfterFinished: JOB_TTL_SECONDS,
+        template: { metadata: { labels: CHECKER_LABELS }, spec: buildPodSpec(template, copySuffix) },
       },
     });
-    runsSince = null;
+    podRunningSince = null;
     return await createSourceCopies(job);
   }
 
   /** Creates the source copies that the Job's pod waits for. The Job owns them, so they are deleted with it. */
   async function createSourceCopies({ metadata }: Job): Promise<CheckVerdict> {
-    const run = metadata.annotations?.[TRY] ?? '';
+    const copySuffix = metadata.annotations?.[COPY_SUFFIX_ANNOTATION] ?? '';
     const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name, uid: metadata.uid, controller: true }];
     for (const [i, source] of sources.entries()) {
       if (source.digest === null && source.files.length === 0) continue;
       const { plural, bodyOf } = kinds[source.kind];
-      const object = { ...bodyOf(source.files), immutable: true, metadata: { name: copyName(run, i), labels: marks, ownerReferences } };
+      const object = {
+        ...bodyOf(source.files),
+        immutable: true,
+        metadata: { name: copyName(copySuffix, i), labels: copyLabels, ownerReferences },
+      };
       try {
         await kube.create(pathOf({ apiVersion: 'v1', plural }, { namespace }), object);
       } catch (error) {
         if (!isKube(error, 'AlreadyExists')) throw error;
         // The previous leader created the copy, or a user who wants the check to read other content. The next Job uses other names.
-        if (await isMarked(plural, copyName(run, i))) continue;
+        if (await hasOurLabels(plural, copyName(copySuffix, i))) continue;
         await kube.remove(path, { propagationPolicy: 'Background', preconditions: { uid: metadata.uid } });
-        return failed(`somebody else made ${source.kind} ${copyName(run, i)}, which the check would read`);
+        return failed(`somebody else made ${source.kind} ${copyName(copySuffix, i)}, which the check would read`);
       }
     }
     completeJobUid = metadata.uid;
     return RUNNING;
   }
 
-  async function isMarked(plural: string, object: string): Promise<boolean> {
+  async function hasOurLabels(plural: string, object: string): Promise<boolean> {
     const found = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: object }));
-    return Object.entries(marks).every(([label, value]) => found?.metadata.labels?.[label] === value);
+    return Object.entries(copyLabels).every(([label, value]) => found?.metadata.labels?.[label] === value);
   }
 
-  function buildPodSpec(template: PodManifest, run: string): Readonly<Record<string, unknown>> | string {
+  function buildPodSpec(template: PodManifest, copySuffix: string): Readonly<Record<string, unknown>> | string {
     // A volume that a sidecar fills is empty in a template.
     const app = withoutSidecars(template);
     if (app === null)
       return 'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it';
-    const own = withOtherSources(app, (kind, source) => {
+    const appOnCopies = withOtherSources(app, (kind, source) => {
       const i = sources.findIndex((it) => it.kind === kind && it.name === source);
-      return i < 0 ? null : copyName(run, i);
+      return i < 0 ? null : copyName(copySuffix, i);
     });
-    return checkerPod(own ?? app, checker);
+    return checkerPod(appOnCopies ?? app, checker);
   }
 
-  function copyName(run: string, i: number): string {
-    return `${name}-${run}-${i}`;
+  function copyName(copySuffix: string, i: number): string {
+    return `${name}-${copySuffix}-${i}`;
   }
 
   /** Reads the workload's pod template. It does not have what webhooks add to pods. */
   async function readTemplate(owner: string): Promise<PodManifest | null> {
-    const [kind, input = ''] = owner.split(' ');
+    const [kind, workloadName = ''] = owner.split(' ');
     const plural = WORKLOADS.find((it) => it.kind === kind)?.plural;
     if (plural === undefined) return null;
     // The operator may list workloads, because it watches them. It may not get them.
     const { items } = await kube.list<{ readonly spec: { readonly template: PodManifest } }>(
       pathOf({ apiVersion: 'apps/v1', plural }, { namespace }),
       {
-        query: { fieldSelector: `metadata.name=${input}` },
+        query: { fieldSelector: `metadata.name=${workloadName}` },
       },
     );
     return items[0]?.spec.template ?? null;
@@ -200,9 +210,9 @@ export function createCheck(
     return (await kube.list<JobPod>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), { query })).items;
   }
 
-  function failed(words: string): CheckVerdict {
+  function failed(detail: string): CheckVerdict {
     const what =
       checker.staysUp === undefined ? `${checker.command?.join(' ')} failed` : `a trial start did not stay up for ${checker.staysUp}`;
-    return { kind: 'failed', message: `${what}: ${words}` };
+    return { kind: 'failed', message: `${what}: ${detail}` };
   }
 }

@@ -60,7 +60,7 @@ export function checkerPod(template: PodManifest, { container: wanted, command }
   if (container === undefined)
     return `preflight.command.container: the pod has no container ${wanted ?? ''}, but ${containers.map(({ name }) => name).join(', ')}`;
   const mounted = new Set(container.volumeMounts?.map(({ name }) => name));
-  const own = container as Fields;
+  const containerFields = container as Fields;
   return {
     ...pickFields(template.spec as Fields, POD_FIELDS),
     automountServiceAccountToken: false,
@@ -70,9 +70,9 @@ export function checkerPod(template: PodManifest, { container: wanted, command }
     volumes: (template.spec.volumes ?? []).filter(({ name }) => mounted.has(name)).map(safeVolume),
     containers: [
       {
-        ...pickFields(own, CONTAINER_FIELDS),
-        ...(command === undefined ? pickFields(own, ['command', 'args']) : { command }),
-        securityContext: { ...safeSecurityContext(container.securityContext), ...safeCapabilities(own['securityContext']) },
+        ...pickFields(containerFields, CONTAINER_FIELDS),
+        ...(command === undefined ? pickFields(containerFields, ['command', 'args']) : { command }),
+        securityContext: { ...safeSecurityContext(container.securityContext), ...safeCapabilities(containerFields['securityContext']) },
         // The pod's status then has the last log lines, so the operator needs no right to read logs.
         terminationMessagePolicy: 'FallbackToLogsOnError',
       },
@@ -125,26 +125,26 @@ function pickFields(from: Fields, names: readonly string[]): Fields {
 export function withoutSidecars(pod: PodManifest): PodManifest | null {
   const sidecars = allContainers(pod).filter(({ name }) => isSidecar(name));
   if (sidecars.length === 0) return pod;
-  const each = sidecars.map(volumesFilledBy);
-  if (each.some((volumes) => volumes.length === 0)) return null;
-  const filled = new Map(each.flat().map((volume) => [volume.name, volume]));
-  const mount = (before: Mount): Mount => {
+  const volumesPerSidecar = sidecars.map(volumesFilledBy);
+  if (volumesPerSidecar.some((volumes) => volumes.length === 0)) return null;
+  const filled = new Map(volumesPerSidecar.flat().map((volume) => [volume.name, volume]));
+  const restoreMount = (before: Mount): Mount => {
     if (!filled.has(before.name)) return before;
     const { subPath: _, ...whole } = before;
-    const alone = singlePathOf(before, true);
-    return alone === null ? whole : { ...whole, subPath: alone };
+    const subPath = singlePathOf(before, true);
+    return subPath === null ? whole : { ...whole, subPath: subPath };
   };
-  const containers = (all: readonly Container[]) =>
+  const appContainers = (all: readonly Container[]) =>
     all
       .filter((it) => !sidecars.includes(it))
-      .map((it) => (it.volumeMounts === undefined ? it : { ...it, volumeMounts: it.volumeMounts.map(mount) }));
+      .map((it) => (it.volumeMounts === undefined ? it : { ...it, volumeMounts: it.volumeMounts.map(restoreMount) }));
   const { initContainers, volumes = [] } = pod.spec;
   return {
     ...pod,
     spec: {
       ...pod.spec,
-      ...(initContainers && { initContainers: containers(initContainers) }),
-      containers: containers(pod.spec.containers),
+      ...(initContainers && { initContainers: appContainers(initContainers) }),
+      containers: appContainers(pod.spec.containers),
       volumes: volumes.map((volume) => restoreVolume(filled.get(volume.name)) ?? volume),
     },
   };

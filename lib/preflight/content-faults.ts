@@ -1,3 +1,8 @@
+/**
+ * Finds edits that look like accidents: a removed key, an emptied file, or content that grew or shrank a lot.
+ * `stable` is the content that last passed all checks.
+ */
+
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sentence } from '../../operator/plan/words.ts';
 import type { SourceContent, SourceFile } from '../sources/content.ts';
@@ -26,27 +31,27 @@ export function compareWithStable(stable: readonly Source[], next: readonly Sour
 
 function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits): readonly string[] {
   const files = new Map(after.files.map((file) => [file.key, file]));
-  const max = 1 + Number.parseInt(maxGrowth, 10) / 100;
-  return before.files.flatMap((old) => {
-    const what = `${before.kind} ${before.name}, key ${old.key}`;
-    const now = files.get(old.key);
-    if (now === undefined)
-      return allow.includes('RemovedKey') ? [] : [`${what}: the edit removes it (preflight.allow: RemovedKey lets it)`];
-    if (isBlank(now) && !isBlank(old))
-      return allow.includes('Empty') ? [] : [`${what}: the edit leaves it empty (preflight.allow: Empty lets it)`];
-    if (now.bytes.length <= SMALL_BYTES || now.bytes.length <= old.bytes.length * max) return [];
-    const size = `from ${old.bytes.length} to ${now.bytes.length} bytes`;
-    return [`${what}: the edit makes it grow ${size}, by more than preflight.maxGrowth, which is ${maxGrowth}`];
+  const maxGrowthFactor = 1 + Number.parseInt(maxGrowth, 10) / 100;
+  return before.files.flatMap((oldFile) => {
+    const label = `${before.kind} ${before.name}, key ${oldFile.key}`;
+    const newFile = files.get(oldFile.key);
+    if (newFile === undefined)
+      return allow.includes('RemovedKey') ? [] : [`${label}: the edit removes it (preflight.allow: RemovedKey lets it)`];
+    if (isBlank(newFile) && !isBlank(oldFile))
+      return allow.includes('Empty') ? [] : [`${label}: the edit leaves it empty (preflight.allow: Empty lets it)`];
+    if (newFile.bytes.length <= SMALL_BYTES || newFile.bytes.length <= oldFile.bytes.length * maxGrowthFactor) return [];
+    const size = `from ${oldFile.bytes.length} to ${newFile.bytes.length} bytes`;
+    return [`${label}: the edit makes it grow ${size}, by more than preflight.maxGrowth, which is ${maxGrowth}`];
   });
 }
 
 /** Removed and blank keys do not count here, because `changesIn` judges them. */
 function shrinkingIn(before: Source, after: Source, { maxShrink }: Limits): readonly string[] {
   const sizes = new Map(after.files.map((file) => [file.key, isBlank(file) ? 0 : file.bytes.length]));
-  const old = before.files.reduce((sum, { key, bytes }) => sum + (sizes.get(key) ? bytes.length : 0), 0);
-  const now = [...sizes.values()].reduce((sum, size) => sum + size, 0);
-  if (old <= MAY_SHRINK_BYTES || now >= old * (1 - Number.parseInt(maxShrink, 10) / 100)) return [];
-  const size = `from ${old} to ${now} bytes`;
+  const oldBytes = before.files.reduce((sum, { key, bytes }) => sum + (sizes.get(key) ? bytes.length : 0), 0);
+  const newBytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
+  if (oldBytes <= MAY_SHRINK_BYTES || newBytes >= oldBytes * (1 - Number.parseInt(maxShrink, 10) / 100)) return [];
+  const size = `from ${oldBytes} to ${newBytes} bytes`;
   return [`${before.kind} ${before.name}: the edit makes it shrink ${size}, by more than preflight.maxShrink, which is ${maxShrink}`];
 }
 

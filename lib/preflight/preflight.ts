@@ -62,6 +62,7 @@ const TOO_SLOW_POLL_MS = 60_000;
 const PASSED: CheckVerdict = { kind: 'passed' };
 const RUNNING: CheckVerdict = { kind: 'running' };
 
+/** Content is first checked against its JSON Schemas. If it passes, the checker's Job runs. Each step has its own queue. */
 export function createChecks({ kube, onNews, log, judgeSchemas = validateInChildProcess, time }: ChecksOptions): Checks {
   const byUid = new Map<string, Entry>();
   const namespaceOf = (key: string) => key.slice(0, key.indexOf('/'));
@@ -69,25 +70,25 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
     const { namespace, name } = entryAt(key)?.policy.metadata ?? {};
     log.warn({ namespace, policy: name, err: error }, 'a preflight check could not be polled; trying again');
   };
-  const schemas = createQueue({
+  const schemaQueue = createQueue({
     workers: 1,
     groups: { of: namespaceOf, most: 1, allowance: SCHEMA_ALLOWANCE },
     ...(time !== undefined && { time }),
     work: async (key) => {
       const entry = entryAt(key);
       if (entry === undefined) return;
-      const judged = await judgeSchemas(entry.content.sources, entry.policy.spec.preflight.jsonSchema);
+      const schemaVerdict = await judgeSchemas(entry.content.sources, entry.policy.spec.preflight.jsonSchema);
       // Newer content replaced this entry meanwhile, and waits in the queue.
       if (entryAt(key) !== entry) return;
-      entry.passedSchemas = judged.kind === 'good';
-      if (entry.passedSchemas && entry.check !== null) return commands.add(key);
-      setVerdict(entry, judged.kind === 'good' ? PASSED : { kind: 'failed', message: judged.message });
+      entry.passedSchemas = schemaVerdict.kind === 'good';
+      if (entry.passedSchemas && entry.check !== null) return commandQueue.add(key);
+      setVerdict(entry, schemaVerdict.kind === 'good' ? PASSED : { kind: 'failed', message: schemaVerdict.message });
       // A schema violation is not checked again. Only another edit or another schema can change the verdict.
-      if (judged.kind === 'too slow') schemas.addAfter(key, TOO_SLOW_POLL_MS);
+      if (schemaVerdict.kind === 'too slow') schemaQueue.addAfter(key, TOO_SLOW_POLL_MS);
     },
     onError,
   });
-  const commands = createQueue({
+  const commandQueue = createQueue({
     workers: WORKERS,
     groups: { of: namespaceOf, most: WORKERS_PER_NAMESPACE },
     ...(time !== undefined && { time }),
@@ -102,17 +103,17 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
       if (entry.verdict.kind === 'passed') {
         await entry.check.end();
         entry.isCleanedUp = true;
-      } else commands.addAfter(key, entry.verdict.kind === 'running' ? POLL_MS : FAILED_POLL_MS);
+      } else commandQueue.addAfter(key, entry.verdict.kind === 'running' ? POLL_MS : FAILED_POLL_MS);
     },
     onError,
   });
 
-  return { verdictOn, forget, stop: async () => void (await Promise.all([schemas.stop(), commands.stop()])) };
+  return { verdictOn, forget, stop: async () => void (await Promise.all([schemaQueue.stop(), commandQueue.stop()])) };
 
   function setVerdict(entry: Entry, verdict: CheckVerdict): void {
-    const isNews = !isDeepStrictEqual(verdict, entry.verdict);
+    const hasChanged = !isDeepStrictEqual(verdict, entry.verdict);
     entry.verdict = verdict;
-    if (isNews) onNews(`${entry.policy.metadata.namespace}/${entry.policy.metadata.name}`);
+    if (hasChanged) onNews(`${entry.policy.metadata.namespace}/${entry.policy.metadata.name}`);
   }
 
   /** `key` is `NAMESPACE/UID`. */
@@ -136,7 +137,7 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
     forget(uid);
     const check = command === undefined ? null : createCheck(kube, buildCheckInput(policy, content, owner ?? null));
     byUid.set(uid, { policy, content, fingerprint, check, passedSchemas: jsonSchema.length === 0, verdict: RUNNING, isCleanedUp: false });
-    (jsonSchema.length > 0 ? schemas : commands).add(`${policy.metadata.namespace}/${uid}`);
+    (jsonSchema.length > 0 ? schemaQueue : commandQueue).add(`${policy.metadata.namespace}/${uid}`);
     return RUNNING;
   }
 

@@ -1,3 +1,5 @@
+/** Validates the files of ConfigMaps and Secrets against the JSON Schemas in `spec.preflight.jsonSchema`. */
+
 import { type ChildProcess, execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
@@ -22,11 +24,11 @@ export function buildSchemaInput(
   sources: readonly Pick<SourceContent, 'kind' | 'name' | 'files'>[],
   schemas: readonly SchemaEntry[],
 ): SchemaInput {
-  const isMeant = (name: string, key: string) => schemas.some((entry) => entry.source === name && entry.key === key);
+  const hasSchema = (name: string, key: string) => schemas.some((entry) => entry.source === name && entry.key === key);
   const texts = sources.map(({ kind, name, files }) => ({
     kind,
     name,
-    files: files.filter(({ key }) => isMeant(name, key)).map(({ key, bytes }) => ({ key, text: bytes.toString('utf8') })),
+    files: files.filter(({ key }) => hasSchema(name, key)).map(({ key, bytes }) => ({ key, text: bytes.toString('utf8') })),
   }));
   return { sources: texts, schemas };
 }
@@ -82,13 +84,13 @@ const CONTAINER_KEYWORDS = new Set([
 ]);
 
 /** Errors of these keywords only repeat that a subschema failed. */
-const POINTERS = { $ref: true, $dynamicRef: true, allOf: true };
+const WRAPPER_KEYWORDS = { $ref: true, $dynamicRef: true, allOf: true };
 
 /** Keeps the innermost errors. The validator reports `/limits/rate is no number`, and also `/limits does not match`. */
 function innermost(errors: readonly OutputUnit[]): readonly OutputUnit[] {
   const isInside = (inner: OutputUnit, outer: OutputUnit) => inner.instanceLocation.startsWith(`${outer.instanceLocation}/`);
   return errors.filter(
-    (it) => CONTAINER_KEYWORDS.has(it.keyword) || !(it.keyword in POINTERS || errors.some((other) => isInside(other, it))),
+    (it) => CONTAINER_KEYWORDS.has(it.keyword) || !(it.keyword in WRAPPER_KEYWORDS || errors.some((other) => isInside(other, it))),
   );
 }
 
@@ -99,8 +101,8 @@ function describeError({ instanceLocation, keyword, error }: OutputUnit): string
 }
 
 /** The time from the start of the process to its answer. Node alone needs 50 ms, or a second on a busy machine. */
-const MAX_MS = 5_000;
-const MAX_MIB = 128;
+const TIMEOUT_MS = 5_000;
+const MAX_HEAP_MIB = 128;
 /** Limits the whole process. Regular expressions take memory outside the heap, and the process shares the leader's memory limit. */
 const MAX_RESIDENT_MIB = 256;
 const MEMORY_POLL_MS = 50;
@@ -120,17 +122,17 @@ export type SchemaVerdict =
 export function validateInChildProcess(
   sources: readonly SourceContent[],
   schemas: readonly SchemaEntry[],
-  maxMs = MAX_MS,
+  maxMs = TIMEOUT_MS,
 ): Promise<SchemaVerdict> {
   const input = JSON.stringify(buildSchemaInput(sources, schemas));
   const options = { timeout: maxMs, killSignal: 'SIGKILL', env: {} } as const;
   return new Promise((resolve, reject) => {
-    const args = ['--disable-sigusr1', `--max-old-space-size=${MAX_MIB}`, PROGRAM];
+    const args = ['--disable-sigusr1', `--max-old-space-size=${MAX_HEAP_MIB}`, PROGRAM];
     const child = execFile(process.execPath, args, options, (error, answer, stderr) => {
       if (error === null) {
         const message = JSON.parse(answer) as string | null;
         resolve(message === null ? { kind: 'good' } : { kind: 'bad', message });
-      } else if (error.signal != null) resolve({ kind: 'too slow', message: TOO_SLOW });
+      } else if (error.signal != null) resolve({ kind: 'too slow', message: TOO_SLOW_MESSAGE });
       else reject(new Error(`the JSON Schemas could not be asked: ${stderr.slice(-500) || error.message}`));
     });
     killWhenLarge(child);
@@ -149,4 +151,4 @@ function killWhenLarge(child: ChildProcess): void {
   child.once('close', () => clearInterval(timer));
 }
 
-const TOO_SLOW = `preflight.jsonSchema needs more than ${MAX_MS / 1_000} s or ${MAX_MIB} MiB for this edit: make its patterns simpler`;
+const TOO_SLOW_MESSAGE = `preflight.jsonSchema needs more than ${TIMEOUT_MS / 1_000} s or ${MAX_HEAP_MIB} MiB for this edit: make its patterns simpler`;

@@ -32,7 +32,10 @@ export const NOT_LEADER = 'not_leader';
 /** The operator pings at this interval and the sidecar answers, so each side notices when the other hangs. */
 export const PING_MS = 30_000;
 
-/** Epochs are compared from left to right. The sidecar refuses a message with a lower epoch than it has seen. */
+/**
+ * Orders messages across leaders: the Lease's transitions, then the leader's own counter.
+ * The sidecar refuses a message with a lower epoch than it has seen.
+ */
 export type Epoch = readonly [transitions: number, sequence: number];
 
 /** Names one try: `<rollout>.<try>`, such as `7.1`. One (pod, revision, attempt) has at most one effect on the app. */
@@ -49,6 +52,7 @@ export type FileEntry = {
   readonly mode: number;
 };
 
+/** Tells a sidecar which revision of the config its app should run, and how to make the app reload. */
 export type Assign = {
   readonly type: 'assign';
   readonly epoch: Epoch;
@@ -110,6 +114,7 @@ export type Want = {
 };
 
 /**
+ * How sure it is that the app runs the files. To fire the handle means to tell the app to reload, for example by a signal.
  * - Delivered: the files were swapped, and the handle was fired without an error.
  * - Confirmed: `verify` passed too.
  * - Booted: the files were in place before the app started, so nothing was fired.
@@ -136,6 +141,7 @@ export const STEPS = ['assign', 'swap', 'fire', 'verify', 'back'] as const;
 export type AttemptStep = (typeof STEPS)[number];
 export type StepsMs = Readonly<Partial<Record<AttemptStep, number | undefined>>>;
 
+/** The sidecar's answer to an `Assign`. */
 export type Ack = {
   readonly type: 'ack';
   readonly epoch: Epoch;
@@ -156,6 +162,7 @@ export type Ack = {
   readonly stepsMs?: StepsMs | undefined;
 };
 
+/** The sidecar's state. Its journal is the file in which it keeps that state across restarts. */
 export type Hello = {
   readonly type: 'hello';
   readonly protocol: number;

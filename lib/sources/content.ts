@@ -1,3 +1,8 @@
+/**
+ * The content of a policy's ConfigMaps and Secrets (its sources), and the digests that name it.
+ * A revision is the content of all sources at one moment.
+ */
+
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { type Assign, contentOf, type FileEntry, type SourcePath } from '../protocol/protocol.ts';
 import type { Revision } from '../../operator/plan/situation.ts';
@@ -117,8 +122,8 @@ export async function digestKeyOf(kube: Pick<Kube, 'get' | 'create'>, namespace:
     const secret = await kube.get<{ data?: { key?: string } }>(pathOf(secrets, { namespace, name: DIGEST_KEY_SECRET }));
     return secret === null ? null : Buffer.from(secret.data?.key ?? '', 'base64');
   };
-  const present = await read();
-  if (present !== null) return validKey(present);
+  const existingKey = await read();
+  if (existingKey !== null) return validKey(existingKey);
   try {
     const key = randomBytes(32);
     await kube.create(pathOf(secrets, { namespace }), {
@@ -146,21 +151,21 @@ export type WeakCache<T extends object> = (key: string, make: () => Promise<T | 
 
 /** If `make` returns a string, that is an error message. It is not cached. */
 export function createWeakCache<T extends object>(): WeakCache<T> {
-  const known = new Map<string, WeakRef<T>>();
-  const making = new Map<string, Promise<T | string>>();
-  const gone = new FinalizationRegistry<string>((key) => {
-    if (known.get(key)?.deref() === undefined) known.delete(key);
+  const values = new Map<string, WeakRef<T>>();
+  const inFlight = new Map<string, Promise<T | string>>();
+  const finalizer = new FinalizationRegistry<string>((key) => {
+    if (values.get(key)?.deref() === undefined) values.delete(key);
   });
 
   return async (key, make) => {
-    const cached = known.get(key)?.deref();
+    const cached = values.get(key)?.deref();
     if (cached !== undefined) return cached;
-    const begun = making.get(key) ?? make().finally(() => making.delete(key));
-    making.set(key, begun);
-    const made = await begun;
-    if (typeof made === 'string' || known.get(key)?.deref() === made) return made;
-    known.set(key, new WeakRef(made));
-    gone.register(made, key);
-    return made;
+    const pending = inFlight.get(key) ?? make().finally(() => inFlight.delete(key));
+    inFlight.set(key, pending);
+    const value = await pending;
+    if (typeof value === 'string' || values.get(key)?.deref() === value) return value;
+    values.set(key, new WeakRef(value));
+    finalizer.register(value, key);
+    return value;
   };
 }

@@ -1,3 +1,5 @@
+/** Reads a policy's ConfigMaps and Secrets (its sources), and builds a revision: their content at this moment, named by its digest. */
+
 import { hash } from 'node:crypto';
 import type { Source } from '../../crds/source.ts';
 import { MAX_REVISION_BYTES, MAX_REVISION_FILES } from '../protocol/protocol.ts';
@@ -16,7 +18,13 @@ import {
   sizeOfValues,
 } from './source-cache.ts';
 
-/** The current content of a policy's sources. `renewed` lists renewed sources that are not part of the revision. */
+/**
+ * The current content of a policy's sources.
+ * - `present`: the sources give a revision.
+ * - `unknown`: the API server could not be read.
+ * - `held`: a source is missing or too large, so the pods keep their config.
+ * `renewed` lists the sources that a controller renews, such as certificates, if they are left out of the revision.
+ */
 export type Reading = { readonly renewed?: readonly Renewed[] } & (
   | {
       readonly kind: 'present';
@@ -35,7 +43,7 @@ export type Renewed = { readonly source: string; readonly digest: string };
 
 export type Observed = { readonly kind: 'ConfigMap' | 'Secret'; readonly name: string; readonly resourceVersion: string };
 
-type HowToRead = {
+type ReadOptions = {
   /** Leaves the sources that a controller renews out of the revision. */
   readonly isRenewedApart?: boolean;
   /** Reads each object even if the watch knows of no change. The watch may lag. */
@@ -44,13 +52,13 @@ type HowToRead = {
 
 /** Reads sources. `policy` is the policy's key, `NAMESPACE/NAME`. */
 export type SourceReader = {
-  readonly read: (policy: string, sources: readonly Source[], how?: HowToRead) => Promise<Reading>;
+  readonly read: (policy: string, sources: readonly Source[], how?: ReadOptions) => Promise<Reading>;
   /** Drops the cached objects that only this policy names. */
   readonly forget: (policy: string) => void;
 };
 
 /** One entry for each source. Null means that the object does not exist. */
-type Found = readonly (ReadObject | null)[];
+type SourceObjects = readonly (ReadObject | null)[];
 
 /** `versionOf` returns the resourceVersion from the watch, or null if there is no such object. Only changed objects are read again. */
 export function sourceReader(
@@ -76,31 +84,34 @@ export function sourceReader(
     },
   };
 
-  async function withoutRenewed(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
-    const isApart = (_: unknown, i: number) => found[i]?.isRenewed === true;
-    const isWritten = (_: unknown, i: number) => found[i]?.isRenewed !== true;
-    const renewed = await readCached(namespace, sources.filter(isApart), found.filter(isApart));
-    const written = await readCached(namespace, sources.filter(isWritten), found.filter(isWritten));
+  /** Builds the revision of the sources that people edit. Of the renewed sources it reports only the digests. */
+  async function withoutRenewed(namespace: string, sources: readonly Source[], found: SourceObjects): Promise<Reading> {
+    const isRenewedAt = (_: unknown, i: number) => found[i]?.isRenewed === true;
+    const isEditedAt = (_: unknown, i: number) => found[i]?.isRenewed !== true;
+    const renewed = await readCached(namespace, sources.filter(isRenewedAt), found.filter(isRenewedAt));
+    const edited = await readCached(namespace, sources.filter(isEditedAt), found.filter(isEditedAt));
     // If the renewed sources give no revision, for example because one is too large, no renewal is reported.
-    if (written.kind === 'unknown' || renewed.kind !== 'present') return written;
+    if (edited.kind === 'unknown' || renewed.kind !== 'present') return edited;
     const contents = renewed.revision.sources.map(({ kind, name, digest }) => ({ source: `${kind}/${name}`, digest: digest ?? '' }));
-    const observed = [...written.observed, ...renewed.observed];
-    if (written.kind === 'held') return { ...written, observed, renewed: contents };
-    return { ...written, observed, editedAt: new Map([...written.editedAt, ...renewed.editedAt]), renewed: contents };
+    const observed = [...edited.observed, ...renewed.observed];
+    if (edited.kind === 'held') return { ...edited, observed, renewed: contents };
+    return { ...edited, observed, editedAt: new Map([...edited.editedAt, ...renewed.editedAt]), renewed: contents };
   }
 
   /** The same objects are digested once, however many reconciles and policies look at them. */
-  function readCached(namespace: string, sources: readonly Source[], found: Found): Promise<Reading> {
+  function readCached(namespace: string, sources: readonly Source[], found: SourceObjects): Promise<Reading> {
     return buildReading(sources, found, () => {
       const versions = found.map((object) => object?.resourceVersion);
-      return revisions(hash('sha256', JSON.stringify([namespace, sources, versions])), async () => digest(sources, found, digestKey));
+      return revisions(hash('sha256', JSON.stringify([namespace, sources, versions])), async () =>
+        buildRevision(sources, found, digestKey),
+      );
     });
   }
 }
 
 async function buildReading(
   sources: readonly Source[],
-  objects: Found,
+  objects: SourceObjects,
   makeRevision: () => Promise<RevisionContent | string>,
 ): Promise<Reading> {
   const found = sources.map((source, i) => ({ source, object: objects[i] ?? null }));
@@ -118,17 +129,17 @@ async function buildReading(
       observed,
     };
 
-  const leftOut = found.find(({ object }) => object?.isLeftOut)?.source;
-  if (leftOut !== undefined) {
-    const message = `there is no room for ${leftOut.kind} ${leftOut.name}: the sources of a namespace have at most ${MAX_NAMESPACE_BYTES} bytes together`;
+  const overMemoryLimit = found.find(({ object }) => object?.isLeftOut)?.source;
+  if (overMemoryLimit !== undefined) {
+    const message = `there is no room for ${overMemoryLimit.kind} ${overMemoryLimit.name}: the sources of a namespace have at most ${MAX_NAMESPACE_BYTES} bytes together`;
     return { kind: 'held', reason: 'SourceTooLarge', message, observed };
   }
-  const crowded = found.find(({ object }) => object !== null && object.files.length > MAX_KEYS)?.source;
-  if (crowded !== undefined)
+  const withTooManyKeys = found.find(({ object }) => object !== null && object.files.length > MAX_KEYS)?.source;
+  if (withTooManyKeys !== undefined)
     return {
       kind: 'held',
       reason: 'SourceTooLarge',
-      message: `${crowded.kind} ${crowded.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`,
+      message: `${withTooManyKeys.kind} ${withTooManyKeys.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`,
       observed,
     };
 
@@ -138,7 +149,7 @@ async function buildReading(
 }
 
 /** The revision, or why it would be too large. The size is checked first: to digest 300,000 keys takes seconds. */
-function digest(sources: readonly Source[], objects: Found, digestKey: Buffer): RevisionContent | string {
+function buildRevision(sources: readonly Source[], objects: SourceObjects, digestKey: Buffer): RevisionContent | string {
   const selected = sources.map(({ keys }, i) => selectFiles(objects[i]?.files ?? [], keys));
   const size = selected.reduce((sum, files) => sum + sizeOfValues(files), 0);
   if (size > MAX_REVISION_BYTES) return `the sources have ${size} bytes together, and a revision is at most ${MAX_REVISION_BYTES}`;
@@ -166,11 +177,11 @@ export function editorOfRevision(reading: Reading, revision: string | null): str
 }
 
 /** Returns the field manager of the last edit, such as `kubectl-client-side-apply` or `argocd-controller`. */
-function changedBy(objects: Found): string | null {
+function changedBy(objects: SourceObjects): string | null {
   return latestEdit(objects.flatMap((object) => object?.lastEdit ?? []))?.manager ?? null;
 }
 
-function editTimes(sources: readonly Source[], objects: Found): ReadonlyMap<string, number> {
+function editTimes(sources: readonly Source[], objects: SourceObjects): ReadonlyMap<string, number> {
   return new Map(
     sources.flatMap((source, i) => {
       const time = objects[i]?.lastEdit?.time;

@@ -1,3 +1,8 @@
+/**
+ * Stores each revision of a ConfigMap or Secret as an immutable copy, `<source>-<digest>`, and loads it again.
+ * A pod that refers to such a copy is pinned, and the copy's name is its pin. This file also builds and recognizes these names.
+ */
+
 import { createHash } from 'node:crypto';
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
@@ -51,7 +56,7 @@ export function stableName(source: string): string {
 
 /** Like `stableName`, for a source that an older policy has too. Content that passed one policy's gates may have failed the other's. */
 export function stableNameFor(source: string, policy: string): string {
-  const name = `${source}${FOR}${policy}`;
+  const name = `${source}${POLICY_INFIX}${policy}`;
   if (name.length <= 246) return stableName(name);
   return stableName(`${ownStablePrefix(source)}${createHash('sha256').update(name).digest('hex').slice(0, 16)}`);
 }
@@ -63,22 +68,22 @@ export function isStableOf(source: string, object: string): boolean {
 
 /** `web-for-`: each name that `stableNameFor` gives for the source begins with this prefix. */
 function ownStablePrefix(source: string): string {
-  return `${source.slice(0, 200)}${FOR}`;
+  return `${source.slice(0, 200)}${POLICY_INFIX}`;
 }
 
-const FOR = '-for-';
+const POLICY_INFIX = '-for-';
 
-/** `isMarked` says whether the object exists and has our label. It reads the watch's cache, which may lag. */
+/** `hasOurLabel` says whether the object exists and has our label. It reads the watch's cache, which may lag. */
 export function createRevisions(
   kube: Pick<Kube, 'get' | 'create'>,
   digestKey: Buffer,
-  isMarked: (kind: SourceKind, namespace: string, name: string) => boolean,
+  hasOurLabel: (kind: SourceKind, namespace: string, name: string) => boolean,
   now: () => number = Date.now,
 ): Revisions {
-  const made = createRecentlyCreated();
+  const recentlyCreated = createRecentlyCreated();
   const keyFingerprint = keyPrint(digestKey);
   /** Policies with the same sources share one loaded revision. */
-  const shared = createWeakCache<RevisionContent>();
+  const loadShared = createWeakCache<RevisionContent>();
 
   return {
     store: async (namespace, { sources }) => {
@@ -89,10 +94,10 @@ export function createRevisions(
       return null;
     },
     load: (namespace, refs) =>
-      shared(`${namespace} ${JSON.stringify(refs.map(({ kind, name, digest }) => [kind, name, digest]))}`, async () => {
+      loadShared(`${namespace} ${JSON.stringify(refs.map(({ kind, name, digest }) => [kind, name, digest]))}`, async () => {
         const loaded = await Promise.all(refs.map((ref) => loadSource(namespace, ref)));
-        const gone = loaded.filter((it) => typeof it === 'string');
-        return gone.length > 0 ? gone.join('; ') : revisionOf(loaded.filter((it) => typeof it !== 'string'));
+        const failures = loaded.filter((it) => typeof it === 'string');
+        return failures.length > 0 ? failures.join('; ') : revisionOf(loaded.filter((it) => typeof it !== 'string'));
       }),
     isKept: (kind, object) => {
       const { name, labels } = object.metadata;
@@ -107,39 +112,39 @@ export function createRevisions(
 
   async function storeSource(namespace: string, { kind, name, digest, files }: SourceContent): Promise<string | null> {
     if (digest === null) return null;
-    const kept = keptName(name, digest);
+    const copyName = keptName(name, digest);
     const { plural, bodyOf } = kinds[kind];
-    const cacheKey = `${kind}/${namespace}/${kept}`;
-    if (isMarked(kind, namespace, kept)) {
-      made.delete(cacheKey);
+    const cacheKey = `${kind}/${namespace}/${copyName}`;
+    if (hasOurLabel(kind, namespace, copyName)) {
+      recentlyCreated.delete(cacheKey);
       return null;
     }
-    if (made.isRecent(cacheKey, now())) return null;
+    if (recentlyCreated.isRecent(cacheKey, now())) return null;
     try {
       await kube.create(pathOf({ apiVersion: 'v1', plural }, { namespace }), {
         ...bodyOf(files),
         immutable: true,
-        metadata: { ...metadataOf(kept, 'revision'), annotations: { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint } },
+        metadata: { ...metadataOf(copyName, 'revision'), annotations: { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint } },
       });
-      made.add(cacheKey, now());
+      recentlyCreated.add(cacheKey, now());
       return null;
     } catch (error) {
-      if (isKube(error, 'AlreadyExists')) return await differs(namespace, { kind, name, digest });
-      if (error instanceof KubeError && error.kind === 'refusal') return `${kind} ${kept} could not be kept: ${error.message}`;
+      if (isKube(error, 'AlreadyExists')) return await checkExistingCopy(namespace, { kind, name, digest });
+      if (error instanceof KubeError && error.kind === 'refusal') return `${kind} ${copyName} could not be kept: ${error.message}`;
       throw error;
     }
   }
 
-  async function differs(namespace: string, ref: SourceRef & { digest: string }): Promise<string | null> {
-    const kept = await readSource(namespace, ref);
-    return typeof kept === 'string' ? `${kept}: delete it, and it is made anew` : null;
+  async function checkExistingCopy(namespace: string, ref: SourceRef & { digest: string }): Promise<string | null> {
+    const copy = await readSource(namespace, ref);
+    return typeof copy === 'string' ? `${copy}: delete it, and it is made anew` : null;
   }
 
   async function loadSource(namespace: string, ref: SourceRef): Promise<SourceContent | string> {
     const { kind, name, digest } = ref;
     if (digest == null) return { kind, name, digest: null, files: [] };
-    const kept = await readSource(namespace, { kind, name, digest });
-    return kept ?? `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`;
+    const copy = await readSource(namespace, { kind, name, digest });
+    return copy ?? `${kind} ${keptName(name, digest)} is gone: somebody deleted a revision that is in use`;
   }
 
   /** Returns null if the copy does not exist, and a message if it is not ours or does not match its digest. */
@@ -148,17 +153,17 @@ export function createRevisions(
     { kind, name, digest }: SourceRef & { digest: string },
   ): Promise<SourceContent | string | null> {
     const { plural, filesOf } = kinds[kind];
-    const kept = keptName(name, digest);
-    const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: kept }));
+    const copyName = keptName(name, digest);
+    const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }));
     if (object === null) return null;
     // The user who created the object could replace it later, while pods run on it.
-    if (object.metadata.labels?.[KEPT_LABEL] === undefined) return `${kind} ${kept} is not ours, and has the name of a revision`;
+    if (object.metadata.labels?.[KEPT_LABEL] === undefined) return `${kind} ${copyName} is not ours, and has the name of a revision`;
     const files = filesOf(object);
     if (digestOf(files, digestKey) === digest) return { kind, name, digest, files };
-    const namedBy = object.metadata.annotations?.[KEY_ANNOTATION];
-    return namedBy === undefined || namedBy === keyFingerprint
-      ? `${kind} ${kept} has other content than its name says`
-      : `${kind} ${kept} was named with another digest key, and so its content cannot be checked`;
+    const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
+    return copyKeyFingerprint === undefined || copyKeyFingerprint === keyFingerprint
+      ? `${kind} ${copyName} has other content than its name says`
+      : `${kind} ${copyName} was named with another digest key, and so its content cannot be checked`;
   }
 }
 
@@ -167,22 +172,22 @@ export function metadataOf(name: string, role: 'revision' | 'stable') {
 }
 
 /** The digest of an optional source that is absent. No object with this digest is ever created. */
-const ABSENT = '0000000000000000';
+const ABSENT_DIGEST = '0000000000000000';
 
 /** The name by which a pinned pod refers to a source. */
 export function pinnedName(source: string, digest: string | null | undefined): string {
-  return keptName(source, digest ?? ABSENT);
+  return keptName(source, digest ?? ABSENT_DIGEST);
 }
 
 /** The source that was not there when a pod was pinned to this name. Null for other names. */
 export function absentIn(pin: string): string | null {
-  return pin.endsWith(`-${ABSENT}`) ? pin.slice(0, -ABSENT.length - 1) : null;
+  return pin.endsWith(`-${ABSENT_DIGEST}`) ? pin.slice(0, -ABSENT_DIGEST.length - 1) : null;
 }
 
 /** The digest in the name of a pin; null where the source was not there. */
 export function digestIn(pin: string): string | null {
-  const digest = pin.slice(-ABSENT.length);
-  return digest === ABSENT ? null : digest;
+  const digest = pin.slice(-ABSENT_DIGEST.length);
+  return digest === ABSENT_DIGEST ? null : digest;
 }
 
 /** Whether the name is one that pinned pods have for that source, in any revision. */
@@ -197,7 +202,7 @@ export function isPin(name: string): boolean {
 
 /** `web-` of `web-0123456789abcdef`: it is the same for all revisions of a source. */
 export function withoutDigest(pin: string): string {
-  return pin.slice(0, -ABSENT.length);
+  return pin.slice(0, -ABSENT_DIGEST.length);
 }
 
 type Named = Pick<SourceRef, 'kind' | 'name'>;

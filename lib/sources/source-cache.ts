@@ -11,6 +11,7 @@ export type ReadObject = {
   readonly lastEdit: Edit | null;
   /** The files were dropped, because the namespace is over MAX_NAMESPACE_BYTES. */
   readonly isLeftOut: boolean;
+  /** A controller, such as cert-manager, renews the object. */
   readonly isRenewed: boolean;
 };
 type Edit = { readonly manager?: string; readonly time?: string };
@@ -43,7 +44,7 @@ export function createSourceCache(
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
 ): SourceCache {
   const caches = new Map<string, NamespaceCache>();
-  const reading = new Map<string, Promise<ReadObject | null>>();
+  const inFlight = new Map<string, Promise<ReadObject | null>>();
 
   return {
     read: async (policy, sources, isFresh) => {
@@ -56,7 +57,7 @@ export function createSourceCache(
       countReaders(cache, sourceKeys, 1);
       countReaders(cache, before, -1);
       if (before.some((sourceKey) => !sourceKeys.includes(sourceKey))) dropUnused(cache);
-      return await Promise.all(sources.map((source) => readOnce(namespace, cache, source, isFresh)));
+      return await Promise.all(sources.map((source) => readIfChanged(namespace, cache, source, isFresh)));
     },
     forget: (policy) => {
       const namespace = namespaceOf(policy);
@@ -70,21 +71,21 @@ export function createSourceCache(
     },
   };
 
-  async function readOnce(namespace: string, cache: NamespaceCache, source: Source, isFresh: boolean): Promise<ReadObject | null> {
+  async function readIfChanged(namespace: string, cache: NamespaceCache, source: Source, isFresh: boolean): Promise<ReadObject | null> {
     const sourceKey = keyOfSource(source);
     const version = versionOf(source.kind, namespace, source.name);
-    const last = cache.objects.get(sourceKey);
+    const cached = cache.objects.get(sourceKey);
     if (version === null) {
       cache.objects.delete(sourceKey);
       return null;
     }
     if (isFresh) return await fetchObject(namespace, cache, source);
-    if (last?.resourceVersion === version) return last;
+    if (cached?.resourceVersion === version) return cached;
     // Concurrent reads share one request: many policies may name the object, and a new leader reconciles them all at once.
     const key = `${namespace}/${sourceKey} ${version}`;
-    const begun = reading.get(key) ?? fetchObject(namespace, cache, source).finally(() => reading.delete(key));
-    reading.set(key, begun);
-    return await begun;
+    const pending = inFlight.get(key) ?? fetchObject(namespace, cache, source).finally(() => inFlight.delete(key));
+    inFlight.set(key, pending);
+    return await pending;
   }
 
   /** Reads the object from the API server. The watch has only metadata. */

@@ -1,3 +1,5 @@
+/** Converts ConfigMaps and Secrets to files and back, and tells whether people edit an object or a controller renews it. */
+
 import { isUtf8 } from 'node:buffer';
 import { MAX_REVISION_FILES } from '../protocol/protocol.ts';
 import type { SourceFile, SourceKind } from './content.ts';
@@ -32,10 +34,10 @@ export type SourceData = {
 export const MAX_KEYS = MAX_REVISION_FILES;
 
 /** Reads at most MAX_KEYS + 1 keys. The extra key shows that the object is too large, so a part of it is never taken for the whole. */
-function filesIn(data: Readonly<Record<string, string>>, encoding: 'utf8' | 'base64', before = 0): readonly SourceFile[] {
+function filesIn(data: Readonly<Record<string, string>>, encoding: 'utf8' | 'base64', keysReadBefore = 0): readonly SourceFile[] {
   const files: SourceFile[] = [];
   for (const key in data) {
-    if (before + files.length > MAX_KEYS) break;
+    if (keysReadBefore + files.length > MAX_KEYS) break;
     files.push({ key, bytes: ownBytes(data[key] ?? '', encoding) });
   }
   return files;
@@ -120,7 +122,7 @@ export function isRenewed(object: Marked): boolean {
 export function editorOf(manager: string, { annotations = {} }: Marked): string {
   if (manager !== COPIER) return manager;
   const { [CHANGED_BY]: by = manager, [VERSION]: version } = annotations;
-  return firstLine(version === undefined ? by : `${by} (${version})`, EDITOR_MAX);
+  return firstLine(version === undefined ? by : `${by} (${version})`, MAX_EDITOR_LENGTH);
 }
 
-const EDITOR_MAX = 253;
+const MAX_EDITOR_LENGTH = 253;

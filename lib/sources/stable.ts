@@ -9,7 +9,7 @@ import { KEPT_LABEL, metadataOf, stableName, stableNameFor } from './revisions.t
 /** This label names the policy that wrote a stable object. */
 export const POLICY_LABEL = 'fleetreload.dev/policy';
 /** This annotation has a keyed digest of the policy's name and all its sources. Users cannot forge it, or copy it from another policy. */
-const TOGETHER_ANNOTATION = 'fleetreload.dev/together';
+const SIGNATURE_ANNOTATION = 'fleetreload.dev/together';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
 const ABSENT_ANNOTATION = 'fleetreload.dev/absent';
 
@@ -29,12 +29,12 @@ export type Stables = {
 };
 
 /** One revision that the operator wrote for pods to start on, and the policy for which it wrote it. */
-type Found = { readonly policy: string; readonly content: RevisionContent };
+type StoredStable = { readonly policy: string; readonly content: RevisionContent };
 
 export type StableOwner = {
   readonly namespace: string;
   readonly policy: string;
-  /** An older policy has the source too, and `<source>-stable` with it. */
+  /** Whether an older policy has the source too. That policy owns `<source>-stable`, and this one gets `<source>-for-<policy>-stable`. */
   readonly isSecondOn: (source: Pick<SourceContent, 'kind' | 'name'>) => boolean;
   /** Whether the policy of that name was deleted. The owner may then be the same policy under a new name. */
   readonly isGone?: (policy: string) => boolean;
@@ -49,27 +49,27 @@ export function createStables(
   /** By the policy's key: the revision that was found, and the objects and versions that were read. This cache keeps no content alive. */
   const loaded = new Map<string, { readonly asked: string; readonly policy: string | null; readonly content?: WeakRef<RevisionContent> }>();
   /** By the policy's key, then by kind and name: the resourceVersion of each object that we wrote, or found as we would write it. */
-  const written = new Map<string, Map<string, string>>();
+  const writtenVersions = new Map<string, Map<string, string>>();
 
   return {
     isStableWritten: (owner, { sources }) =>
       sources.every((source) =>
         namesFor(owner, source).every((stable) => {
           const version = versionOf(source.kind, owner.namespace, stable);
-          const last = written.get(keyOf(owner))?.get(`${source.kind}/${stable}`);
+          const last = writtenVersions.get(keyOf(owner))?.get(`${source.kind}/${stable}`);
           // The watch may still have an older version.
           return version !== null && last !== undefined && BigInt(version) <= BigInt(last);
         }),
       ),
     writeStable: async (owner, { sources }) => {
-      const together = signSources(owner, sources, digestKey);
+      const signature = signSources(owner, sources, digestKey);
       // A policy that writes its stable knows it, and does not read it again.
       loaded.delete(keyOf(owner));
-      written.set(keyOf(owner), new Map());
+      writtenVersions.set(keyOf(owner), new Map());
       let refused: string | null = null;
       // A refusal for one source does not stop the others.
       for (const source of sources)
-        for (const stable of namesFor(owner, source)) refused = (await tryToWrite(owner, source, stable, together)) ?? refused;
+        for (const stable of namesFor(owner, source)) refused = (await tryToWrite(owner, source, stable, signature)) ?? refused;
       return refused;
     },
     loadStable: async (owner, sources) => {
@@ -78,22 +78,23 @@ export function createStables(
         return { source, stable, version: versionOf(source.kind, owner.namespace, stable) };
       });
       if (stables.some(({ source, version }) => version === null && !source.optional)) return null;
-      const asked = JSON.stringify(
+      const requestKey = JSON.stringify(
         stables.map(({ source, stable, version }) => [source.kind, source.name, source.optional, stable, version]),
       );
       const last = loaded.get(keyOf(owner));
       const isOwn = (policy: string | null) => policy !== null && (policy === owner.policy || owner.isGone?.(policy) === true);
-      if (last?.asked === asked) {
+      if (last?.asked === requestKey) {
+        // Null: the objects are not this policy's. Undefined: the content was garbage-collected, and is read again.
         const known = isOwn(last.policy) ? last.content?.deref() : null;
         if (known !== undefined) return known;
       }
-      const found = await find(owner.namespace, stables);
-      loaded.set(keyOf(owner), { asked, policy: found?.policy ?? null, ...(found && { content: new WeakRef(found.content) }) });
+      const found = await readStables(owner.namespace, stables);
+      loaded.set(keyOf(owner), { asked: requestKey, policy: found?.policy ?? null, ...(found && { content: new WeakRef(found.content) }) });
       return found !== null && isOwn(found.policy) ? found.content : null;
     },
     forgetStable: (policy) => {
       loaded.delete(policy);
-      written.delete(policy);
+      writtenVersions.delete(policy);
     },
   };
 
@@ -104,9 +105,9 @@ export function createStables(
     return versionOf(source.kind, owner.namespace, own) === null ? [stableName(source.name)] : [stableName(source.name), own];
   }
 
-  async function tryToWrite(owner: StableOwner, source: SourceContent, stable: string, together: string): Promise<string | null> {
+  async function tryToWrite(owner: StableOwner, source: SourceContent, stable: string, signature: string): Promise<string | null> {
     try {
-      return await write(owner, source, stable, together);
+      return await write(owner, source, stable, signature);
     } catch (error) {
       if (isRefused(error)) return `${source.kind} ${stable} could not be written: ${error.message}`;
       throw error;
@@ -117,47 +118,49 @@ export function createStables(
     { namespace, policy }: StableOwner,
     { kind, digest, files }: SourceContent,
     stable: string,
-    together: string,
+    signature: string,
   ): Promise<string | null> {
     const { plural, bodyOf, filesOf } = kinds[kind];
-    const wrote = ({ metadata }: SourceData) =>
-      written.get(keyOf({ namespace, policy }))?.set(`${kind}/${stable}`, metadata.resourceVersion);
-    const at = pathOf({ apiVersion: 'v1', plural }, { namespace, name: stable });
-    const present = await kube.get<SourceData>(at);
+    const rememberVersion = ({ metadata }: SourceData) =>
+      writtenVersions.get(keyOf({ namespace, policy }))?.set(`${kind}/${stable}`, metadata.resourceVersion);
+    const path = pathOf({ apiVersion: 'v1', plural }, { namespace, name: stable });
+    const existing = await kube.get<SourceData>(path);
     const { labels } = metadataOf(stable, 'stable');
-    const annotations = { [TOGETHER_ANNOTATION]: together, ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }) };
+    const annotations = { [SIGNATURE_ANNOTATION]: signature, ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }) };
     const body = { ...bodyOf(files), metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations } };
-    if (present === null) {
-      wrote(await kube.create<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace }), body));
+    if (existing === null) {
+      rememberVersion(await kube.create<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace }), body));
       return null;
     }
-    if (!isOurs(present)) return `${kind} ${stable} is not ours, and pods may start on it: delete it`;
-    const other = present.metadata.labels?.[POLICY_LABEL];
-    const isWritten =
-      other === policy &&
-      present.metadata.annotations?.[TOGETHER_ANNOTATION] === together &&
-      isAbsent(present) === (digest === null) &&
-      digestOf(filesOf(present), digestKey) === digestOf(files, digestKey);
-    const { resourceVersion } = present.metadata;
-    wrote(isWritten ? present : await kube.replace<SourceData>(at, { ...body, metadata: { ...body.metadata, resourceVersion } }));
+    if (!isOurs(existing)) return `${kind} ${stable} is not ours, and pods may start on it: delete it`;
+    const writtenFor = existing.metadata.labels?.[POLICY_LABEL];
+    const isUpToDate =
+      writtenFor === policy &&
+      existing.metadata.annotations?.[SIGNATURE_ANNOTATION] === signature &&
+      isAbsent(existing) === (digest === null) &&
+      digestOf(filesOf(existing), digestKey) === digestOf(files, digestKey);
+    const { resourceVersion } = existing.metadata;
+    rememberVersion(
+      isUpToDate ? existing : await kube.replace<SourceData>(path, { ...body, metadata: { ...body.metadata, resourceVersion } }),
+    );
     return null;
   }
 
   /** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
-  async function find(
+  async function readStables(
     namespace: string,
     stables: readonly { readonly source: Source; readonly stable: string; readonly version: string | null }[],
-  ): Promise<Found | null> {
+  ): Promise<StoredStable | null> {
     const contents: SourceContent[] = [];
     let first: { readonly policy: string; readonly together: string | undefined } | undefined;
     for (const { source, stable, version } of stables) {
-      const at = pathOf({ apiVersion: 'v1', plural: kinds[source.kind].plural }, { namespace, name: stable });
-      const object = version === null ? null : await kube.get<SourceData>(at);
+      const path = pathOf({ apiVersion: 'v1', plural: kinds[source.kind].plural }, { namespace, name: stable });
+      const object = version === null ? null : await kube.get<SourceData>(path);
       if (object !== null) {
         const { labels, annotations } = object.metadata;
-        const marks = { policy: labels?.[POLICY_LABEL] ?? '', together: annotations?.[TOGETHER_ANNOTATION] };
-        first ??= marks;
-        if (!isOurs(object) || marks.policy !== first.policy || marks.together !== first.together) return null;
+        const origin = { policy: labels?.[POLICY_LABEL] ?? '', together: annotations?.[SIGNATURE_ANNOTATION] };
+        first ??= origin;
+        if (!isOurs(object) || origin.policy !== first.policy || origin.together !== first.together) return null;
       }
       const content = contentOf(source.kind, source.name, object);
       if (content.digest === null && !source.optional) return null;

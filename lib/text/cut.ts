@@ -6,11 +6,11 @@
  */
 export function cut(text: string, max: number, sizeOf = (part: string) => part.length): string {
   if (sizeOf(text) <= max) return copyOf(text);
-  let left = max - sizeOf('…');
+  let remaining = max - sizeOf('…');
   let end = 0;
   for (const char of text) {
-    left -= sizeOf(char);
-    if (left < 0) break;
+    remaining -= sizeOf(char);
+    if (remaining < 0) break;
     end += char.length;
   }
   return copyOf(`${text.slice(0, end)}…`);

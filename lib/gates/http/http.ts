@@ -15,10 +15,10 @@ import { type GateContext, type Gate, type GateRunner, type GatedPolicy, mistake
 import { readKeys } from '../../kube/secret-keys.ts';
 
 const TIMEOUT_MS = 5_000;
-const BODY_BYTES = 64 * 1024;
+const MAX_BODY_BYTES = 64 * 1024;
 /** The most requests of one gate at once, so that other gates get their turn. */
-const MAX_CONCURRENT = 16;
-const MESSAGE_MAX = 160;
+const MAX_CONCURRENT_REQUESTS = 16;
+const MAX_MESSAGE_LENGTH = 160;
 const MAX_ENDPOINT_LENGTH = 40;
 
 export const http: GateRunner<HttpSpec> = {
@@ -26,15 +26,15 @@ export const http: GateRunner<HttpSpec> = {
   measure: httpGate,
 };
 
-type Asking = Pick<GateContext, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askPod'>;
+type HttpGateContext = Pick<GateContext, 'kube' | 'ask' | 'podOf' | 'inTurn' | 'askPod'>;
 type ReachablePod = ReturnType<typeof reachable>[number];
 /** Sends the request to one pod. Resolves to what is wrong with the answer, or null. */
 type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<string | null>;
 
 /** Sends a request to each canary pod. A pod that does not answer counts as a failure, so the gate cannot pass without answers. */
-export function httpGate(spec: HttpSpec, edge: Asking): Gate {
+export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
   const expect = expectToWire(spec.expect);
-  const expression = expect.matches === null ? null : expressionOf(expect.matches, edge.inTurn);
+  const expression = expect.matches === null ? null : expressionOf(expect.matches, context.inTurn);
   return {
     name: spec.name,
     spec,
@@ -44,15 +44,15 @@ export function httpGate(spec: HttpSpec, edge: Asking): Gate {
       if (typeof expression === 'string') return mistake(expression);
       if (measure.canary.length === 0) return unknown('there is no pod to ask');
       const hasSidecars = policy.spec.handle.restart === undefined;
-      const probe =
-        hasSidecars && keysOf(spec).length > 0
-          ? probeThroughSidecar(spec, expect, edge)
-          : await probeDirectly(spec, { policy, expect, expression }, edge);
+      const sidecarHasCredentials = hasSidecars && keysOf(spec).length > 0;
+      const probe = sidecarHasCredentials
+        ? probeThroughSidecar(spec, expect, context)
+        : await probeDirectly(spec, { policy, expect, expression }, context);
       if (typeof probe === 'string') return mistake(probe);
-      const pods = reachable(measure, edge.podOf);
-      const wrong = await pLimit(MAX_CONCURRENT).map(pods, async (pod) => {
+      const pods = reachable(measure, context.podOf);
+      const wrong = await pLimit(MAX_CONCURRENT_REQUESTS).map(pods, async (pod) => {
         const message = await probe(pod, signal);
-        return message === null ? [] : [{ pod: pod.name, message: cut(`${pod.name}${message}`, MESSAGE_MAX) }];
+        return message === null ? [] : [{ pod: pod.name, message: cut(`${pod.name}${message}`, MAX_MESSAGE_LENGTH) }];
       });
       return { kind: 'answers', asked: pods.map(({ uid }) => uid), wrong: wrong.flat() };
     },
@@ -60,7 +60,7 @@ export function httpGate(spec: HttpSpec, edge: Asking): Gate {
 }
 
 /** The sidecar has the login and the CA: the operator needs no right to Secrets, and no password crosses the network. */
-function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: Asking): Probe {
+function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: HttpGateContext): Probe {
   const question = { port: spec.port, path: spec.path, access: { ...accessToWire(spec), expect }, timeoutMs: TIMEOUT_MS };
   return async ({ uid }) => {
     const message = await askPod(uid, question);
@@ -71,22 +71,26 @@ function probeThroughSidecar(spec: HttpSpec, expect: Expect, { askPod }: Asking)
 type Expectation = { readonly policy: GatedPolicy; readonly expect: Expect; readonly expression: Expression | null };
 
 /** Sends the requests from the operator. Returns a message if the login or the CA cannot be read. */
-async function probeDirectly(spec: HttpSpec, { policy, expect, expression }: Expectation, edge: Asking): Promise<Probe | string> {
-  const { ask, podOf } = edge;
-  const dial = await readCredentials(spec, edge, policy.metadata.namespace);
-  if (typeof dial === 'string') return dial;
+async function probeDirectly(
+  spec: HttpSpec,
+  { policy, expect, expression }: Expectation,
+  context: HttpGateContext,
+): Promise<Probe | string> {
+  const { ask, podOf } = context;
+  const credentials = await readCredentials(spec, context, policy.metadata.namespace);
+  if (typeof credentials === 'string') return credentials;
   // An app may repeat the login that it was sent.
-  const isQuoted = spec.auth === undefined && mayQuote(policy);
-  const judgeOf = (uid: string): JudgeOptions => ({
-    quote: (text) => (isQuoted && !hasSecret(podOf(uid) ?? {}) ? text : null),
+  const mayQuoteAnswers = spec.auth === undefined && mayQuote(policy);
+  const judgeOptionsFor = (uid: string): JudgeOptions => ({
+    quote: (text) => (mayQuoteAnswers && !hasSecret(podOf(uid) ?? {}) ? text : null),
     login: spec.auth?.secret.name ?? null,
     match: async (value) => (await expression?.probe(value)) ?? 'matches',
   });
   // Messages name the port and path, because an app may have several endpoints.
   const endpoint = cut(`:${spec.port}${spec.path}`, MAX_ENDPOINT_LENGTH);
   return async ({ uid, ip }, signal) => {
-    const answer = await ask({ ...requestTarget(spec, ip), ...dial, timeoutMs: TIMEOUT_MS, maxBytes: BODY_BYTES }, signal);
-    const message = answer.kind === 'answer' ? await wrongWith(answer, expect, judgeOf(uid)) : answer.message;
+    const answer = await ask({ ...requestTarget(spec, ip), ...credentials, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES }, signal);
+    const message = answer.kind === 'answer' ? await wrongWith(answer, expect, judgeOptionsFor(uid)) : answer.message;
     return message === null ? null : `${endpoint} ${message}`;
   };
 }
@@ -98,7 +102,7 @@ function requestTarget({ scheme, port, path }: HttpSpec, ip: string) {
 /** Returns the TLS options and the login header, or a message if the CA or the login cannot be read. */
 async function readCredentials(
   spec: HttpSpec,
-  { kube, inTurn }: Asking,
+  { kube, inTurn }: HttpGateContext,
   namespace: string,
 ): Promise<Pick<HttpRequest, 'tls' | 'headers'> | string> {
   const { ca, auth } = accessToWire(spec);

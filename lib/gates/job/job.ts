@@ -1,3 +1,5 @@
+/** The gate `job`: runs the user's test as a Job while a wave bakes, and passes if the Job succeeds. */
+
 import type { JobSpec } from '../../../crds/gates/job.ts';
 import {
   digest,
@@ -31,11 +33,11 @@ import {
 } from '../gate.ts';
 import { millis } from '../../../crds/duration.ts';
 
-const REVISION = 'fleetreload.dev/revision';
+const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 /** A finished Job is kept for this time, so that people can read its log. */
-const KEPT_SECONDS = 3600;
+const JOB_TTL_SECONDS = 3600;
 const POLL_MS = 2_000;
-const WORDS_MAX = 160;
+const MAX_MESSAGE_LENGTH = 160;
 
 export const job: GateRunner<JobSpec> = {
   plan: () => ({ kind: 'job', name: 'job' }),
@@ -46,7 +48,7 @@ export const job: GateRunner<JobSpec> = {
 export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube' | 'podOf'>): Gate {
   let isBakeOver = false;
   /** The uid of our Job while it runs. */
-  let running: string | null = null;
+  let runningJobUid: string | null = null;
 
   return {
     name: 'job',
@@ -60,7 +62,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
       try {
         const outcome = await poll(bake);
         // The bake ended during the request.
-        if (isBakeOver && running !== null) await remove(bake, running);
+        if (isBakeOver && runningJobUid !== null) await remove(bake, runningJobUid);
         return outcome;
       } catch (error) {
         return outcomeOfError(error);
@@ -68,14 +70,14 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     },
     leave: async (bake) => {
       isBakeOver = true;
-      if (running !== null) await remove(bake, running);
+      if (runningJobUid !== null) await remove(bake, runningJobUid);
     },
   };
 
   async function poll(bake: Bake): Promise<Outcome> {
     const job = await kube.get<Job>(pathOf(JOBS, { ...inNamespace(bake), name: jobName(bake) }));
     if (job === null) return await createJob(bake);
-    if (!isOfPolicy(job, bake.policy)) return mistake(`a Job ${jobName(bake)} is there that is not ours: delete it`);
+    if (!isOwnedByPolicy(job, bake.policy)) return mistake(`a Job ${jobName(bake)} is there that is not ours: delete it`);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     // The Job is from an earlier bake of this wave, or from another template. The next poll creates a new one.
     if (job.metadata.annotations?.[MADE_FOR] !== fingerprint(spec, bake)) {
@@ -83,20 +85,21 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
       return RUNNING;
     }
     const condition = finalCondition(job);
-    running = condition === null ? job.metadata.uid : null;
+    runningJobUid = condition === null ? job.metadata.uid : null;
     if (condition === null) return RUNNING;
     if (condition.type === 'Complete') return { kind: 'job', state: 'succeeded', words: '' };
+    // The Job's output is quoted only if neither the policy nor the Job has a Secret, which the output could contain.
     const words =
       condition.reason === 'DeadlineExceeded'
         ? `it ran for longer than ${spec.timeout}`
         : await readLastOutput(kube, job, mayQuote(bake.policy) && !hasSecret({ refersTo: referencesIn(spec.template.spec) }));
-    return { kind: 'job', state: 'failed', words: words ?? firstLine(condition.message ?? condition.reason ?? '', WORDS_MAX) };
+    return { kind: 'job', state: 'failed', words: words ?? firstLine(condition.message ?? condition.reason ?? '', MAX_MESSAGE_LENGTH) };
   }
 
   async function createJob(bake: Bake): Promise<Outcome> {
     const manifest = buildJob(spec, bake, reachable(bake.measure, podOf));
     const { metadata } = await kube.create<Job>(pathOf(JOBS, inNamespace(bake)), manifest);
-    running = metadata.uid;
+    runningJobUid = metadata.uid;
     return RUNNING;
   }
 
@@ -127,7 +130,7 @@ function jobName({ policy, measure }: Bake): string {
 }
 
 /** Compares the owner's uid: a deleted policy of the same name may have left Jobs. */
-function isOfPolicy({ metadata }: Job, policy: GatedPolicy): boolean {
+function isOwnedByPolicy({ metadata }: Job, policy: GatedPolicy): boolean {
   return (
     metadata.labels?.[MANAGED_BY] === 'fleet-reload' && metadata.ownerReferences?.some(({ uid }) => uid === policy.metadata.uid) === true
   );
@@ -154,14 +157,14 @@ function buildJob(spec: JobSpec, bake: Bake, canary: readonly { readonly name: s
     metadata: {
       name: jobName(bake),
       labels: { [MANAGED_BY]: 'fleet-reload', [POLICY]: metadata.name },
-      annotations: { [REVISION]: measure.candidate, [MADE_FOR]: fingerprint(spec, bake) },
+      annotations: { [REVISION_ANNOTATION]: measure.candidate, [MADE_FOR]: fingerprint(spec, bake) },
       // The Job is deleted with its policy.
       ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
     },
     spec: {
       ...ONE_TRY,
       activeDeadlineSeconds: Math.ceil(millis(spec.timeout) / 1000),
-      ttlSecondsAfterFinished: KEPT_SECONDS,
+      ttlSecondsAfterFinished: JOB_TTL_SECONDS,
       template: {
         ...spec.template,
         spec: {
@@ -183,10 +186,13 @@ function withEnv(spec: Readonly<Record<string, unknown>>, field: 'containers' | 
   return Array.isArray(containers) ? { [field]: containers.map((container: unknown) => withGateFields(container, env)) } : {};
 }
 
+/** Our variables replace the user's variables of the same name. */
 function withGateFields(container: unknown, env: Env): unknown {
   if (typeof container !== 'object' || container === null) return container;
-  const own = (container as { env?: unknown }).env;
-  const others = Array.isArray(own) ? own.filter((it: { name?: unknown } | null) => env.every(({ name }) => name !== it?.name)) : [];
+  const containerEnv = (container as { env?: unknown }).env;
+  const userVariables = Array.isArray(containerEnv)
+    ? containerEnv.filter((it: { name?: unknown } | null) => env.every(({ name }) => name !== it?.name))
+    : [];
   // The pod's status then has the last log lines, so the operator needs no right to read logs.
-  return { terminationMessagePolicy: 'FallbackToLogsOnError', ...container, env: [...env, ...others] };
+  return { terminationMessagePolicy: 'FallbackToLogsOnError', ...container, env: [...env, ...userVariables] };
 }

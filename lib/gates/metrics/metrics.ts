@@ -8,15 +8,15 @@ import { cut } from '../../text/cut.ts';
 import { firstLine } from '../../text/one-line.ts';
 
 const TIMEOUT_MS = 10_000;
-const BODY_BYTES = 1024 * 1024;
+const MAX_BODY_BYTES = 1024 * 1024;
 /** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
 const MAX_NAMES = 100;
 /** The longest query after the names are filled in. 400 times {{canary}} would be 10 MB. */
-const QUERY_MAX = 256 * 1024;
+const MAX_QUERY_LENGTH = 256 * 1024;
 /** Matches no pod. An empty expression would match every series without the label. */
 const NO_POD = '-';
 /** The characters that are valid in a header. */
-const TOKEN = /^[\x21-\x7e]+$/;
+const VALID_TOKEN = /^[\x21-\x7e]+$/;
 
 /** This placeholder becomes the names of pods on stable, for comparison. */
 const CONTROL = '{{control}}';
@@ -52,9 +52,10 @@ export function metricsGate(
     if (typeof certificates === 'string') return mistake(certificates);
     const secureContext = certificates && (await loadCa(certificates.value, inTurn));
     if (typeof secureContext === 'string') return mistake(secureContext);
-    if (bearer && !TOKEN.test(bearer.value)) return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
+    if (bearer && !VALID_TOKEN.test(bearer.value))
+      return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
     const expanded = filledIn(query, measure, podOf);
-    if (expanded.length > QUERY_MAX)
+    if (expanded.length > MAX_QUERY_LENGTH)
       return mistake(`the query has ${expanded.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`);
     const answer = await ask(
       {
@@ -69,11 +70,11 @@ export function metricsGate(
         body: new URLSearchParams({ query: expanded, timeout: `${TIMEOUT_MS / 1000}s` }).toString(),
         tls: secureContext ? { secureContext } : {},
         timeoutMs: TIMEOUT_MS,
-        maxBytes: BODY_BYTES,
+        maxBytes: MAX_BODY_BYTES,
       },
       signal,
     );
-    // The tenant may be the server, and its answer may take 90 ms to parse.
+    // A policy's author chooses the server, and its answer may take 90 ms to parse. So namespaces take turns.
     return await inTurn(async () => readAnswer(answer, base.origin, bearer === null));
   }
 }
@@ -89,21 +90,21 @@ export function filledIn(query: string, { canary, control }: Measure, podOf: Pod
   return query.replaceAll('{{canary}}', () => namesOf(canary)).replaceAll(CONTROL, () => namesOf(control));
 }
 
-const WORDS_MAX = 160;
-const ORIGIN_MAX = 60;
+const MAX_MESSAGE_LENGTH = 160;
+const MAX_ORIGIN_LENGTH = 60;
 /** If there are more values, only the smallest and the largest are kept. These two decide whether `min` and `max` hold. */
-const VALUES_MAX = 16;
+const MAX_VALUES = 16;
 
 /**
- * Converts the answer to an instant query. `isQuoted`: errors may be quoted, because no token was sent that they could repeat.
+ * Converts the answer to an instant query. `mayQuoteErrors`: errors may be quoted, because no token was sent that they could repeat.
  * All answers that are not from Prometheus get the same message. Otherwise a policy's author could scan ports through the operator.
  */
-export function readAnswer(answer: HttpAnswer, origin: string, isQuoted: boolean): Outcome {
-  const server = `Prometheus at ${cut(origin, ORIGIN_MAX)}`;
+export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: boolean): Outcome {
+  const server = `Prometheus at ${cut(origin, MAX_ORIGIN_LENGTH)}`;
   if (answer.kind === 'never asked') return mistake(`${server} ${answer.message}`);
   const body = answer.kind === 'answer' ? parseBody(answer.body) : null;
-  if (answer.kind !== 'answer' || !isOfPrometheus(body)) return unknown(`${server} gives no answer that can be read: ${HINT}`);
-  return readBody(answer.status, body, server, isQuoted);
+  if (answer.kind !== 'answer' || !isPrometheusBody(body)) return unknown(`${server} gives no answer that can be read: ${HINT}`);
+  return readBody(answer.status, body, server, mayQuoteErrors);
 }
 
 const HINT = 'see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values';
@@ -115,14 +116,14 @@ type Body = {
   readonly data?: { readonly resultType?: unknown; readonly result?: unknown };
 };
 
-function isOfPrometheus(body: Body | null): body is Body {
+function isPrometheusBody(body: Body | null): body is Body {
   if (body?.status === 'success') return typeof body.data?.resultType === 'string';
   return body?.status === 'error' && typeof body.errorType === 'string';
 }
 
-function readBody(status: number, body: Body, server: string, isQuoted: boolean): Outcome {
+function readBody(status: number, body: Body, server: string, mayQuoteErrors: boolean): Outcome {
   if (body.status === 'error') {
-    const detail = isQuoted && typeof body.error === 'string' ? `: ${firstLine(body.error, WORDS_MAX)}` : '';
+    const detail = mayQuoteErrors && typeof body.error === 'string' ? `: ${firstLine(body.error, MAX_MESSAGE_LENGTH)}` : '';
     const isRefused = status === 400 || status === 422;
     return isRefused ? mistake(`${server} refuses the query${detail}`) : unknown(`${server} cannot answer now${detail}`);
   }
@@ -142,7 +143,7 @@ function valuesOf(samples: readonly Sample[]): Outcome {
     // NaN counts as no data. It comes from 0/0, when the app had no requests.
     return Number.isNaN(number) ? [] : [number];
   });
-  const kept = values.length <= VALUES_MAX ? values : [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
+  const kept = values.length <= MAX_VALUES ? values : [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
   return { kind: 'values', values: kept };
 }
 
