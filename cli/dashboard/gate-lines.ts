@@ -1,6 +1,6 @@
 import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { filledIn } from '../../lib/gates/metrics/metrics.ts';
+import { expandQuery } from '../../lib/gates/metrics/metrics.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
 import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';
@@ -78,7 +78,7 @@ export function createGateLines(kube: Kube): GateLines {
     const sides = { canary: namesOf(true), control: namesOf(false) };
     const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - BEFORE_MS;
     const asked = {
-      query: filledIn(prometheus.query, { ...sides, rollout: 0, wave: 0, since: 0, candidate: '' }, (name) => ({ name, ip: null })),
+      query: expandQuery(prometheus.query, { ...sides, rollout: 0, wave: 0, since: 0, candidate: '' }, (name) => ({ name, ip: null })),
       start: String(start / 1000),
       end: String(now / 1000),
       step: String(Math.max(1, Math.ceil((now - start) / POINTS / 1000))),

@@ -1,6 +1,6 @@
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { claimsOf, provingPolicy, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
+import { policiesSelecting, provingPolicy, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
 import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
@@ -23,7 +23,7 @@ export function checkPod(
   report: (sidecar: string) => PodReport | string,
   isLabelled: boolean | null = null,
 ): readonly Finding[] {
-  const claims = claimsOf(pod.metadata?.labels ?? {}, policies);
+  const claims = policiesSelecting(pod.metadata?.labels ?? {}, policies);
   const selected = 'a policy selects the pod';
   if (claims.length === 0) return [{ title: selected, problem: `none does: give it the labels of a policy's spec.targets.selector` }];
   const seen = stripPod(pod as unknown as RawPod);

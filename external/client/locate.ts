@@ -5,7 +5,7 @@
 
 import { BlockList, connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { assertMayAsk, isElsewhere, lookupOf, type MayAsk, type HttpRequest, TOO_SLOW } from '../../lib/http/ask.ts';
+import { assertMayAsk, isAllowedAddress, lookupOf, type MayAsk, type HttpRequest, TOO_SLOW } from '../../lib/http/ask.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 
@@ -25,10 +25,10 @@ export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly
   return async (url, namespace) => {
     const service = serviceIn(url.hostname, namespace);
     const address = service === null ? null : await findServiceIp(kube, namespace, service);
-    if (address !== null) return 'ip' in address ? located(url, isElsewhere, address.ip) : address.message;
+    if (address !== null) return 'ip' in address ? located(url, isAllowedAddress, address.ip) : address.message;
     // `isElsewhere` rejects loopback, link-local and cloud metadata addresses, even if they are listed.
     const isListed = allowed.includes(url.hostname);
-    return located(url, (ip) => isElsewhere(ip) && (isListed || !isIn(PRIVATE_NETWORKS, ip) || isIn(nets, ip)));
+    return located(url, (ip) => isAllowedAddress(ip) && (isListed || !isIn(PRIVATE_NETWORKS, ip) || isIn(nets, ip)));
   };
 }
 
@@ -112,7 +112,7 @@ function isIn(nets: BlockList, address: string): boolean {
 }
 
 /** Returns the socket options for a protocol other than HTTP. The same rules for addresses apply. Throws if the address is not allowed. */
-export function toSocketAddress({ origin, servername, mayAsk = isElsewhere }: Located, tls: HttpRequest['tls']) {
+export function toSocketAddress({ origin, servername, mayAsk = isAllowedAddress }: Located, tls: HttpRequest['tls']) {
   assertMayAsk(origin, mayAsk);
   const { protocol, hostname, port } = new URL(origin);
   const where = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), lookup: lookupOf(mayAsk) };

@@ -4,7 +4,7 @@ import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
-import { isElsewhere, type MayAsk, createAsk } from '../../lib/http/ask.ts';
+import { isAllowedAddress, type MayAsk, createAsk } from '../../lib/http/ask.ts';
 import { readReceiverKeys, signWebhook } from '../../lib/http/auth-headers.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
@@ -36,7 +36,7 @@ const MAX_SIGNATURE_AGE_MS = 5 * 60_000;
  * `POST /RECEIVER` passes a signed message of the operator on to that receiver's broker. The answer is 202 only when the broker has confirmed the message.
  * Nothing is kept here: after any other answer the operator sends the message again. Later messages wait after 502, and do not wait after 422.
  */
-export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isElsewhere }: Options): Promise<Served> {
+export function serveRelay({ port, brokers, clock, readKeys = readReceiverKeys, mayAsk = isAllowedAddress }: Options): Promise<Served> {
   const ask = createAsk(clock, mayAsk);
   // The relay has its own thread, because a tenant's broker can stop the thread of the listeners.
   const runJob = createBrokerWorker();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test } from 'node:test';
 import { turnedClock } from '../../operator/link/testing/turned-clock.ts';
-import { isElsewhere, createAsk, type HttpRequest } from './ask.ts';
+import { isAllowedAddress, createAsk, type HttpRequest } from './ask.ts';
 import { aServer } from '../gates/testing/a-bake.ts';
 
 const never = new AbortController().signal;
@@ -117,7 +117,7 @@ for (const [address, expected] of [
   ['fd00::7', true],
   ['64:ff9b::a00:7', true],
 ] as const)
-  test(`a gate ${expected ? 'may' : 'may not'} ask at ${address}`, () => assert.equal(isElsewhere(address), expected));
+  test(`a gate ${expected ? 'may' : 'may not'} ask at ${address}`, () => assert.equal(isAllowedAddress(address), expected));
 
 test("nobody at the operator's own addresses is asked, however they are written, and it is not told who listens there", async (t) => {
   const { port, asked } = await aServer(t, (_, response) => response.end('ok'));

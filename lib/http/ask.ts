@@ -73,7 +73,7 @@ const MAX_CONCURRENT_REQUESTS = 32;
 /**
  * Creates an HTTP client for untrusted servers. Each request has its own connection, follows no redirect, and is limited in time and size.
  */
-export function createAsk(clock: Clock, mayAsk: MayAsk = isElsewhere, maxConcurrent = MAX_CONCURRENT_REQUESTS): Ask {
+export function createAsk(clock: Clock, mayAsk: MayAsk = isAllowedAddress, maxConcurrent = MAX_CONCURRENT_REQUESTS): Ask {
   const inSlot = slots(maxConcurrent);
   return (request, signal) =>
     inSlot(async () => {
@@ -212,7 +212,7 @@ BLOCKED.addSubnet('fd00:ec2::', 32, 'ipv6');
 for (const address of ['fd20:ce::254', 'fd00:c1::a9fe:a9fe', 'fd00:42::42', 'fd00:a9fe:a9fe::1']) BLOCKED.addAddress(address, 'ipv6');
 
 /** Whether an IP address is outside the blocked ranges. */
-export function isElsewhere(address: string): boolean {
+export function isAllowedAddress(address: string): boolean {
   const [bare = ''] = address.split('%');
   return !BLOCKED.check(bare, isIP(bare) === 6 ? 'ipv6' : 'ipv4');
 }

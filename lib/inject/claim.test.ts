@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { claimsOf, replacingPolicy, sidecarOf, startsOn } from './claim.ts';
+import { policiesSelecting, replacingPolicy, sidecarOf, startsOn } from './claim.ts';
 import { aPolicy } from './testing/shapes.ts';
 
 const SPEC = { sources: [{ configMap: { name: 'web-config' } }], handle: { http: { port: 8080, path: '/-/reload' } } };
@@ -19,10 +19,10 @@ for (const [policies, all, why] of [
   [[leaving, newer], [newer], 'one that is being deleted has nothing any more'],
   [[], [], 'no policy, no claim'],
 ] as const) {
-  test(`a pod that is selected: ${why}`, () => assert.deepEqual(claimsOf({ app: 'web' }, policies), all));
+  test(`a pod that is selected: ${why}`, () => assert.deepEqual(policiesSelecting({ app: 'web' }, policies), all));
 }
 
-test('a pod that no policy selects has none', () => assert.deepEqual(claimsOf({ app: 'batch' }, [older]), []));
+test('a pod that no policy selects has none', () => assert.deepEqual(policiesSelecting({ app: 'batch' }, [older]), []));
 
 test('of several policies that restart pods the oldest one replaces a pod, whoever else reloads it', () => {
   const restarts = { ...SPEC, handle: { restart: {} } };

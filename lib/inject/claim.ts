@@ -11,7 +11,7 @@ import { SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 
 /** The policies that select a pod of these labels, the oldest first. */
-export function claimsOf(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
+export function policiesSelecting(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
   return policies
     .filter(
       (policy) => policy.metadata.deletionTimestamp === undefined && !takesNoPods(policy) && matches(policy.spec.targets.selector, labels),
@@ -21,7 +21,7 @@ export function claimsOf(labels: Readonly<Record<string, string>>, policies: rea
 
 /** The policy that replaces a pod of these labels. A pod is made with one revision, so it is the oldest such policy. */
 export function replacingPolicy(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
-  return claimsOf(labels, policies).find(replacesPods) ?? null;
+  return policiesSelecting(labels, policies).find(replacesPods) ?? null;
 }
 
 /** Whether new pods of a release (a new pod template) wait until its first pod has run well. */
@@ -31,7 +31,7 @@ export function provesReleases(policy: ReloadPolicy): boolean {
 
 /** Returns the oldest policy that selects these labels and has `releases: Canary`. */
 export function provingPolicy(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
-  return claimsOf(labels, policies).find(provesReleases) ?? null;
+  return policiesSelecting(labels, policies).find(provesReleases) ?? null;
 }
 
 type OwnerMetadata = {
@@ -42,7 +42,7 @@ type OwnerMetadata = {
  * Whether a controller replaces the pod when it ends. Only then may the pod be pinned: a pod of a Job or a game server would keep its revision for ever.
  * For controllers of other kinds, the policy's status has the answer.
  */
-export function isMadeAgain(metadata: OwnerMetadata | undefined, { status }: ReloadPolicy): boolean {
+export function isRecreatedByController(metadata: OwnerMetadata | undefined, { status }: ReloadPolicy): boolean {
   const { owner, controller } = ownerOf((metadata ?? {}) as Parameters<typeof ownerOf>[0]);
   if (owner !== null) return true;
   return controller !== undefined && (status?.otherWorkloads ?? []).includes(`${controller.kind} ${controller.name}`);

@@ -11,7 +11,7 @@ import {
   type Shown,
   shownBy,
   sourceIn,
-  withAlone,
+  withSinglePaths,
   withMountPoints,
 } from './filled-volumes.ts';
 import { type SidecarConfig, ownVolumes } from './own-volumes.ts';
@@ -120,7 +120,7 @@ function firstSegment(path: string): string | undefined {
 function checkVariableSize({ pod, sources, found }: InjectionInput): string | null {
   const before = found.kind === 'injected' ? found.filled : [];
   const all = withMountPoints([...before, ...filledBy(sources, pod)], pod);
-  const kib = Math.ceil(Buffer.byteLength(filledVariable(withAlone(all, pod, new Set(before.map(({ name }) => name))))) / 1024);
+  const kib = Math.ceil(Buffer.byteLength(filledVariable(withSinglePaths(all, pod, new Set(before.map(({ name }) => name))))) / 1024);
   return kib <= FILLED_KIB
     ? null
     : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${FILLED_KIB} KiB: mount whole folders, without items`;

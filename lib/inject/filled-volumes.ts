@@ -154,7 +154,7 @@ export function singlePathOf({ subPath }: Mount, hasSidecarLayout: boolean): str
 }
 
 /** Adds to each volume the paths that containers mount alone. `filled`: names of the volumes that a sidecar fills already. */
-export function withAlone(volumes: readonly FilledVolume[], pod: PodManifest, filled: ReadonlySet<string>): readonly FilledVolume[] {
+export function withSinglePaths(volumes: readonly FilledVolume[], pod: PodManifest, filled: ReadonlySet<string>): readonly FilledVolume[] {
   const alone = Map.groupBy(
     allContainers(pod).flatMap(({ volumeMounts = [] }) =>
       volumeMounts.flatMap((mount) => ({ volume: mount.name, path: singlePathOf(mount, filled.has(mount.name)) })),

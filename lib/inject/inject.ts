@@ -5,9 +5,9 @@ import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
 import { isJob } from '../kube/pods.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
-import { claimsOf, isReplacing, sidecarOf, type SidecarOf, startsOn as stableOf } from './claim.ts';
+import { policiesSelecting, isReplacing, sidecarOf, type SidecarOf, startsOn as stableOf } from './claim.ts';
 import { type Contested, contestedIn, checkContested, withoutVolumes } from './contested-volumes.ts';
-import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withAlone, withMountPoints } from './filled-volumes.ts';
+import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withSinglePaths, withMountPoints } from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
 import { inMemory, type SidecarConfig, ownVolumes, type StartsOn } from './own-volumes.ts';
 import { allContainers, type Container, type PodManifest, type User } from './pod-spec.ts';
@@ -42,7 +42,7 @@ export function injectEach(
 ): readonly [Injection, ...Injection[]] {
   const labels = pod.metadata?.labels ?? {};
   if (labels[INJECT_LABEL] === 'false') return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
-  const selecting = claimsOf(labels, policies);
+  const selecting = policiesSelecting(labels, policies);
   const replacing = selecting.find(isReplacing);
   const [oldest, ...others] = selecting.filter((policy) => !isReplacing(policy)).slice(0, MAX_SIDECARS);
   if (selecting.length === 0) return [{ kind: 'none', message: 'no ReloadPolicy selects the pod' }];
@@ -172,7 +172,7 @@ function withSidecar({ pod, own, found, user, signals, options }: SidecarInjecti
   const filled = filledBy(own.sources, pod, user.runAsUser);
   const alreadyFilled = found.kind === 'injected' ? found.filled : [];
   const alreadyFilledNames = new Set(alreadyFilled.map(({ name }) => name));
-  const allFilled = withAlone(withMountPoints([...alreadyFilled, ...filled], pod), pod, alreadyFilledNames);
+  const allFilled = withSinglePaths(withMountPoints([...alreadyFilled, ...filled], pod), pod, alreadyFilledNames);
   const sidecar =
     found.kind === 'injected' ? withMoreVolumes(found, allFilled) : sidecarFor({ own, pod, filled: allFilled, user, signals, options });
   const filledNames = new Set(allFilled.map(({ name }) => name));

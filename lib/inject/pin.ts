@@ -38,7 +38,7 @@ export function pinPod(pod: PodManifest, { revision, sources, slot, renewed = []
   };
   // A pod may have thousands of references, so the names of each source are worked out once.
   const candidates = sources.map((source) => ({ source, names: namesOf(source), pinPrefix: withoutDigest(pinnedName(source.name, null)) }));
-  const renamed = withOtherSources(pod, (kind, name) => {
+  const renamed = withRenamedSources(pod, (kind, name) => {
     const prefix = isPin(name) ? withoutDigest(name) : null;
     const source = candidates.find(
       ({ source, names, pinPrefix }) => source.kind === kind && (pinPrefix === prefix || names.includes(name)),
@@ -62,7 +62,7 @@ export function pinPod(pod: PodManifest, { revision, sources, slot, renewed = []
  * Renames the ConfigMaps and Secrets that a pod refers to. Returns null if none is renamed.
  * `newNameFor` gives the new name, or null to keep an object.
  */
-export function withOtherSources(pod: PodManifest, newNameFor: (kind: SourceKind, name: string) => string | null): PodManifest | null {
+export function withRenamedSources(pod: PodManifest, newNameFor: (kind: SourceKind, name: string) => string | null): PodManifest | null {
   let hasRenamed = false;
   const resolveName = (kind: SourceKind, name: string | undefined) => {
     const newName = name === undefined ? null : newNameFor(kind, name);

@@ -17,7 +17,7 @@ const VERDICTS = { pass: 'Pass', wait: 'Wait', fail: 'Fail', unknown: 'Unknown',
  * Whether another digest key named the revisions in this status. Stored content cannot be checked against such names.
  * The policy then starts like a new one, and its sources go through the waves. The epoch stays, because pods have seen it.
  */
-export function isNamedByOther({ digestKey }: ReloadPolicyStatus, ownDigestKey: string): boolean {
+export function hasOtherDigestKey({ digestKey }: ReloadPolicyStatus, ownDigestKey: string): boolean {
   return digestKey !== undefined && digestKey !== ownDigestKey;
 }
 

@@ -13,7 +13,7 @@ import { pathOf } from '../kube/paths.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 import { troubleOf, type Troubled } from '../kube/containers.ts';
 import { WORKLOADS } from '../kube/workloads.ts';
-import { withOtherSources } from '../inject/pin.ts';
+import { withRenamedSources } from '../inject/pin.ts';
 import type { SourceContent } from '../sources/content.ts';
 import { kinds, type SourceData } from '../sources/source-kinds.ts';
 
@@ -179,7 +179,7 @@ export function createCheck(
     const app = withoutSidecars(template);
     if (app === null)
       return 'preflight.command cannot run: the sidecar in the manifest does not list the volumes that it fills. Remove the sidecar from the manifest, and let the webhook add it';
-    const appOnCopies = withOtherSources(app, (kind, source) => {
+    const appOnCopies = withRenamedSources(app, (kind, source) => {
       const i = sources.findIndex((it) => it.kind === kind && it.name === source);
       return i < 0 ? null : copyName(copySuffix, i);
     });

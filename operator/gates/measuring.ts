@@ -1,6 +1,6 @@
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
-import { type Ask, createAsk, isElsewhere } from '../../lib/http/ask.ts';
+import { type Ask, createAsk, isAllowedAddress } from '../../lib/http/ask.ts';
 import { type Bake, type GateContext, type Gate, type Outcome, unknown } from '../../lib/gates/gate.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Measure, Measured, Measurement } from '../plan/situation.ts';
@@ -18,7 +18,7 @@ type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> & {
 
 /** Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader measures from the start. */
 export function createGates(options: GatesOptions): Gates {
-  const shareOf = createShares(createAsk(options.clock, isElsewhere, REQUESTS.ofAll), options.clock);
+  const shareOf = createShares(createAsk(options.clock, isAllowedAddress, REQUESTS.ofAll), options.clock);
   const kubeOf = createReads(options.kube);
   return keepMeasuring({
     ...options,

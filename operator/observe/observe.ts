@@ -8,7 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
-import { isNamedByOther } from '../../lib/policy/status.ts';
+import { hasOtherDigestKey } from '../../lib/policy/status.ts';
 import { progressOf } from '../../lib/policy/stored-progress.ts';
 import type { Context } from '../runtime/context.ts';
 import { isNewTemplate, unknownTemplates } from '../plan/new-templates.ts';
@@ -167,7 +167,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
 /** Resets the status if it names revisions that are no longer kept. The policy then starts from the beginning. */
 function resetStaleStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context, 'revisions' | 'log'>): ReloadPolicy {
   const { status, spec, metadata } = policy;
-  const hasOtherKey = status !== undefined && isNamedByOther(status, revisions.digestKey);
+  const hasOtherKey = status !== undefined && hasOtherDigestKey(status, revisions.digestKey);
   // The kept revisions of a policy are deleted when it has left.
   const isBack = spec.leave !== true && (status?.reasons ?? []).some(({ reason }) => reason === 'Left');
   if (!hasOtherKey && !isBack) return policy;

@@ -3,7 +3,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pods.ts';
 import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { claimsOf, isReplacing } from '../../lib/inject/claim.ts';
+import { policiesSelecting, isReplacing } from '../../lib/inject/claim.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 
@@ -49,7 +49,7 @@ export function createPolicyFinder({ known, list, clock }: PolicyFinderOptions):
   return async (namespace, pod, isHurried = false) => {
     if (isHurried) return known(namespace);
     const end = clock.now() + TIMEOUT_MS;
-    const selecting = (policies: readonly ReloadPolicy[]) => claimsOf(pod.metadata?.labels ?? {}, policies);
+    const selecting = (policies: readonly ReloadPolicy[]) => policiesSelecting(pod.metadata?.labels ?? {}, policies);
     let policies = known(namespace);
     if (selecting(policies).length === 0) policies = await listed(namespace);
     if (selecting(policies).length === 0 && !isJob(pod.spec)) {

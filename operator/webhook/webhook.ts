@@ -4,7 +4,7 @@ import { escaped, firstLine } from '../../lib/text/one-line.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import type { PinRequest, Pinning } from './pinning.ts';
-import { isMadeAgain, isReplacing, replacingPolicy } from '../../lib/inject/claim.ts';
+import { isRecreatedByController, isReplacing, replacingPolicy } from '../../lib/inject/claim.ts';
 import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import { heldPod } from './hold-releases.ts';
@@ -85,7 +85,7 @@ async function reviewPod(
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
   const selecting = labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(labels, policies);
-  const claiming = selecting && isMadeAgain(newPod.metadata, selecting) ? selecting : null;
+  const claiming = selecting && isRecreatedByController(newPod.metadata, selecting) ? selecting : null;
   // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
   const replacing = claiming && (isReplacing(claiming) || hasSidecarOf(claiming, withSidecars)) ? claiming : null;
   const mayWait = !asked.dryRun && labels[INJECT_LABEL] !== 'false';

@@ -9,7 +9,7 @@ import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization, tlsFor } from '../../lib/http/auth-headers.ts';
 import { PLAIN_HTTP, readMountedKeys } from './access.ts';
-import { type JudgeOptions, matchExpression, wrongWith } from '../../lib/http/expect.ts';
+import { type JudgeOptions, matchExpression, checkAnswer } from '../../lib/http/expect.ts';
 
 /** A larger answer counts as a failure. */
 const MAX_BODY_BYTES = 64 * 1024;
@@ -158,7 +158,7 @@ function askAt(
       response.on('end', () => {
         const body = Buffer.concat(pieces);
         const answered = { status: response.statusCode ?? 0, body: body.toString('utf8') };
-        wrongWith(answered, access.expect, judgeOptions).then(
+        checkAnswer(answered, access.expect, judgeOptions).then(
           (mismatch) => {
             if (mismatch !== null) return fail(mismatch, true);
             end({ kind: 'answer', asked: description, body, encoding: response.headers['content-encoding'] });

@@ -7,7 +7,7 @@ import { millis } from '../../../crds/duration.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
 import { type Expect, keysOf, loginKeys, accessToWire, expectToWire } from '../../../crds/access.ts';
 import { authorization, tlsFor } from '../../http/auth-headers.ts';
-import { type JudgeOptions, type MatchResult, matchExpression, wrongWith } from '../../http/expect.ts';
+import { type JudgeOptions, type MatchResult, matchExpression, checkAnswer } from '../../http/expect.ts';
 import { hasSecret } from '../../kube/references.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { type InTurn, type HttpRequest, loadCa } from '../../http/ask.ts';
@@ -90,7 +90,7 @@ async function probeDirectly(
   const endpoint = cut(`:${spec.port}${spec.path}`, MAX_ENDPOINT_LENGTH);
   return async ({ uid, ip }, signal) => {
     const answer = await ask({ ...requestTarget(spec, ip), ...credentials, timeoutMs: TIMEOUT_MS, maxBytes: MAX_BODY_BYTES }, signal);
-    const message = answer.kind === 'answer' ? await wrongWith(answer, expect, judgeOptionsFor(uid)) : answer.message;
+    const message = answer.kind === 'answer' ? await checkAnswer(answer, expect, judgeOptionsFor(uid)) : answer.message;
     return message === null ? null : `${endpoint} ${message}`;
   };
 }

@@ -8,7 +8,7 @@ import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import { slots } from '../../limits/limiters.ts';
 import { type InTurn, createAsk } from '../../http/ask.ts';
 import type { GateContext } from '../gate.ts';
-import { filledIn, metricsGate, readAnswer } from './metrics.ts';
+import { expandQuery, metricsGate, readAnswer } from './metrics.ts';
 import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
 
 const TOKEN = { secret: { name: 'prom', key: 'token' } };
@@ -39,7 +39,7 @@ const queries: readonly [string, string, Partial<ReturnType<typeof aBake>['measu
 for (const [title, query, measure, expected] of queries) {
   test(`a query is filled in: ${title}`, () => {
     assert.equal(
-      filledIn(query, aBake({ measure }).measure, (uid) => ({ name: uid, ip: null })),
+      expandQuery(query, aBake({ measure }).measure, (uid) => ({ name: uid, ip: null })),
       expected,
     );
   });

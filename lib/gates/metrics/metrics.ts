@@ -54,7 +54,7 @@ export function metricsGate(
     if (typeof secureContext === 'string') return mistake(secureContext);
     if (bearer && !VALID_TOKEN.test(bearer.value))
       return mistake(`the key ${token?.secret.key} of Secret ${token?.secret.name} is no token`);
-    const expanded = filledIn(query, measure, podOf);
+    const expanded = expandQuery(query, measure, podOf);
     if (expanded.length > MAX_QUERY_LENGTH)
       return mistake(`the query has ${expanded.length} characters with the names of pods in it: use {{canary}} and {{control}} less often`);
     const answer = await ask(
@@ -82,7 +82,7 @@ export function metricsGate(
 /**
  * Replaces `{{canary}}` and `{{control}}` by an expression such as `(?:web-1|web-2[.]a)`. Unlike a backslash, `[.]` works in any quotes.
  */
-export function filledIn(query: string, { canary, control }: Measure, podOf: PodOf): string {
+export function expandQuery(query: string, { canary, control }: Measure, podOf: PodOf): string {
   const namesOf = (uids: readonly string[]) => {
     const names = uids.flatMap((uid) => podOf(uid)?.name ?? []).slice(0, MAX_NAMES);
     return names.length === 0 ? NO_POD : `(?:${names.map((name) => name.replaceAll('.', '[.]')).join('|')})`;
