@@ -28,36 +28,41 @@ async function listNames(argument: string, flags: ClusterFlags): Promise<readonl
 }
 
 function parseFlags(words: readonly string[]): ClusterFlags {
-  const after = (...flags: readonly string[]) => words[words.findIndex((word) => flags.includes(word)) + 1 || words.length];
-  const [namespace, context, kubeconfig] = [after('-n', '--namespace'), after('--context'), after('--kubeconfig')];
+  // If the flag is absent, the index is past the end, and the value is undefined.
+  const valueAfter = (...flags: readonly string[]) => words[words.findIndex((word) => flags.includes(word)) + 1 || words.length];
+  const [namespace, context, kubeconfig] = [valueAfter('-n', '--namespace'), valueAfter('--context'), valueAfter('--kubeconfig')];
   return { ...(namespace && { namespace }), ...(context && { context }), ...(kubeconfig && { kubeconfig }) };
 }
 
 /** `names` lists the values for a command's first argument, or returns null if that argument names no object. */
-export type Completing = { readonly words: readonly string[]; readonly names: (argument: string) => Promise<readonly string[] | null> };
+export type CompletionInput = {
+  readonly words: readonly string[];
+  readonly names: (argument: string) => Promise<readonly string[] | null>;
+};
 
 /** The candidates for the last word, which may be empty. */
-export async function completions(program: Command, { words, names }: Completing): Promise<readonly string[]> {
-  const begun = words.at(-1) ?? '';
-  const before = words.slice(0, -1);
-  const all = await candidates(program, before, begun, names);
-  return all.filter((candidate) => candidate.startsWith(begun));
+export async function completions(program: Command, { words, names }: CompletionInput): Promise<readonly string[]> {
+  const prefix = words.at(-1) ?? '';
+  const previousWords = words.slice(0, -1);
+  const all = await candidates(program, previousWords, prefix, names);
+  return all.filter((candidate) => candidate.startsWith(prefix));
 }
 
 async function candidates(
   program: Command,
-  before: readonly string[],
-  begun: string,
-  names: Completing['names'],
+  previousWords: readonly string[],
+  prefix: string,
+  names: CompletionInput['names'],
 ): Promise<readonly string[]> {
-  const command = program.commands.find((it) => it.name() === before[0]);
-  if (!command) return before.length === 0 ? program.commands.map((it) => it.name()) : [];
-  const option = optionWithValue(command, before.at(-1));
+  const command = program.commands.find((it) => it.name() === previousWords[0]);
+  if (!command) return previousWords.length === 0 ? program.commands.map((it) => it.name()) : [];
+  const option = optionWithValue(command, previousWords.at(-1));
   if (option) return option.argChoices ?? [];
-  if (begun.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
+  if (prefix.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
   const [argument] = command.registeredArguments;
-  const isFirst = before.slice(1).every((word, i) => word.startsWith('-') || optionWithValue(command, before[i]));
-  return argument && isFirst ? ((await names(argument.name())) ?? []) : [];
+  // True if each word after the command is an option or an option's value. `previousWords[i]` is the word before `word`.
+  const isFirstArgument = previousWords.slice(1).every((word, i) => word.startsWith('-') || optionWithValue(command, previousWords[i]));
+  return argument && isFirstArgument ? ((await names(argument.name())) ?? []) : [];
 }
 
 function optionWithValue({ options }: Command, word: string | undefined): Option | undefined {

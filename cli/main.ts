@@ -4,7 +4,7 @@
 import { CommanderError } from 'commander';
 import { nodeTooOld } from './node-version.ts';
 
-const USAGE = 2;
+const USAGE_EXIT_CODE = 2;
 
 process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
   // A reader that closes the pipe early, such as `head`, is no error.
@@ -13,20 +13,20 @@ process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
   process.exit(1);
 });
 
-const [word, ...words] = process.argv.slice(2);
+const [command, ...args] = process.argv.slice(2);
 
 const tooOld = nodeTooOld(process.versions.node);
 if (tooOld !== null) {
   console.error(tooOld);
-  process.exit(USAGE);
+  process.exit(USAGE_EXIT_CODE);
 }
 
 // These modules are loaded after the version check. On an older Node, their imports fail with a stack trace.
 try {
-  if (word === '__complete') process.stdout.write(await (await import('./completion.ts')).completeForKubectl(words));
+  if (command === '__complete') process.stdout.write(await (await import('./completion.ts')).completeForKubectl(args));
   else await (await import('./program.ts')).createProgram().parseAsync();
 } catch (error) {
   if (!(error instanceof CommanderError)) console.error(error instanceof Error ? error.message : error);
   // Commander also throws for --help, with exit code 0.
-  process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? 0 : USAGE;
+  process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? 0 : USAGE_EXIT_CODE;
 }

@@ -42,16 +42,16 @@ export const commands: readonly CommandEntry[] = [
   uninstall,
 ];
 
-export function createProgram(surroundings: CommandContext = { open: createCluster, end }): Command {
-  const whole = new Command('kubectl reload')
+export function createProgram(context: CommandContext = { open: createCluster, end: printOutcome }): Command {
+  const program = new Command('kubectl reload')
     .usage('COMMAND')
     .description('Look at and steer the rollouts of Fleet Reload: a ConfigMap or Secret reaches one pod first, then the others.')
     .exitOverride();
-  for (const { add } of commands) add(whole, surroundings);
-  return whole;
+  for (const { add } of commands) add(program, context);
+  return program;
 }
 
-function end({ stdout, stderr, exitCode }: Outcome): void {
+function printOutcome({ stdout, stderr, exitCode }: Outcome): void {
   process.stdout.write(stdout);
   for (const line of stderr) console.error(line);
   process.exitCode = exitCode;

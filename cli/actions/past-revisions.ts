@@ -4,14 +4,14 @@ import type { Reload } from '../../crds/reload.ts';
 
 /** The revision that the pods ran before the current stable one. Null if no Reload records it. `reloads` is oldest first. */
 export function previousStable({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): string | null {
-  const brought = reloads.findLast(
-    ({ spec, status: of }) =>
+  const rolloutOfStable = reloads.findLast(
+    ({ spec, status: reloadStatus }) =>
       spec.policy === metadata.name &&
       spec.revision === status?.stableRevision &&
       spec.rollout !== undefined &&
-      of?.outcome === 'Succeeded',
+      reloadStatus?.outcome === 'Succeeded',
   );
-  return brought?.spec.from ?? null;
+  return rolloutOfStable?.spec.from ?? null;
 }
 
 /** A failed revision. A retry is written into the Reload of `rollout`. */

@@ -1,3 +1,5 @@
+// Tells whether the last edit of a policy's sources has reached all pods. The commands `wait` and `leave` use this.
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
@@ -54,14 +56,14 @@ export async function readSourceVersions({ kube, namespace }: Cluster, { spec, s
       const plural = kind === 'Secret' ? 'secrets' : 'configmaps';
       const object = await kube
         .get<{ metadata: { resourceVersion: string } }>(pathOf({ apiVersion: 'v1', plural }, { namespace, name }), { metadataOnly: true })
-        .catch(nullIfRefused);
+        .catch(nullIfApiRefused);
       return object === null ? [] : [[`${kind}/${name}`, object.metadata.resourceVersion] as const];
     }),
   );
   return new Map(found.flat());
 }
 
-function nullIfRefused(error: unknown): null {
+function nullIfApiRefused(error: unknown): null {
   if (error instanceof KubeError && error.kind === 'refusal') return null;
   throw error;
 }

@@ -37,9 +37,13 @@ const resource = (apiVersion: string, ...plurals: readonly string[]): readonly R
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
 const WEBHOOKS = { apiVersion: 'admissionregistration.k8s.io/v1', plural: 'mutatingwebhookconfigurations' };
-const RULES = resource('admissionregistration.k8s.io/v1', 'validatingadmissionpolicybindings', 'validatingadmissionpolicies');
+const ADMISSION_POLICY_KINDS = resource(
+  'admissionregistration.k8s.io/v1',
+  'validatingadmissionpolicybindings',
+  'validatingadmissionpolicies',
+);
 /** The other kinds that the chart installs. */
-const INSTALLED = [
+const CHART_KINDS = [
   ...resource('v1', 'services', 'serviceaccounts', 'configmaps', 'secrets'),
   ...resource('policy/v1', 'poddisruptionbudgets'),
   ...resource('networking.k8s.io/v1', 'networkpolicies'),
@@ -57,7 +61,8 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
   // From here on, new pods start without our webhook.
   deleteWebhooks,
   deleteOperators,
-  async (kube) => (await Promise.all(RULES.map((rule) => deleteSteps(kube, rule, 'admission rules', { query: BY_OUR_LABEL })))).flat(),
+  async (kube) =>
+    (await Promise.all(ADMISSION_POLICY_KINDS.map((rule) => deleteSteps(kube, rule, 'admission rules', { query: BY_OUR_LABEL })))).flat(),
   ungatePods,
   reattachPods,
   deleteRevisionCopies,
@@ -103,6 +108,7 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
     : [...steps, { description: 'operators that have to end first', run: () => poll(arePodsGone, DELETION_TIMEOUT_MS) }];
 }
 
+/** Removes our scheduling gates. Without the operator, these pods would stay Pending. */
 async function ungatePods(kube: Kube): Promise<readonly RemovalStep[]> {
   const pods = await listObjects<Pod>(kube, PODS, {}, 'status.phase=Pending');
   const isOurs = ({ name }: { readonly name: string }) => name.startsWith(KEY_PREFIX);
@@ -123,13 +129,16 @@ async function ungatePods(kube: Kube): Promise<readonly RemovalStep[]> {
     }));
 }
 
-/** Gives detached pods back to their ReplicaSet. The ReplicaSet then deletes one surplus pod, and prefers a pod that is not Ready. */
+/**
+ * Gives detached pods back to their ReplicaSet. The operator detaches a pod by adding a prefix to its pod-template-hash label. The ReplicaSet
+ * then deletes one surplus pod, and prefers a pod that is not Ready.
+ */
 async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
   const pods = (await listObjects<Pod>(kube, PODS, { labelSelector: TEMPLATE_HASH })).filter(({ metadata }) =>
     metadata.labels?.[TEMPLATE_HASH]?.startsWith(DETACHED),
   );
   if (pods.length === 0) return [];
-  const sets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(kube, {
+  const replicaSets = await listObjects<Listed & { readonly spec: { readonly replicas?: number } }>(kube, {
     ...DEPLOYMENTS,
     plural: 'replicasets',
   });
@@ -137,27 +146,28 @@ async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
     const { name, namespace, uid, labels = {} } = metadata;
     const hash = labels[TEMPLATE_HASH]?.slice(DETACHED.length) ?? '';
     // A ReplicaSet of an older template wants no pods, and would delete this one before its successor serves.
-    const isWanted = sets.some(
+    const isWanted = replicaSets.some(
       (set) => set.metadata.namespace === namespace && set.metadata.labels?.[TEMPLATE_HASH] === hash && (set.spec.replicas ?? 1) > 0,
     );
     if (!isWanted) return { description: `delete pod ${namespace}/${name} when its successor is Ready: no ReplicaSet has it` };
-    const given = { uid, labels: { [TEMPLATE_HASH]: hash }, ownerReferences: null, annotations: { [SAFE_TO_EVICT]: null } };
+    const restoredMetadata = { uid, labels: { [TEMPLATE_HASH]: hash }, ownerReferences: null, annotations: { [SAFE_TO_EVICT]: null } };
     return {
       description: 'pods that their ReplicaSet takes back',
-      run: () => kube.patch(objectPath(PODS, metadata), { metadata: given }, 'merge', { query: MANAGER }),
+      run: () => kube.patch(objectPath(PODS, metadata), { metadata: restoredMetadata }, 'merge', { query: MANAGER }),
     };
   });
 }
 
 /** A copy that is in use gets its pods and workloads as owners, so Kubernetes deletes the copy after them. Other copies are deleted now. */
 async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]> {
-  const kept = (
+  const copies = (
     await Promise.all(
       Object.entries({ ConfigMap: 'configmaps', Secret: 'secrets' }).map(async ([kind, plural]) => {
         const sourceResource = { apiVersion: 'v1', plural };
-        const marked = await listObjects<Listed>(kube, sourceResource, { labelSelector: KEPT_LABEL });
-        const authorities = kind === 'ConfigMap' ? await listObjects<Listed>(kube, sourceResource, {}, 'metadata.name=fleetreload-ca') : [];
-        return [...marked, ...authorities].map(({ metadata }) => ({
+        const revisionCopies = await listObjects<Listed>(kube, sourceResource, { labelSelector: KEPT_LABEL });
+        const caConfigMaps =
+          kind === 'ConfigMap' ? await listObjects<Listed>(kube, sourceResource, {}, 'metadata.name=fleetreload-ca') : [];
+        return [...revisionCopies, ...caConfigMaps].map(({ metadata }) => ({
           metadata,
           path: objectPath(sourceResource, metadata),
           ref: `${kind}/${metadata.name}`,
@@ -165,9 +175,9 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
       }),
     )
   ).flat();
-  const namespaces = [...new Set(kept.flatMap(({ metadata }) => metadata.namespace ?? []))];
+  const namespaces = [...new Set(copies.flatMap(({ metadata }) => metadata.namespace ?? []))];
   const users = new Map(await Promise.all(namespaces.map(async (it) => [it, await findUsers(kube, it)] as const)));
-  return kept.map(({ metadata, path, ref }) => {
+  return copies.map(({ metadata, path, ref }) => {
     const ownerReferences = (users.get(metadata.namespace ?? '') ?? [])
       .filter(({ refersTo }) => refersTo.has(ref))
       .map(({ owner }) => owner);
@@ -182,8 +192,8 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
 
 /** Apps read the objects that an ExternalConfig wrote. Without their owner reference, these objects outlive the ExternalConfig. */
 async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]> {
-  const copying = await listObjects<ExternalConfig>(kube, { apiVersion: API_VERSION, plural: 'externalconfigs' });
-  const steps = copying.map(async ({ metadata: { namespace = '', uid }, spec: { to } }) => {
+  const externalConfigs = await listObjects<ExternalConfig>(kube, { apiVersion: API_VERSION, plural: 'externalconfigs' });
+  const steps = externalConfigs.map(async ({ metadata: { namespace = '', uid }, spec: { to } }) => {
     const resource = { apiVersion: 'v1', plural: to.secret === undefined ? 'configmaps' : 'secrets' };
     const name = (to.secret ?? to.configMap)?.name ?? '';
     const copies = await listObjects<Listed>(kube, resource, {}, `metadata.name=${name}`, namespace);
@@ -216,10 +226,10 @@ async function findUsers(kube: Kube, namespace: string) {
 
 async function unlabelNamespaces(kube: Kube): Promise<readonly RemovalStep[]> {
   const namespaces = { apiVersion: 'v1', plural: 'namespaces' };
-  const without = (marks: Readonly<Record<string, string>> = {}) =>
-    Object.fromEntries(Object.keys(marks).flatMap((key) => (key.startsWith(KEY_PREFIX) ? [[key, null]] : [])));
+  const removalPatch = (entries: Readonly<Record<string, string>> = {}) =>
+    Object.fromEntries(Object.keys(entries).flatMap((key) => (key.startsWith(KEY_PREFIX) ? [[key, null]] : [])));
   return (await listObjects<Listed>(kube, namespaces)).flatMap(({ metadata }) => {
-    const [labels, annotations] = [without(metadata.labels), without(metadata.annotations)];
+    const [labels, annotations] = [removalPatch(metadata.labels), removalPatch(metadata.annotations)];
     if (Object.keys({ ...labels, ...annotations }).length === 0) return [];
     const run = () => kube.patch(objectPath(namespaces, metadata), { metadata: { labels, annotations } }, 'merge', { query: MANAGER });
     return [{ description: 'Namespaces with our labels', run }];
@@ -232,13 +242,13 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
   const releaseByNamespace = new Map(
     accounts.map(({ metadata }) => [metadata.namespace ?? '', metadata.labels?.['app.kubernetes.io/instance'] ?? '']),
   );
-  const made = [...releaseByNamespace].flatMap(([namespace, release]) => [
+  const runtimeObjectPaths = [...releaseByNamespace].flatMap(([namespace, release]) => [
     ...['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys', `${release}-webhook-keys`].map((name) =>
       objectPath({ apiVersion: 'v1', plural: 'secrets' }, { namespace, name }),
     ),
     objectPath({ apiVersion: 'coordination.k8s.io/v1', plural: 'leases' }, { namespace, name: 'fleet-reload' }),
   ]);
-  const records = await Promise.all(
+  const helmRecordSteps = await Promise.all(
     [...releaseByNamespace].map(([namespace, release]) =>
       deleteSteps(kube, { apiVersion: 'v1', plural: 'secrets' }, "Helm's records of the release", {
         query: { labelSelector: `owner=helm,name=${release}` },
@@ -246,18 +256,21 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
       }),
     ),
   );
-  const labelled = await Promise.all(
-    INSTALLED.map((each) => deleteSteps(kube, each, 'objects that the chart installed', { query: BY_OUR_LABEL })),
+  const chartSteps = await Promise.all(
+    CHART_KINDS.map((each) => deleteSteps(kube, each, 'objects that the chart installed', { query: BY_OUR_LABEL })),
   );
-  const own = made.map((path) => ({ description: 'keys and Leases of the operator', run: () => kube.remove(path) }));
-  return [...labelled.flat(), ...own, ...records.flat()];
+  const runtimeObjectSteps = runtimeObjectPaths.map((path) => ({
+    description: 'keys and Leases of the operator',
+    run: () => kube.remove(path),
+  }));
+  return [...chartSteps.flat(), ...runtimeObjectSteps, ...helmRecordSteps.flat()];
 }
 
 /** This phase is last, because it deletes all policies and Reloads. Finalizers are removed first: their controller may be gone. */
 async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
   const crds = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
   const ourCrds = (await listObjects<Listed>(kube, crds)).filter(({ metadata }) => metadata.name.endsWith('.fleetreload.dev'));
-  const held = await Promise.all(
+  const finalizerSteps = await Promise.all(
     ourCrds.map(async ({ metadata: { name } }) => {
       const kind = { apiVersion: API_VERSION, plural: name.slice(0, name.indexOf('.')) };
       return (await listObjects<Listed>(kube, kind))
@@ -275,11 +288,12 @@ async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
     const isGone = async () => ((await listObjects<Listed>(kube, crds)).some((it) => it.metadata.name === metadata.name) ? null : true);
     await poll(isGone, DELETION_TIMEOUT_MS);
   };
-  return [...held.flat(), ...ourCrds.map((definition) => ({ description, run: () => removeAll(definition) }))];
+  return [...finalizerSteps.flat(), ...ourCrds.map((definition) => ({ description, run: () => removeAll(definition) }))];
 }
 
 type DeleteScope = { readonly query?: { readonly labelSelector: string }; readonly namespace?: string };
 
+/** One step for each object that matches. Each step deletes its object. */
 async function deleteSteps(
   kube: Kube,
   kind: Resource,

@@ -1,3 +1,6 @@
+// A user steers a rollout by writing an action (approve, pause, promote, abort) into the rollout's Reload object.
+// The operator acknowledges the action in `status.heard` of the policy, and may refuse it there.
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
 import { readReason, type ReasonCode, sayReasons } from '../../operator/plan/reasons.ts';
@@ -8,36 +11,36 @@ import { poll } from '../terminal/poll.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
 type Status = NonNullable<ReloadPolicy['status']>;
-type Acknowledged = NonNullable<Status['heard']>[number];
+type Acknowledgement = NonNullable<Status['heard']>[number];
 
 /** A running operator acknowledges an action at once. */
 const ACK_TIMEOUT_MS = 10_000;
 
 /**
- * Writes an action into the Reload of the open rollout, and waits for the operator to acknowledge it. `result` ends the success message,
- * such as `is paused`.
+ * Writes an action into the Reload of the open rollout, and waits for the operator to acknowledge it. A rollout is open until it has
+ * an outcome. `successText` ends the success message, such as `is paused`.
  */
 export async function requestAction(
   cluster: Cluster,
   policy: ReloadPolicy,
-  action: Acknowledged['verb'],
+  action: Acknowledgement['verb'],
   fields: ActionFields,
-  result: string,
+  successText: string,
   timeoutMs = ACK_TIMEOUT_MS,
 ): Promise<Outcome> {
-  const reload = openReloadName(policy);
-  if (reload === null) return refused(describeNoRollout(policy));
-  const value = { ...fields, ...(await readUserField(cluster)) };
+  const reloadName = openReloadName(policy);
+  if (reloadName === null) return refused(describeNoRollout(policy));
+  const request = { ...fields, ...(await readUserField(cluster)) };
   // The patch replaces the whole field. A merge would keep parts of the previous request.
-  await patchReload(cluster, reload, [{ op: 'add', path: `/spec/${action}`, value }]);
-  const acknowledged = await poll(async () => findAcknowledgement(action, value, await readStatus(cluster, policy)), timeoutMs);
-  if (acknowledged === null)
+  await patchReload(cluster, reloadName, [{ op: 'add', path: `/spec/${action}`, value: request }]);
+  const acknowledgement = await poll(async () => findAcknowledgement(action, request, await readStatus(cluster, policy)), timeoutMs);
+  if (acknowledgement === null)
     return refused(
-      `${reload} has your request, but no operator answered within ${timeoutMs / 1000}s: the operator handles the request when it has a leader`,
+      `${reloadName} has your request, but no operator answered within ${timeoutMs / 1000}s: the operator handles the request when it has a leader`,
     );
-  return acknowledged.refused === undefined
-    ? done(`${reload} ${result}`)
-    : refused(`${reload} refuses to ${action}: ${acknowledged.refused}; once that is mended, say it again with another --reason`);
+  return acknowledgement.refused === undefined
+    ? done(`${reloadName} ${successText}`)
+    : refused(`${reloadName} refuses to ${action}: ${acknowledgement.refused}; once that is mended, say it again with another --reason`);
 }
 
 /** The name of the open rollout's Reload, such as `web-7`. Null if no rollout is open. */
@@ -51,50 +54,57 @@ export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy):
     : `${name} had no rollout yet`;
 }
 
-export async function patchReload({ kube, namespace }: Cluster, reload: string, operations: readonly object[]): Promise<void> {
-  await kube.patch(reloadPath(namespace, reload), operations, 'json', { query: MANAGER });
+/** `operations` is a JSON Patch. */
+export async function patchReload({ kube, namespace }: Cluster, reloadName: string, operations: readonly object[]): Promise<void> {
+  await kube.patch(reloadPath(namespace, reloadName), operations, 'json', { query: MANAGER });
 }
 
 async function readStatus(cluster: Cluster, { metadata }: ReloadPolicy): Promise<Status> {
   return (await getPolicy(cluster, metadata.name)).status ?? {};
 }
 
-/** A request that equals an earlier one matches the earlier acknowledgement. */
+/**
+ * Finds the acknowledgement with the same action, wave, reason and user (`by`). Requests have no ID, so a repeated request finds the
+ * acknowledgement of the first one.
+ */
 function findAcknowledgement(
-  action: Acknowledged['verb'],
+  action: Acknowledgement['verb'],
   { wave, reason, by }: ActionFields & { by?: string },
   { heard = [] }: Status,
-): Acknowledged | null {
-  const isMatch = (it: Acknowledged) =>
+): Acknowledgement | null {
+  const isMatch = (it: Acknowledgement) =>
     it.verb === action && it.wave === wave && it.reason === reason && (by === undefined || it.by === by);
   return heard.find(isMatch) ?? null;
 }
 
 type ReloadAnswer = NonNullable<ReloadStatus['answer']>;
 
-/** Waits for `status.answer` of the Reload of an undo or a retry. `isOwnAnswer` must reject answers to older requests. */
+/**
+ * Waits for the operator's answer to an undo or a retry. These two are answered in `status.answer` of the Reload, and not in the policy.
+ * `isOwnAnswer` must reject answers to older requests.
+ */
 export async function awaitAnswer(
   cluster: Cluster,
-  reload: string,
+  reloadName: string,
   isOwnAnswer: (answer: ReloadAnswer) => boolean = () => true,
 ): Promise<Outcome> {
   const answer = await poll(async () => {
-    const it = (await findReload(cluster, reload))?.status?.answer;
-    return it !== undefined && isOwnAnswer(it) ? it : null;
+    const latest = (await findReload(cluster, reloadName))?.status?.answer;
+    return latest !== undefined && isOwnAnswer(latest) ? latest : null;
   }, ACK_TIMEOUT_MS);
   if (answer === null)
     return refused(
-      `${reload} has your request, but no operator answered within 10s: the operator handles the request when it has a leader`,
+      `${reloadName} has your request, but no operator answered within 10s: the operator handles the request when it has a leader`,
     );
-  if (answer.refused !== undefined) return refused(`${reload} is refused: ${answer.refused}`);
-  return done(answer.rollout === undefined ? `${reload} was taken up` : `${reload} was taken up: rollout ${answer.rollout}`);
+  if (answer.refused !== undefined) return refused(`${reloadName} is refused: ${answer.refused}`);
+  return done(answer.rollout === undefined ? `${reloadName} was taken up` : `${reloadName} was taken up: rollout ${answer.rollout}`);
 }
 
-/** An approval does not lift these holds. */
-const HOLDS: ReadonlySet<ReasonCode> = new Set(['PolicyPaused', 'RolloutPaused', 'Frozen', 'WindowClosed', 'WindowInvalid']);
+/** A hold is a reason for a rollout to wait. These holds stay after an approval. */
+const HOLD_REASONS: ReadonlySet<ReasonCode> = new Set(['PolicyPaused', 'RolloutPaused', 'Frozen', 'WindowClosed', 'WindowInvalid']);
 
 /** The holds that remain after an approval, such as `paused by admin`. Null if there are none. */
 export function describeRemainingHolds({ status }: ReloadPolicy): string | null {
-  const holds = (status?.reasons ?? []).flatMap((it) => readReason(it) ?? []).filter(({ reason }) => HOLDS.has(reason));
+  const holds = (status?.reasons ?? []).flatMap((it) => readReason(it) ?? []).filter(({ reason }) => HOLD_REASONS.has(reason));
   return holds.length === 0 ? null : sayReasons(holds);
 }

@@ -28,7 +28,7 @@ function shortenYamlError(error: Error): never {
   throw new Error(`the kubeconfig is no YAML: ${error.message.split('\n')[0]}`, { cause: error });
 }
 
-const REVIEWS = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+const SELF_REVIEWS_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 
 /**
  * The `by` field of an action: the user's name at the API server. If the name is unknown or too long, the result is empty, and the operator
@@ -37,7 +37,7 @@ const REVIEWS = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: string }> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   const answer = await kube
-    .create<{ status?: { userInfo?: { username?: string } } }>(REVIEWS, review, { query: MANAGER })
+    .create<{ status?: { userInfo?: { username?: string } } }>(SELF_REVIEWS_PATH, review, { query: MANAGER })
     .catch(() => null);
   const by = answer?.status?.userInfo?.username ?? '';
   return by === '' || by.length > BY_MAX ? {} : { by };

@@ -1,3 +1,5 @@
+// Reads the content of revisions. The operator keeps an immutable copy of each source for the revisions that it may still need.
+
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
@@ -22,11 +24,12 @@ export function indexRevisions(policies: readonly ReloadPolicy[], reloads: reado
 export function readContents({ kube, namespace }: Cluster, sources: readonly SourceRef[]): Promise<readonly SourceContent[]> {
   return Promise.all(
     sources.map(async ({ kind, name, digest }) => {
+      // A source that did not exist has no digest and no copy.
       if (digest == null) return { kind, name, digest: null, files: [] };
       const { plural, filesOf } = kinds[kind];
-      const kept = keptName(name, digest);
-      const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: kept }));
-      if (object === null) throw new Error(`${kind} ${kept} is gone: somebody deleted a revision that is kept`);
+      const copyName = keptName(name, digest);
+      const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }));
+      if (object === null) throw new Error(`${kind} ${copyName} is gone: somebody deleted a revision that is kept`);
       return { kind, name, digest, files: filesOf(object) };
     }),
   );

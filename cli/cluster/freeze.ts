@@ -1,3 +1,5 @@
+// A freeze is an annotation on a Namespace that makes its rollouts wait. A freeze of the operator's namespace applies to all namespaces.
+
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/windows.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
@@ -18,10 +20,10 @@ export async function annotateFreeze({ kube }: Cluster, name: string, reason: st
   return found.metadata.annotations?.[FREEZE_ANNOTATION];
 }
 
-/** The operator's message for a freeze of this namespace or of `system`. Null if neither is frozen, or if the user may not read Namespaces. */
-export async function readFreeze({ kube, namespace }: Cluster, system: string): Promise<string | null> {
+/** The message for a freeze of this namespace or of the operator's. Null if neither is frozen, or if the user may not read Namespaces. */
+export async function readFreeze({ kube, namespace }: Cluster, operatorNamespace: string): Promise<string | null> {
   const reasonOf = async (name: string) =>
     freezeIn((await kube.get<Namespace>(pathOf(NAMESPACES, { name })).catch(() => null))?.metadata.annotations);
-  const reasons = new Map(await Promise.all([namespace, system].map(async (name) => [name, await reasonOf(name)] as const)));
-  return freezeOf(namespace, system, (name) => reasons.get(name));
+  const reasons = new Map(await Promise.all([namespace, operatorNamespace].map(async (name) => [name, await reasonOf(name)] as const)));
+  return freezeOf(namespace, operatorNamespace, (name) => reasons.get(name));
 }

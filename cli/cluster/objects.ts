@@ -1,3 +1,5 @@
+// Reads ReloadPolicies and Reloads from the cluster.
+
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
@@ -39,12 +41,12 @@ export function policyPath(namespace: string, name: string): string {
   return pathOf(POLICIES, { namespace, name });
 }
 
-/** The Reloads of the namespace, oldest first. Requests, which have no rollout number, are included. */
+/** The Reloads of the namespace, oldest first. This includes a user's requests, such as an undo, which have no rollout number. */
 export async function listReloads({ kube, namespace }: Cluster): Promise<readonly Reload[]> {
   const { items } = await kube.list<Reload>(pathOf(RELOADS, { namespace }));
   return items
     .map((item) => ({ ...item, apiVersion: API_VERSION, kind: 'Reload' as const }))
-    .toSorted((a, b) => bornAt(a).localeCompare(bornAt(b)) || (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0));
+    .toSorted((a, b) => creationTime(a).localeCompare(creationTime(b)) || (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0));
 }
 
 export function findReload({ kube, namespace }: Cluster, name: string): Promise<Reload | null> {
@@ -55,6 +57,6 @@ export function reloadPath(namespace: string, name?: string): string {
   return pathOf(RELOADS, { namespace, ...(name !== undefined && { name }) });
 }
 
-function bornAt({ metadata }: Reload): string {
+function creationTime({ metadata }: Reload): string {
   return metadata.creationTimestamp ?? '';
 }

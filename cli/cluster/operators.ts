@@ -15,6 +15,7 @@ export type Operator = {
   readonly version: string | null;
   readonly image: string;
   readonly sidecarImage: string | null;
+  /** The names of the leader's Lease and of the MutatingWebhookConfiguration. */
   readonly lease: string;
   readonly webhook: string;
   /** The namespaces that the operator watches, and those in which it reads Secrets. Null means all. */
@@ -27,19 +28,19 @@ export type Operator = {
   readonly webhookReady: number;
 };
 
-/** Finds operators by the labels of their Deployments: in `system` if given, else in all namespaces, else in the default one. */
-export async function findOperators({ kube }: Cluster, system?: string): Promise<readonly Operator[]> {
-  const found = async (namespace?: string) => {
-    const at = pathOf(DEPLOYMENTS, namespace === undefined ? {} : { namespace });
-    const { items } = await kube.list<Deployment>(at, { query: { labelSelector: LABELS } });
+/** Finds operators by the labels of their Deployments: in `operatorNamespace` if given, else in all namespaces, else in the default one. */
+export async function findOperators({ kube }: Cluster, operatorNamespace?: string): Promise<readonly Operator[]> {
+  const listOperators = async (namespace?: string) => {
+    const path = pathOf(DEPLOYMENTS, namespace === undefined ? {} : { namespace });
+    const { items } = await kube.list<Deployment>(path, { query: { labelSelector: LABELS } });
     return items.flatMap((it) => parseOperator(it, items) ?? []);
   };
-  if (system !== undefined) return await found(system);
+  if (operatorNamespace !== undefined) return await listOperators(operatorNamespace);
   try {
-    return await found();
+    return await listOperators();
   } catch (error) {
     if (!isKube(error, 'Forbidden')) throw error;
-    return await found(DEFAULT_NAMESPACE);
+    return await listOperators(DEFAULT_NAMESPACE);
   }
 }
 
@@ -61,12 +62,12 @@ export type Deployment = {
   readonly status?: { readonly readyReplicas?: number };
 };
 
-/** Returns null for other Deployments with our labels, such as the webhook and the app of `helm test`. The webhook is searched in `beside`. */
-export function parseOperator({ metadata, spec, status }: Deployment, beside: readonly Deployment[] = []): Operator | null {
+/** Returns null for other Deployments with our labels, such as the webhook. The operator's webhook is searched in `deployments`. */
+export function parseOperator({ metadata, spec, status }: Deployment, deployments: readonly Deployment[] = []): Operator | null {
   const container = findContainer(spec, 'operator');
   if (!container) return null;
   const flagValue = (flag: string) => readFlag(container, flag);
-  const webhook = beside.find((it) => it.metadata.namespace === metadata.namespace && it.metadata.name === `${metadata.name}-webhook`);
+  const webhook = deployments.find((it) => it.metadata.namespace === metadata.namespace && it.metadata.name === `${metadata.name}-webhook`);
   return {
     namespace: metadata.namespace,
     name: metadata.name,

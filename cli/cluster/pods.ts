@@ -1,3 +1,6 @@
+// Finds the pods of a policy, and the revision that each pod runs. A pod with a sidecar reports the revision in its log.
+// Under `handle.restart`, a pod has a pin in place of a sidecar: it refers to immutable copies of one revision's sources.
+
 import { text } from 'node:stream/consumers';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
@@ -50,10 +53,10 @@ export async function observePods(cluster: Cluster, policy: ReloadPolicy): Promi
   const isManaged = managedBy(policy);
   if (isReplacing(policy))
     return pods.map((pod) => ({ name: pod.name, managed: isManaged(pod), ready: isReady(pod), report: reportFromPin(pod, policy) }));
-  const sidecarIn = sidecarOf(policy);
-  const read = new Set(
+  const sidecarName = sidecarOf(policy);
+  const podsToRead = new Set(
     pods
-      .filter((pod) => sidecarIn(pod) !== null)
+      .filter((pod) => sidecarName(pod) !== null)
       .slice(0, MAX_LOGS)
       .map(({ name }) => name),
   );
@@ -62,24 +65,27 @@ export async function observePods(cluster: Cluster, policy: ReloadPolicy): Promi
       name: pod.name,
       managed: isManaged(pod),
       ready: isReady(pod),
-      report: read.has(pod.name) ? await readSidecarReport(cluster.kube, policy.metadata.namespace, pod.name, sidecarIn(pod)) : null,
+      report: podsToRead.has(pod.name)
+        ? await readSidecarReport(cluster.kube, policy.metadata.namespace, pod.name, sidecarName(pod))
+        : null,
     })),
   );
 }
 
 /** A pod is managed if it has the sidecar or, under `handle.restart`, a pin. A pod that gets its pin in the next rollout also counts. */
 export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
-  const sidecarIn = sidecarOf(policy);
-  if (!isReplacing(policy)) return (pod) => sidecarIn(pod) !== null;
+  const sidecarName = sidecarOf(policy);
+  if (!isReplacing(policy)) return (pod) => sidecarName(pod) !== null;
   // The inject label may be on the Namespace. The operator has read that label, so its count decides.
-  const isLabelled = policy.status?.pods?.managed !== 0;
-  return ({ slot, owner, unpinnable }) => slot !== undefined || (isLabelled && owner !== null && unpinnable === undefined);
+  const mayHaveInjectLabel = policy.status?.pods?.managed !== 0;
+  // Only a pinned pod has a `slot`. A pod gets a pin later if a workload owns it and nothing prevents the pin.
+  return ({ slot, owner, unpinnable }) => slot !== undefined || (mayHaveInjectLabel && owner !== null && unpinnable === undefined);
 }
 
-/** The report of a pod without a sidecar. The pod runs the revision whose pinned objects it refers to. */
+/** The report of a pod without a sidecar. The pod runs the revision whose copies it refers to. A pod without `slot` has no pin. */
 export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {} }: ReloadPolicy): PodReport {
   const { candidateRevision, stableRevision, revisions = [], rollout = 0 } = status;
-  const isOn = (revision: string | undefined) =>
+  const runsRevision = (revision: string | undefined) =>
     revisions
       .find(({ name }) => name === revision)
       ?.sources.every(({ kind, name, digest }) =>
@@ -88,12 +94,12 @@ export function reportFromPin({ slot, refersTo = [], bornAt }: Pod, { status = {
           return !ref.startsWith(`${kind}/`) || !isPinOf(name, object) || object === pinnedName(name, digest);
         }),
       ) === true;
-  const revision = [candidateRevision, stableRevision].find(isOn) ?? '';
+  const revision = [candidateRevision, stableRevision].find(runsRevision) ?? '';
   const running = slot === undefined ? { revision: '', proof: 'reads the live objects' } : { revision, proof: 'Booted' };
-  const isAsked = slot !== undefined && revision !== '' && revision === candidateRevision;
+  const runsCandidate = slot !== undefined && revision !== '' && revision === candidateRevision;
   return {
     running,
-    asked: isAsked ? { attempt: `${rollout}.1`, revision, at: bornAt } : null,
+    asked: runsCandidate ? { attempt: `${rollout}.1`, revision, at: bornAt } : null,
     answered: true,
     refused: null,
     trouble: null,

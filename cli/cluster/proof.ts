@@ -1,3 +1,5 @@
+// An edit is "proved" if something checks that the app really loaded it. A pod is "told" if it only got the files and the reload.
+
 import { gatesIn } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 

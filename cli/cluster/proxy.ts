@@ -30,33 +30,35 @@ function createProxy(kube: Api, targetOf: (host: string) => Target): Ask {
     const [, scheme = '', host = '', port] = /^(https?):\/\/([^/:]+)(?::([0-9]+))?$/.exec(origin) ?? [];
     const { namespace, plural, name } = targetOf(host);
     const target = `${scheme === 'https' ? 'https:' : ''}${name}:${port ?? (scheme === 'https' ? 443 : 80)}`;
+    // The proxy is called with GET only, so a form body becomes the query string.
     const query = body === undefined ? '' : `?${body}`;
-    const timed = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+    const signalWithTimeout = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     try {
+      // `kube.watch` streams any response. `watch: undefined` leaves out its query parameter.
       const stream = await kube.watch(`/api/v1/namespaces/${namespace}/${plural}/${target}/proxy${path}${query}`, {
         query: { watch: undefined },
-        signal: timed,
+        signal: signalWithTimeout,
       });
       return await readBody(stream, maxBytes);
     } catch (error) {
-      if (timed.aborted) return { kind: 'no answer', message: `does not answer within ${timeoutMs / 1000}s`, code: null };
+      if (signalWithTimeout.aborted) return { kind: 'no answer', message: `does not answer within ${timeoutMs / 1000}s`, code: null };
       return answerFromError(error);
     }
   };
 }
 
 async function readBody(stream: AsyncIterable<Buffer>, maxBytes: HttpRequest['maxBytes']): Promise<HttpAnswer> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const piece of stream) {
-    bytes += piece.length;
+  for await (const chunk of stream) {
+    bytes += chunk.length;
     if (bytes > maxBytes) return { kind: 'too large', message: `answered 200 with more than ${maxBytes / 1024} KiB` };
-    pieces.push(piece);
+    chunks.push(chunk);
   }
-  return { kind: 'answer', status: 200, body: Buffer.concat(pieces).toString('utf8') };
+  return { kind: 'answer', status: 200, body: Buffer.concat(chunks).toString('utf8') };
 }
 
-/** An error status of the target has no reason of the API server, and becomes an answer. Errors of the API server itself are thrown. */
+/** Turns an error status of the pod or Service into an answer. Such an error has no Kubernetes reason. Errors of the API server are thrown. */
 function answerFromError(error: unknown): HttpAnswer {
   if (!(error instanceof KubeError)) throw error;
   const { status, reason } = error;

@@ -1,8 +1,10 @@
+// The CLI has no connection to the sidecars. It learns their state from the JSON lines in their logs.
+
 /** The latest state of a pod, as its sidecar logged it. */
 export type PodReport = {
-  /** The last revision that the sidecar applied. */
+  /** The last revision that the sidecar applied. `proof` says how the sidecar knows that the app has it. */
   readonly running: { readonly revision: string; readonly proof: string } | null;
-  /** The last assignment. `attempt` is such as `7.1`, `at` is in ms since 1970. Null if the lines that were read have no assignment. */
+  /** The last revision that the operator assigned, or null. `attempt` is such as `7.1` (rollout 7, first try). `at` is in ms since 1970. */
   readonly asked: { readonly attempt: string; readonly revision: string; readonly at: number } | null;
   /** True if the sidecar has acknowledged the last assignment. */
   readonly answered: boolean;

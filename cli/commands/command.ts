@@ -1,3 +1,5 @@
+// Defines subcommands for commander. The helpers add the help text and the cluster flags, and turn errors into exit codes.
+
 import { type Command, Option } from 'commander';
 import type { Cluster, ClusterFlags } from '../cluster/cluster.ts';
 import { type Screen, createScreen } from '../show/screen.ts';
@@ -20,58 +22,64 @@ export type ClusterCall<O> = CommandInput<O> & { readonly cluster: Cluster; read
 export type CommandContext = { readonly open: (flags: ClusterFlags) => Promise<Cluster>; readonly end: (outcome: Outcome) => void };
 
 /** A command: its help, and a function that adds it to a program. */
-export type CommandEntry = { readonly help: Help; readonly add: (program: Command, surroundings: CommandContext) => void };
+export type CommandEntry = { readonly help: Help; readonly add: (program: Command, context: CommandContext) => void };
 
 const EXIT_CODES = '0 done; 1 failed or refused; 2 the command line is wrong.';
-const FLAGS = [
+const CLUSTER_FLAGS = [
   new Option('-n, --namespace <name>', "the namespace; without it, that of the kubeconfig's context"),
   new Option('--context <name>', "the kubeconfig's context; without it, the current one"),
   new Option('--kubeconfig <file>', 'in place of $KUBECONFIG or ~/.kube/config'),
 ];
 
 /** A command that needs no cluster. */
-export function offline<O extends object>(help: Help, act: (given: CommandInput<O>) => Outcome): CommandEntry {
+export function offline<O extends object>(help: Help, run: (input: CommandInput<O>) => Outcome): CommandEntry {
   return {
     help,
     add: (program, { end }) =>
-      addCommand(program, help).action((...given: readonly unknown[]) => {
-        const command = given.at(-1) as Command;
-        end(act({ args: command.args, options: command.opts<O>() }));
+      addCommand(program, help).action((...actionArgs: readonly unknown[]) => {
+        // Commander passes the Command as the last argument.
+        const command = actionArgs.at(-1) as Command;
+        end(run({ args: command.args, options: command.opts<O>() }));
       }),
   };
 }
 
-export function onCluster<O extends object = object>(help: Help, act: (call: ClusterCall<O>) => Promise<Outcome>): CommandEntry {
+/** A command that needs the cluster. The connection is closed when `run` ends. */
+export function onCluster<O extends object = object>(help: Help, run: (call: ClusterCall<O>) => Promise<Outcome>): CommandEntry {
   return {
     help,
     add: (program, { open, end }) =>
-      addCommand(program, { ...help, options: [...(help.options ?? []), ...FLAGS] }).action(async (...given: readonly unknown[]) => {
-        const command = given.at(-1) as Command;
-        end(await runOnCluster(command, open, act));
-      }),
+      addCommand(program, { ...help, options: [...(help.options ?? []), ...CLUSTER_FLAGS] }).action(
+        async (...actionArgs: readonly unknown[]) => {
+          const command = actionArgs.at(-1) as Command;
+          end(await runOnCluster(command, open, run));
+        },
+      ),
   };
 }
 
 /** A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only then is the cluster opened. */
 export function inFilesOrCluster<O extends object>(
   help: Help,
-  inFiles: (given: CommandInput<O>) => Outcome | null,
+  inFiles: (input: CommandInput<O>) => Outcome | null,
   inCluster: (call: ClusterCall<O>) => Promise<Outcome>,
 ): CommandEntry {
   return {
     help,
     add: (program, { open, end }) =>
-      addCommand(program, { ...help, options: [...(help.options ?? []), ...FLAGS] }).action(async (...given: readonly unknown[]) => {
-        const command = given.at(-1) as Command;
-        end(inFiles({ args: command.args, options: command.opts<O>() }) ?? (await runOnCluster(command, open, inCluster)));
-      }),
+      addCommand(program, { ...help, options: [...(help.options ?? []), ...CLUSTER_FLAGS] }).action(
+        async (...actionArgs: readonly unknown[]) => {
+          const command = actionArgs.at(-1) as Command;
+          end(inFiles({ args: command.args, options: command.opts<O>() }) ?? (await runOnCluster(command, open, inCluster)));
+        },
+      ),
   };
 }
 
 async function runOnCluster<O extends object>(
   command: Command,
   open: CommandContext['open'],
-  act: (call: ClusterCall<O>) => Promise<Outcome>,
+  run: (call: ClusterCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
   let cluster: Cluster;
   try {
@@ -80,7 +88,7 @@ async function runOnCluster<O extends object>(
     return misused(describeError(error));
   }
   try {
-    return await act({ args: command.args, options: command.opts<O>(), cluster, screen: createScreen(process.stdout, process.env) });
+    return await run({ args: command.args, options: command.opts<O>(), cluster, screen: createScreen(process.stdout, process.env) });
   } catch (error) {
     return error instanceof Misuse ? misused(error.message) : refused(describeError(error));
   } finally {

@@ -25,14 +25,14 @@ export const doctor = onCluster<{ readonly system?: string }>(
     exitCodes: '0 nothing is wrong; 1 something is wrong; 2 the command line is wrong.',
   },
   async ({ cluster, args: [pod], options: { system } }) => {
-    const found = [
+    const findings = [
       ...(await checkRights(cluster)),
       ...(await checkInstallation(cluster, system)),
       ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
       ...(pod ? [] : await checkOtherTools(cluster)),
     ];
-    const isUnhealthy = found.some(({ problem, unknown }) => problem !== null && !unknown);
-    return { exitCode: isUnhealthy ? 1 : 0, stdout: found.map(renderFinding).join(''), stderr: [] };
+    const isUnhealthy = findings.some(({ problem, unknown }) => problem !== null && !unknown);
+    return { exitCode: isUnhealthy ? 1 : 0, stdout: findings.map(renderFinding).join(''), stderr: [] };
   },
 );
 
@@ -41,12 +41,17 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
   const pod = await kube.get<PodManifest>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace, name }));
   if (pod === null) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
   const sidecars = allContainers(pod).flatMap((it) => (isSidecar(it.name) ? it.name : []));
-  const report = new Map(await Promise.all(sidecars.map(async (it) => [it, await readSidecarReport(kube, namespace, name, it)] as const)));
-  return checkPod(pod, await listPolicies(cluster), (sidecar) => report.get(sidecar) ?? 'its log was not read', await isLabelled(cluster));
+  const reports = new Map(await Promise.all(sidecars.map(async (it) => [it, await readSidecarReport(kube, namespace, name, it)] as const)));
+  return checkPod(
+    pod,
+    await listPolicies(cluster),
+    (sidecar) => reports.get(sidecar) ?? 'its log was not read',
+    await isNamespaceLabelled(cluster),
+  );
 }
 
 /** Whether the Namespace has the inject label. Null if the user may not read the Namespace. */
-async function isLabelled({ kube, namespace }: Cluster): Promise<boolean | null> {
+async function isNamespaceLabelled({ kube, namespace }: Cluster): Promise<boolean | null> {
   try {
     const found = await kube.get<KubeObject & { readonly metadata: { readonly labels?: Readonly<Record<string, string>> } }>(
       pathOf({ apiVersion: 'v1', plural: 'namespaces' }, { name: namespace }),

@@ -32,18 +32,19 @@ export const history = onCluster<{ readonly output?: Format; readonly observed?:
       const shown = renderStructured(edits, output) ?? renderObservedEdits(edits, Date.now());
       return edits.length > 0 ? done(shown) : { ...done(''), stderr: [`${name} has observed no edit: set spec.mode to Observe`] };
     }
-    const kept = (await listReloads(cluster))
+    const rollouts = (await listReloads(cluster))
       .filter(({ spec }) => spec.policy === policy.metadata.name && spec.rollout !== undefined)
       .toSorted((a, b) => (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0));
     if (audit) {
       const { rollout = 0, outcome } = policy.status ?? {};
-      const { records, problems } = auditReloads(kept, policy.spec.revisionHistoryLimit, outcome === undefined ? rollout - 1 : rollout);
-      const found = { namespace: policy.metadata.namespace, policy: policy.metadata.name, records, problems };
-      return { exitCode: problems.length === 0 ? 0 : 1, stdout: renderStructured(found, output) ?? auditTable(records), stderr: problems };
+      const lastEndedRollout = outcome === undefined ? rollout - 1 : rollout;
+      const { records, problems } = auditReloads(rollouts, policy.spec.revisionHistoryLimit, lastEndedRollout);
+      const report = { namespace: policy.metadata.namespace, policy: policy.metadata.name, records, problems };
+      return { exitCode: problems.length === 0 ? 0 : 1, stdout: renderStructured(report, output) ?? auditTable(records), stderr: problems };
     }
-    const text = renderStructured(asList(kept), output);
+    const text = renderStructured(asList(rollouts), output);
     if (text !== null) return done(text);
-    if (kept.length > 0) return done(renderRollouts(kept, { wide: output === 'wide', now: Date.now() }));
+    if (rollouts.length > 0) return done(renderRollouts(rollouts, { wide: output === 'wide', now: Date.now() }));
     return { ...done(''), stderr: [`no record of a rollout of ${name} is kept`] };
   },
 );
@@ -55,8 +56,8 @@ export const diff = onCluster(
     example: 'kubectl reload diff 3f2a9c01d2e4b6a8 9c01d2e4b6a83f2a',
   },
   async ({ cluster, args: [from = '', to = ''], screen }) => {
-    const kept = await readRevisions(cluster);
-    const [before, after] = [kept.get(from), kept.get(to)];
+    const sourcesByRevision = await readRevisions(cluster);
+    const [before, after] = [sourcesByRevision.get(from), sourcesByRevision.get(to)];
     if (before === undefined || after === undefined)
       return refused(
         `revision ${before === undefined ? from : to} is not kept in the namespace ${cluster.namespace}: \`kubectl reload history\` names those that are`,

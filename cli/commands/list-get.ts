@@ -23,10 +23,10 @@ export const list = onCluster<ListOptions>(
     options: [new Option('-A, --all-namespaces', 'of all namespaces'), outputOption()],
   },
   async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
-    const found: readonly ReloadPolicy[] = await listPolicies(cluster, { everywhere });
-    const text = renderStructured(asList(found), output);
+    const policies: readonly ReloadPolicy[] = await listPolicies(cluster, { everywhere });
+    const text = renderStructured(asList(policies), output);
     if (text !== null) return done(text);
-    if (found.length > 0) return done(renderPolicies(found, { everywhere, wide: output === 'wide', now: Date.now() }));
+    if (policies.length > 0) return done(renderPolicies(policies, { everywhere, wide: output === 'wide', now: Date.now() }));
     return {
       ...done(''),
       stderr: [everywhere ? 'there is no ReloadPolicy' : `there is no ReloadPolicy in the namespace ${cluster.namespace}`],
@@ -46,19 +46,20 @@ export const get = onCluster<GetOptions>(
       outputOption(),
     ],
   },
-  async ({ cluster, args: [name = ''], options: { watch: following, output }, screen }) => {
-    if (following) return await watch(cluster, name, screen);
+  async ({ cluster, args: [name = ''], options: { watch: shouldWatch, output }, screen }) => {
+    if (shouldWatch) return await watch(cluster, name, screen);
     const text = output && renderStructured(await getPolicy(cluster, name), output);
     return done(text ?? renderTree(buildPolicyTree(await readPolicySnapshot(cluster, name)), screen));
   },
 );
 
-const EVERY_MS = 1000;
+const REDRAW_INTERVAL_MS = 1000;
 
 /** Redraws the policy until Ctrl-C. */
 async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Outcome> {
   const interrupted = new AbortController();
   process.once('SIGINT', () => interrupted.abort());
+  // `rows` is null if stdout is no terminal.
   const draw = screen.rows === null ? createLineWriter(screen.write) : createRedrawer(screen.write, screen.rows);
   while (!interrupted.signal.aborted) {
     draw(
@@ -66,7 +67,7 @@ async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Ou
         ? renderSummary(await getPolicy(cluster, name))
         : renderTree(buildPolicyTree(await readPolicySnapshot(cluster, name)), screen),
     );
-    await sleep(EVERY_MS, null, { signal: interrupted.signal }).catch(() => {});
+    await sleep(REDRAW_INTERVAL_MS, null, { signal: interrupted.signal }).catch(() => {});
   }
   return done('');
 }

@@ -1,3 +1,6 @@
+// The commands `pin` and `leave`. Each sets a field in the policy's spec, and waits while the operator replaces the pods.
+// A pod with a pin refers to immutable copies of one revision in place of the sources.
+
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -30,13 +33,13 @@ export const pin = onCluster<PinOptions>(
     const path = policyPath(cluster.namespace, name);
     await cluster.kube.patch(path, { spec: { pin: true } }, 'merge');
     let message = '';
-    const isOver = await poll(async () => {
+    const isHealthy = await poll(async () => {
       const { metadata, status } = await getPolicy(cluster, name);
-      const seen = status?.observedGeneration === metadata.generation ? status : undefined;
-      message = seen?.message ?? 'the operator has not seen the policy yet';
-      return seen?.phase === 'Healthy' ? true : null;
+      const currentStatus = status?.observedGeneration === metadata.generation ? status : undefined;
+      message = currentStatus?.message ?? 'the operator has not seen the policy yet';
+      return currentStatus?.phase === 'Healthy' ? true : null;
     }, millis(timeout));
-    if (!isOver)
+    if (!isHealthy)
       return {
         exitCode: 1,
         stdout: '',
@@ -63,6 +66,7 @@ export const leave = onCluster<LeaveOptions>(
       '0 done; 1 --timeout has passed, or the sources contain an edit that failed; 2 the command line is wrong. After a timeout, run the command again. After a failed edit, the command changes nothing, because new pods would start with that edit: fix the sources first.',
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
+    // Exactly one of the name and --all is needed.
     if (all === (name !== undefined)) throw new Misuse('say which policy leaves, or --all for every one of the namespace');
     const policies = name === undefined ? await listPolicies(cluster) : [await getPolicy(cluster, name)];
     if (policies.length === 0) return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
@@ -82,18 +86,18 @@ export const leave = onCluster<LeaveOptions>(
     }, millis(timeout));
     if (staying.length === 0)
       return done(policies.map(({ metadata }) => `${metadata.name} has left: its pods read the live objects`).join('\n'));
-    const waits = staying.map(({ metadata, status }) => `${metadata.name} has not left within ${timeout}: ${status?.message}`);
-    return { exitCode: 1, stdout: '', stderr: [...waits, 'The operator goes on. Say the same again to wait for it'] };
+    const timeoutMessages = staying.map(({ metadata, status }) => `${metadata.name} has not left within ${timeout}: ${status?.message}`);
+    return { exitCode: 1, stdout: '', stderr: [...timeoutMessages, 'The operator goes on. Say the same again to wait for it'] };
   },
 );
 
 /** After `leave`, new pods start on the live sources. If that content has failed before, they would fail too. */
 async function warnOfFailedSources(cluster: Cluster, policy: ReloadPolicy): Promise<readonly string[]> {
-  const now = judgeProgress(policy, await readSourceVersions(cluster, policy));
-  if (now.kind !== 'failed') return [];
+  const progress = judgeProgress(policy, await readSourceVersions(cluster, policy));
+  if (progress.kind !== 'failed') return [];
   const { name } = policy.metadata;
   return [
-    `${name} stays: pods that leave would start on the live content, which failed before. Mend the sources first. ${name}: ${now.message}`,
+    `${name} stays: pods that leave would start on the live content, which failed before. Mend the sources first. ${name}: ${progress.message}`,
   ];
 }
 

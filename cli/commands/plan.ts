@@ -1,3 +1,6 @@
+// `kubectl reload plan` is a dry run of a rollout. It compares the proposed content with the stable revision, runs the preflight checks,
+// and prints the waves, the gates and everything that would make the rollout wait.
+
 import { Option } from 'commander';
 import { stringify } from 'yaml';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -46,48 +49,56 @@ export const plan = onCluster<Options>(
       new Option('--check', "also run the policy's own checker (preflight.command), in a separate pod"),
     ],
   },
-  async ({ cluster: here, args: [name], options, screen }) => {
-    const { policy, present, edits } = await readProposal(here, { name, ...options });
-    const cluster = { ...here, namespace: policy.metadata.namespace };
+  async ({ cluster: defaultCluster, args: [name], options, screen }) => {
+    const { policy, present: policyInCluster, edits } = await readProposal(defaultCluster, { name, ...options });
+    // A policy from a file may name another namespace than the kubeconfig's context.
+    const cluster = { ...defaultCluster, namespace: policy.metadata.namespace };
     const [pods, freeze, policies, reloads] = await Promise.all([
       listPods(cluster, policy),
-      findOperatorNamespace(cluster).then((system) => readFreeze(cluster, system)),
+      findOperatorNamespace(cluster).then((operatorNamespace) => readFreeze(cluster, operatorNamespace)),
       listPolicies(cluster),
       listReloads(cluster),
     ]);
-    const kept = indexRevisions([...policies, policy], reloads);
-    const { from, to, unread } = await readComparison(cluster, policy, kept.get(policy.status?.stableRevision ?? '') ?? [], edits);
+    const sourcesByRevision = indexRevisions([...policies, policy], reloads);
+    const stableSources = sourcesByRevision.get(policy.status?.stableRevision ?? '') ?? [];
+    // `forbiddenSources` are the sources that the user may not read. Its keys are such as `Secret web`.
+    const {
+      from: stableContents,
+      to: proposedContents,
+      unread: forbiddenSources,
+    } = await readComparison(cluster, policy, stableSources, edits);
     const managed = pods.filter(managedBy(policy));
     const { jsonSchema, command } = policy.spec.preflight;
     if (options.check && command === undefined)
       throw new Misuse(`${policy.metadata.name} has no preflight.command, which --check would run`);
-    if (options.check && unread.size > 0)
-      throw new Misuse(`--check needs all sources, and these may not be read: ${[...unread.keys()].join(', ')}`);
-    const suspicious =
-      compareWithStable(from, to, policy.spec.preflight) ??
+    if (options.check && forbiddenSources.size > 0)
+      throw new Misuse(`--check needs all sources, and these may not be read: ${[...forbiddenSources.keys()].join(', ')}`);
+    // The first failure counts: of the comparison with stable, of the JSON Schemas of readable sources, or of the policy's own checker.
+    const preflightFailure =
+      compareWithStable(stableContents, proposedContents, policy.spec.preflight) ??
       faultsBySchema(
         buildSchemaInput(
-          to,
-          jsonSchema.filter(({ source }) => ![...unread.keys()].some((label) => label.endsWith(` ${source}`))),
+          proposedContents,
+          jsonSchema.filter(({ source }) => ![...forbiddenSources.keys()].some((label) => label.endsWith(` ${source}`))),
         ),
       ) ??
-      (options.check ? await runChecker(cluster, policy, pods, to) : null);
-    const stderr = suspicious === null ? [] : [`preflight would hold this edit: ${suspicious}`];
+      (options.check ? await runChecker(cluster, policy, pods, proposedContents) : null);
+    const stderr = preflightFailure === null ? [] : [`preflight would hold this edit: ${preflightFailure}`];
     const text = renderPlan({
       policy,
-      edited: present && renderChanges([specAsFile(present)], [specAsFile(policy)], screen.paint),
+      edited: policyInCluster && renderChanges([specAsFile(policyInCluster)], [specAsFile(policy)], screen.paint),
       pods: { total: pods.length, managed: managed.length, unready: managed.filter((pod) => !isReady(pod)).map((pod) => pod.name) },
       freeze,
-      changes: renderChanges(from, to, screen.paint),
-      unread,
-      quarantined: await findQuarantineMessage(cluster, policy, kept, to),
-      isCandidate: await hasSameContent(cluster, kept.get(policy.status?.candidateRevision ?? ''), to),
+      changes: renderChanges(stableContents, proposedContents, screen.paint),
+      unread: forbiddenSources,
+      quarantined: await findQuarantineMessage(cluster, policy, sourcesByRevision, proposedContents),
+      isCandidate: await hasSameContent(cluster, sourcesByRevision.get(policy.status?.candidateRevision ?? ''), proposedContents),
       older: findOlderPolicy(policy, pods, policies),
       reloads: reloads.filter(({ spec }) => spec.policy === policy.metadata.name && spec.rollout !== undefined),
       gates: await previewGates(cluster.kube, policy, pods),
       now: Date.now(),
     });
-    return { ...done(text), exitCode: suspicious === null ? 0 : 1, stderr };
+    return { ...done(text), exitCode: preflightFailure === null ? 0 : 1, stderr };
   },
 );
 
@@ -96,28 +107,31 @@ function specAsFile({ kind, metadata: { name }, spec }: ReloadPolicy): Comparabl
   return { kind, name, files: [{ key: 'spec', bytes: Buffer.from(stringify(spec, { sortMapEntries: true })) }] };
 }
 
-type Kept = ReadonlyMap<string, readonly SourceRef[]>;
+type SourcesByRevision = ReadonlyMap<string, readonly SourceRef[]>;
 
-/** The quarantine message of this content, or null. Bytes are compared, because only the operator has the key that names revisions. */
+/**
+ * Says why this content failed before, or returns null if it is not in quarantine. Bytes are compared, because a revision's name is a keyed
+ * digest, and only the operator has the key.
+ */
 async function findQuarantineMessage(
   cluster: Cluster,
   { status }: ReloadPolicy,
-  kept: Kept,
+  sourcesByRevision: SourcesByRevision,
   contents: readonly SourceContent[],
 ): Promise<string | null> {
   for (const { revision, message } of status?.quarantined ?? [])
-    if (await hasSameContent(cluster, kept.get(revision), contents)) return message;
+    if (await hasSameContent(cluster, sourcesByRevision.get(revision), contents)) return message;
   return null;
 }
 
-/** Returns false if the user may not read the revision. */
+/** Whether the stored copies of a revision equal `contents`. False if the revision is unknown, or if the user may not read it. */
 async function hasSameContent(
   cluster: Cluster,
   revision: readonly SourceRef[] | undefined,
   contents: readonly SourceContent[],
 ): Promise<boolean> {
-  const itself = await readContents(cluster, revision ?? []).catch(nullIfForbidden);
-  return itself !== null && itself.length > 0 && renderChanges(itself, contents, plain) === '';
+  const revisionContents = await readContents(cluster, revision ?? []).catch(nullIfForbidden);
+  return revisionContents !== null && revisionContents.length > 0 && renderChanges(revisionContents, contents, plain) === '';
 }
 
 function nullIfForbidden(error: unknown): null {
@@ -127,6 +141,6 @@ function nullIfForbidden(error: unknown): null {
 
 /** The name of an older policy that conflicts with this one over a pod, or null. The older policy wins. */
 function findOlderPolicy(policy: ReloadPolicy, pods: readonly Pod[], policies: readonly ReloadPolicy[]): string | null {
-  const older = policies.filter((it) => it.metadata.name !== policy.metadata.name && isOlder(it, policy));
-  return older.find((it) => conflictWith(it, policy, pods) !== null)?.metadata.name ?? null;
+  const olderPolicies = policies.filter((it) => it.metadata.name !== policy.metadata.name && isOlder(it, policy));
+  return olderPolicies.find((it) => conflictWith(it, policy, pods) !== null)?.metadata.name ?? null;
 }

@@ -1,3 +1,5 @@
+// The commands that steer an open rollout. Each changes the spec of the rollout's Reload object.
+
 import { Option } from 'commander';
 import { describeNoRollout, patchReload, requestAction, describeRemainingHolds, openReloadName } from '../actions/request.ts';
 import { getPolicy, findReload } from '../cluster/objects.ts';
@@ -16,8 +18,8 @@ export const approve = onCluster<WithReason & { readonly wave?: number }>(
     const policy = await getPolicy(cluster, name);
     const wave = options.wave ?? (policy.status?.wave ?? 0) + 1;
     const outcome = await requestAction(cluster, policy, 'approve', { wave, ...reasonField(options) }, `may open wave ${wave}`);
-    const held = outcome.exitCode === 0 ? describeRemainingHolds(await getPolicy(cluster, name)) : null;
-    return held === null ? outcome : done(`${outcome.stdout.trimEnd()}, and is still held: ${held}`);
+    const holds = outcome.exitCode === 0 ? describeRemainingHolds(await getPolicy(cluster, name)) : null;
+    return holds === null ? outcome : done(`${outcome.stdout.trimEnd()}, and is still held: ${holds}`);
   },
 );
 
@@ -42,10 +44,10 @@ export const resume = onCluster(
     const policy = await getPolicy(cluster, name);
     const reload = openReloadName(policy);
     if (reload === null) return refused(describeNoRollout(policy));
-    const held = policy.spec.paused ? `; ${name} itself has spec.paused` : '';
-    if ((await findReload(cluster, reload))?.spec.pause === undefined) return refused(`${reload} is not paused${held}`);
+    const policyPauseNote = policy.spec.paused ? `; ${name} itself has spec.paused` : '';
+    if ((await findReload(cluster, reload))?.spec.pause === undefined) return refused(`${reload} is not paused${policyPauseNote}`);
     await patchReload(cluster, reload, [{ op: 'remove', path: '/spec/pause' }]);
-    return done(`${reload} goes on${held}`);
+    return done(`${reload} goes on${policyPauseNote}`);
   },
 );
 
@@ -60,6 +62,7 @@ export const promote = onCluster<WithReason & { readonly full?: true }>(
   async ({ cluster, args: [name = ''], options }) => {
     const policy = await getPolicy(cluster, name);
     const wave = (policy.status?.wave ?? 0) + 1;
+    // A promotion without a wave number applies to all waves.
     const isFull = options.full || wave > policy.spec.waves.length;
     return await requestAction(
       cluster,

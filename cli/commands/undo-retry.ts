@@ -24,18 +24,21 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
       reasonOption(),
     ],
   },
-  async ({ cluster, args: [name = ''], options: { to, now, reason = 'undone' } }) => {
+  async ({ cluster, args: [name = ''], options: { to, now: skipWaits, reason = 'undone' } }) => {
     const policy = await getPolicy(cluster, name);
-    const { candidateRevision: candidate, startedBy, rollout = 0, outcome: ended } = policy.status ?? {};
+    const { candidateRevision: candidate, startedBy, rollout = 0, outcome: lastOutcome } = policy.status ?? {};
+    // An undo to this revision is rolling out already. --now speeds it up.
     if (candidate !== undefined && startedBy?.kind === 'Undo' && (to ?? candidate) === candidate)
-      return now
+      return skipWaits
         ? await promoteFully(cluster, policy, reason)
         : done(`${name}-${rollout} goes back to ${candidate} already. ${nowHint(name)}`);
+    // An edit is still rolling out, so undo aborts it.
     if (candidate !== undefined && to === undefined)
       return await requestAction(cluster, policy, 'abort', reasonField({ reason }), 'is aborted: its pods go back to stable');
-    // The person on call means the last edit. The edit before it is the good one, which the pods go back to.
-    if (to === undefined && rollout > 0 && ended !== 'Succeeded')
+    // The last edit never became stable. Going back one more revision would take a good config away.
+    if (to === undefined && rollout > 0 && lastOutcome !== 'Succeeded')
       return refused(`${name}-${rollout} did not succeed, so its revision never became stable: undo changes nothing without --to`);
+    // No rollout is in the way: a new Reload asks the operator to roll out the earlier revision.
     const reloads = await listReloads(cluster);
     const revision = to ?? previousStable(policy, reloads);
     if (revision === null) return refused(`no record says what ${name} ran before: say where to go with --to`);
@@ -51,7 +54,7 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
     );
     const outcome = await awaitAnswer(cluster, metadata.name);
     if (outcome.exitCode !== 0) return outcome;
-    if (now) return await promoteFully(cluster, await getPolicy(cluster, name), reason);
+    if (skipWaits) return await promoteFully(cluster, await getPolicy(cluster, name), reason);
     const history = reloads.filter(({ spec }) => spec.policy === name);
     const { message } = estimateRollout(toPlannerPolicy(policy.spec).waves, history, policy.status?.pods?.managed);
     return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };
@@ -85,13 +88,13 @@ export const retry = onCluster<RetryOptions>(
     ],
   },
   async ({ cluster, args: [revision = ''], options: { reason, policy } }) => {
-    const found = (await listPolicies(cluster)).flatMap(({ metadata: { name }, status }) => {
+    const reloadNames = (await listPolicies(cluster)).flatMap(({ metadata: { name }, status }) => {
       const rollout = retryableRevisions(status).findLast((it) => it.revision === revision)?.rollout;
       return rollout !== undefined && (policy ?? name) === name ? [`${name}-${rollout}`] : [];
     });
-    const [reload, another] = found;
+    const [reload, another] = reloadNames;
     if (reload === undefined) return refused(`no policy of ${cluster.namespace} has ${revision} in quarantine`);
-    if (another !== undefined) return refused(`${found.join(' and ')} both failed with ${revision}: say which with --policy`);
+    if (another !== undefined) return refused(`${reloadNames.join(' and ')} both failed with ${revision}: say which with --policy`);
     await patchReload(cluster, reload, [{ op: 'add', path: '/spec/retry', value: { reason, ...(await readUserField(cluster)) } }]);
     return await awaitAnswer(cluster, reload, (answer) => answer.reason === reason);
   },

@@ -15,30 +15,35 @@ export const uninstall = onCluster<{ readonly yes?: boolean }>(
   async ({ cluster, options: { yes = false } }) => {
     const counts = new Map<string, number>();
     const todo: string[] = [];
-    const failed: string[] = [];
+    const errors: string[] = [];
     for (const phase of phases) {
       const steps = await phase(cluster.kube).catch((error: unknown) => {
-        failed.push(describeError(error));
+        errors.push(describeError(error));
         return [];
       });
       for (const { description, run } of steps) {
         if (run === undefined) todo.push(description);
-        else if (!yes || (await tryStep(run, failed))) counts.set(description, (counts.get(description) ?? 0) + 1);
+        // Without --yes, the step is only counted.
+        else if (!yes || (await tryStep(run, errors))) counts.set(description, (counts.get(description) ?? 0) + 1);
       }
     }
-    const did = [...counts].map(([what, count]) => `${yes ? '✓' : '○'} ${count} × ${what}\n`);
-    const end = yes ? [] : ['Nothing was changed. To do it: kubectl reload uninstall --yes'];
-    return { exitCode: failed.length > 0 ? 1 : 0, stdout: did.join(''), stderr: [...todo.map((it) => `To do: ${it}`), ...failed, ...end] };
+    const summary = [...counts].map(([description, count]) => `${yes ? '✓' : '○'} ${count} × ${description}\n`);
+    const dryRunNote = yes ? [] : ['Nothing was changed. To do it: kubectl reload uninstall --yes'];
+    return {
+      exitCode: errors.length > 0 ? 1 : 0,
+      stdout: summary.join(''),
+      stderr: [...todo.map((it) => `To do: ${it}`), ...errors, ...dryRunNote],
+    };
   },
 );
 
 /** A failed step does not stop the other steps. */
-async function tryStep(run: NonNullable<RemovalStep['run']>, failed: string[]): Promise<boolean> {
+async function tryStep(run: NonNullable<RemovalStep['run']>, errors: string[]): Promise<boolean> {
   try {
     await run();
     return true;
   } catch (error) {
-    failed.push(describeError(error));
+    errors.push(describeError(error));
     return false;
   }
 }

@@ -1,3 +1,5 @@
+// The server's side of the dashboard's buttons: lists the actions that the user may take, and runs one as a CLI command.
+
 import { isDeepStrictEqual } from 'node:util';
 import { Command } from 'commander';
 import { z } from 'zod';
@@ -15,8 +17,8 @@ import { type Outcome, refused } from '../terminal/outcome.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
 
 const COMMANDS = [approve, pause, resume, promote, abort, retry, undo, freeze, unfreeze];
-const REVIEWS = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
-const RIGHTS: readonly (readonly [right: Right, asked: object])[] = [
+const ACCESS_REVIEWS_PATH = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
+const RIGHTS: readonly (readonly [right: Right, attributes: object])[] = [
   ['patch reloads', { verb: 'patch', group: 'fleetreload.dev', resource: 'reloads' }],
   ['create reloads', { verb: 'create', group: 'fleetreload.dev', resource: 'reloads' }],
   ['patch namespaces', { verb: 'patch', group: '', resource: 'namespaces' }],
@@ -28,7 +30,7 @@ type Caches = {
   readonly reloads: (namespace: string) => readonly Reload[];
 };
 
-/** The body of a POST: the action, with the description and the target that the user confirmed. */
+/** The body of a POST: the action, with the description (`does`) and the target that the user confirmed. `why` is the user's reason. */
 const ActionRequest = z.object({
   namespace: z.string(),
   policy: z.string(),
@@ -40,34 +42,36 @@ const ActionRequest = z.object({
 
 export type Actions = {
   readonly offers: (namespace: string, policy: string) => Promise<readonly OfferedAction[]>;
-  readonly act: (agreed: unknown) => Promise<Outcome>;
+  readonly act: (request: unknown) => Promise<Outcome>;
 };
 
 export function createActions(kube: Kube, caches: Caches): Actions {
-  const rightsIn = new Map<string, Promise<ReadonlySet<Right>>>();
+  const rightsByNamespace = new Map<string, Promise<ReadonlySet<Right>>>();
 
-  const offer = async (policy: ReloadPolicy): Promise<readonly OfferedAction[]> => {
+  const listActions = async (policy: ReloadPolicy): Promise<readonly OfferedAction[]> => {
     const { namespace } = policy.metadata;
-    const asked = rightsIn.get(namespace) ?? reviewRights(kube, namespace);
-    rightsIn.set(namespace, asked);
-    asked.catch(() => rightsIn.delete(namespace));
-    const [rights, isFrozen] = await Promise.all([asked, isFrozenIn(kube, namespace)]);
+    // The rights are cached for each namespace. A failed review is not cached.
+    const review = rightsByNamespace.get(namespace) ?? reviewRights(kube, namespace);
+    rightsByNamespace.set(namespace, review);
+    review.catch(() => rightsByNamespace.delete(namespace));
+    const [rights, isFrozen] = await Promise.all([review, isFrozenIn(kube, namespace)]);
     return offeredActions({ policy, reloads: caches.reloads(namespace), rights, isFrozen });
   };
   return {
     offers: async (namespace, name) => {
       const policy = caches.policy(namespace, name);
-      return policy === undefined ? [] : await offer(policy);
+      return policy === undefined ? [] : await listActions(policy);
     },
     act: async (body) => {
       const { namespace, policy: policyName, name, does, target, why } = ActionRequest.parse(body);
       // The policy is read anew: the watch may be behind, and the next wave or another rollout may have begun.
       const policy = await getPolicy({ kube, namespace }, policyName);
-      const action = (await offer(policy)).find((it) => it.name === name && it.lacks === null);
+      // `lacks` is null if the action is available. The action runs only if it still does what the user confirmed.
+      const action = (await listActions(policy)).find((it) => it.name === name && it.lacks === null);
       if (action?.does !== does || !isDeepStrictEqual(action.target, target))
         return refused('The rollout has moved on since you looked. Nothing was done: look again.');
       const reason = action.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
-      return await run({ kube: withFirstPolicyRead(policy, kube), namespace }, [...action.args, ...reason]);
+      return await runCommand({ kube: withFirstPolicyRead(policy, kube), namespace }, [...action.args, ...reason]);
     },
   };
 }
@@ -77,16 +81,17 @@ export function createActions(kube: Kube, caches: Caches): Actions {
  * also if a newer rollout has just begun. Later reads go to the API server: they wait for the operator's answer.
  */
 function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
-  const unread = new Set([policyPath(policy.metadata.namespace, policy.metadata.name)]);
+  const pathsNotYetRead = new Set([policyPath(policy.metadata.namespace, policy.metadata.name)]);
   return {
     ...kube,
-    get: async <T>(path: string, options?: CallOptions) => (unread.delete(path) ? (policy as T) : await kube.get<T>(path, options)),
+    get: async <T>(path: string, options?: CallOptions) =>
+      pathsNotYetRead.delete(path) ? (policy as T) : await kube.get<T>(path, options),
     close: async () => {},
   };
 }
 
 /** Runs the same command that the terminal would run. */
-async function run(cluster: { readonly kube: Kube; readonly namespace: string }, args: readonly string[]): Promise<Outcome> {
+async function runCommand(cluster: { readonly kube: Kube; readonly namespace: string }, args: readonly string[]): Promise<Outcome> {
   const program = new Command().exitOverride();
   let outcome = refused('The command did not end.');
   const end = (result: Outcome) => {
@@ -99,11 +104,13 @@ async function run(cluster: { readonly kube: Kube; readonly namespace: string },
 
 async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<Right>> {
   const allowed = await Promise.all(
-    RIGHTS.map(async ([right, asked]) => {
+    RIGHTS.map(async ([right, attributes]) => {
       // The API server checks access to a Namespace inside that same namespace, so both fields have its name.
-      const resourceAttributes = { namespace, ...asked, ...(right === 'patch namespaces' && { name: namespace }) };
+      const resourceAttributes = { namespace, ...attributes, ...(right === 'patch namespaces' && { name: namespace }) };
       const body = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec: { resourceAttributes } };
-      const { status } = await kube.create<{ readonly status?: { readonly allowed?: boolean } }>(REVIEWS, body, { query: MANAGER });
+      const { status } = await kube.create<{ readonly status?: { readonly allowed?: boolean } }>(ACCESS_REVIEWS_PATH, body, {
+        query: MANAGER,
+      });
       return status?.allowed ? [right] : [];
     }),
   );

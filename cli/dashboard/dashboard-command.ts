@@ -26,17 +26,17 @@ export const dashboard = onCluster<Options>(
     if (output === 'json') {
       const policies = await listPolicies(cluster, { everywhere });
       const views = policies.map(async (policy) => {
-        const there = { ...cluster, namespace: policy.metadata.namespace };
-        const [reloads, pods] = await Promise.all([listReloads(there), observePods(there, policy).catch(describeError)]);
+        const policyCluster = { ...cluster, namespace: policy.metadata.namespace };
+        const [reloads, pods] = await Promise.all([listReloads(policyCluster), observePods(policyCluster, policy).catch(describeError)]);
         return policyView({ policy, reloads, pods });
       });
       return done(JSON.stringify({ policies: await Promise.all(views) }, null, 4));
     }
-    const ended = new AbortController();
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
-    const { url } = await createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal: ended.signal });
+    const stop = new AbortController();
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stop.abort());
+    const { url } = await createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal: stop.signal });
     screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
-    if (!ended.signal.aborted) await once(ended.signal, 'abort');
+    if (!stop.signal.aborted) await once(stop.signal, 'abort');
     return done('');
   },
 );

@@ -1,3 +1,5 @@
+// Joins the parts of `kubectl reload dashboard`: the watches of the cluster, the buttons' actions, and the local HTTP server.
+
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,8 +14,10 @@ import { pageFiles, serve, type Server, type Write } from './server.ts';
 /** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
 export type PageUpdate = LiveView & {
   readonly now: number;
+  /** The address of the API server. */
   readonly server: string;
   readonly namespace: string | null;
+  /** True if the page shows buttons (`--actions`). */
   readonly canAct: boolean;
 };
 
@@ -30,37 +34,44 @@ export async function createDashboard(
   namespace: string | null,
   { port, canAct = false, signal }: { readonly port: number; readonly canAct?: boolean; readonly signal: AbortSignal },
 ): Promise<Dashboard> {
-  let watching = 0;
-  const live = watchCluster(kube, namespace, signal, () => watching > 0);
+  let openPageCount = 0;
+  const clusterWatch = watchCluster(kube, namespace, signal, () => openPageCount > 0);
   const token = randomBytes(24).toString('base64url');
-  const stream = async (write: Write, gone: AbortSignal) => {
-    watching += 1;
+  // Sends updates to one browser tab until the tab disconnects.
+  const streamUpdates = async (write: Write, disconnected: AbortSignal) => {
+    openPageCount += 1;
     try {
-      while (!gone.aborted) {
-        const changed = live.changed();
-        const line: PageUpdate = { ...live.see(), now: Date.now(), server: kube.server, namespace, canAct };
-        if (live.isKnown()) await write(JSON.stringify(line));
-        await sleep(MIN_INTERVAL_MS, null, { signal: gone });
-        const pulse = AbortSignal.any([gone, AbortSignal.timeout(HEARTBEAT_MS)]);
-        await Promise.race([changed, once(pulse, 'abort')]);
+      while (!disconnected.aborted) {
+        // The promise is taken before the state is read, so that a change during the write or the sleep is not missed.
+        const nextChange = clusterWatch.changed();
+        const update: PageUpdate = { ...clusterWatch.see(), now: Date.now(), server: kube.server, namespace, canAct };
+        if (clusterWatch.isKnown()) await write(JSON.stringify(update));
+        await sleep(MIN_INTERVAL_MS, null, { signal: disconnected });
+        const heartbeatOrDisconnect = AbortSignal.any([disconnected, AbortSignal.timeout(HEARTBEAT_MS)]);
+        await Promise.race([nextChange, once(heartbeatOrDisconnect, 'abort')]);
       }
     } catch (error) {
-      if (!gone.aborted) throw error;
+      // A disconnect aborts the sleep. That is the normal end.
+      if (!disconnected.aborted) throw error;
     } finally {
-      watching -= 1;
+      openPageCount -= 1;
     }
   };
-  const answers = { '/diff': (query: URLSearchParams) => diff({ kube, live, namespace: query.get('namespace') ?? '' }, query) };
+  const getHandlers = {
+    '/diff': (query: URLSearchParams) => diffRevisions({ kube, live: clusterWatch, namespace: query.get('namespace') ?? '' }, query),
+  };
   const actions = createActions(kube, {
-    policy: (of, name) => live.policies().find(({ metadata }) => metadata.namespace === of && metadata.name === name),
-    reloads: live.reloads,
+    policy: (policyNamespace, name) =>
+      clusterWatch.policies().find(({ metadata }) => metadata.namespace === policyNamespace && metadata.name === name),
+    reloads: clusterWatch.reloads,
   });
-  const offers = async (query: URLSearchParams) => await actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
+  const listActions = async (query: URLSearchParams) => await actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
+  // `answers` are the GET handlers, and `offers` are the POST handlers. A read-only dashboard has no POST handler.
   const site = {
     files: pageFiles(),
-    answers: canAct ? { ...answers, '/actions': offers } : answers,
+    answers: canAct ? { ...getHandlers, '/actions': listActions } : getHandlers,
     offers: canAct ? { '/act': actions.act } : {},
-    stream,
+    stream: streamUpdates,
   };
   const server = await serve(site, token, port);
   signal.addEventListener('abort', server.close, { once: true });
@@ -72,21 +83,24 @@ type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
 type DiffContext = Pick<Cluster, 'kube' | 'namespace'> & { readonly live: Live };
 
 /** The lines of `kubectl reload diff`. For Secrets, only key names and sizes are returned. */
-async function diff({ kube, namespace, live }: DiffContext, query: URLSearchParams): Promise<{ readonly lines: readonly DiffLine[] }> {
-  const policies = live.policies().filter(({ metadata }) => metadata.namespace === namespace);
-  const kept = indexRevisions(policies, live.reloads(namespace));
-  const sides = ['from', 'to'].map((side) => {
+async function diffRevisions(
+  { kube, namespace, live: clusterWatch }: DiffContext,
+  query: URLSearchParams,
+): Promise<{ readonly lines: readonly DiffLine[] }> {
+  const policies = clusterWatch.policies().filter(({ metadata }) => metadata.namespace === namespace);
+  const sourcesByRevision = indexRevisions(policies, clusterWatch.reloads(namespace));
+  const contentReads = ['from', 'to'].map((side) => {
     const revision = query.get(side) ?? '';
-    const sources = kept.get(revision);
+    const sources = sourcesByRevision.get(revision);
     if (sources === undefined) throw new Error(`revision ${revision} is not kept any more`);
     return readContents({ kube, namespace }, sources);
   });
-  const [before = [], after = []] = await Promise.all(sides);
+  const [before = [], after = []] = await Promise.all(contentReads);
   const lines = renderChanges(before, after, (colour, text) => `${colour}\0${text}`).split('\n');
   return { lines: lines.filter((line) => line !== '').map(parseDiffLine) };
 }
 
-/** A painted line starts with its colour and a NUL. No shown text contains a NUL. */
+/** `diffRevisions` writes a coloured line as `colour`, NUL, `text`. A line without a NUL has no colour. No shown text contains a NUL. */
 function parseDiffLine(line: string): DiffLine {
   const end = line.indexOf('\0');
   return end < 0 ? { kind: 'same', text: line } : { kind: line.slice(0, end) as Colour, text: line.slice(end + 1) };

@@ -1,3 +1,5 @@
+// Fetches the dashboard's line charts: one chart for each metrics gate, from a range query to Prometheus.
+
 import { gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { expandQuery } from '../../lib/gates/metrics/metrics.ts';
@@ -27,26 +29,26 @@ export type GateLines = {
 };
 
 type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
-type Read = { readonly at: number; readonly lines: ReadonlyMap<string, GateLine> };
+type CachedCharts = { readonly at: number; readonly lines: ReadonlyMap<string, GateLine> };
 
-const EVERY_MS = 5_000;
-const BEFORE_MS = 60_000;
-const POINTS = 60;
+const QUERY_INTERVAL_MS = 5_000;
+const TIME_BEFORE_ROLLOUT_MS = 60_000;
+const POINTS_PER_CHART = 60;
 const TIMEOUT_MS = 5_000;
-const NONE: ReadonlyMap<string, GateLine> = new Map();
+const NO_CHARTS: ReadonlyMap<string, GateLine> = new Map();
 
 /** Queries Prometheus through the API server, with the user's rights. The charts of the last rollout stay until the next rollout. */
 export function createGateLines(kube: Kube): GateLines {
-  let known = new Map<string, Read>();
+  let chartsByPolicyUid = new Map<string, CachedCharts>();
   const ask = createServiceProxy(kube);
 
   return {
-    of: ({ metadata }) => known.get(metadata.uid)?.lines ?? NONE,
+    of: ({ metadata }) => chartsByPolicyUid.get(metadata.uid)?.lines ?? NO_CHARTS,
     read: async (targets, now) => {
       const due = targets.filter(({ policy: { metadata, status } }) => {
-        return status?.candidateRevision !== undefined && now - (known.get(metadata.uid)?.at ?? 0) >= EVERY_MS;
+        return status?.candidateRevision !== undefined && now - (chartsByPolicyUid.get(metadata.uid)?.at ?? 0) >= QUERY_INTERVAL_MS;
       });
-      const read = await Promise.all(
+      const fetched = await Promise.all(
         due.map(async ({ policy, pods }) => {
           const lines = await Promise.all(
             gatesIn(policy.spec.gates, async (_, entry, kind) => {
@@ -57,9 +59,9 @@ export function createGateLines(kube: Kube): GateLines {
           return [policy.metadata.uid, { at: now, lines: new Map(lines.flat()) }] as const;
         }),
       );
-      const alive = new Set(targets.map(({ policy }) => policy.metadata.uid));
-      known = new Map([...known, ...read].filter(([uid]) => alive.has(uid)));
-      return read.some(([, { lines }]) => lines.size > 0);
+      const existingUids = new Set(targets.map(({ policy }) => policy.metadata.uid));
+      chartsByPolicyUid = new Map([...chartsByPolicyUid, ...fetched].filter(([uid]) => existingUids.has(uid)));
+      return fetched.some(([, { lines }]) => lines.size > 0);
     },
   };
 
@@ -71,22 +73,31 @@ export function createGateLines(kube: Kube): GateLines {
   ): Promise<GateLine | null> {
     const { prometheus, min = null, max = null } = spec;
     const { origin, hostname, pathname } = new URL(prometheus.address);
+    // The CLI does not read the token, and the API server's proxy reaches only Services.
     if (prometheus.token !== undefined || parseServiceHost(hostname) === null) return null;
     const isOnCandidate = ({ report }: ObservedPod) =>
       report !== null && typeof report !== 'string' && report.running?.revision === status?.candidateRevision;
-    const namesOf = (are: boolean) => pods.filter((pod) => isOnCandidate(pod) === are).map(({ name }) => name);
-    const sides = { canary: namesOf(true), control: namesOf(false) };
-    const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - BEFORE_MS;
-    const asked = {
-      query: expandQuery(prometheus.query, { ...sides, rollout: 0, wave: 0, since: 0, candidate: '' }, (name) => ({ name, ip: null })),
+    const podNames = (onCandidate: boolean) => pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);
+    const podGroups = { canary: podNames(true), control: podNames(false) };
+    const start = Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - TIME_BEFORE_ROLLOUT_MS;
+    const parameters = {
+      // Fills the query's placeholders with the pods' names. The other values are dummies.
+      query: expandQuery(prometheus.query, { ...podGroups, rollout: 0, wave: 0, since: 0, candidate: '' }, (name) => ({ name, ip: null })),
       start: String(start / 1000),
       end: String(now / 1000),
-      step: String(Math.max(1, Math.ceil((now - start) / POINTS / 1000))),
+      step: String(Math.max(1, Math.ceil((now - start) / POINTS_PER_CHART / 1000))),
     };
     const path = `${pathname.replace(/\/+$/, '')}/api/v1/query_range`;
-    const question = { origin, path, method: 'GET', body: new URLSearchParams(asked).toString(), tls: {}, timeoutMs: TIMEOUT_MS } as const;
+    const request = {
+      origin,
+      path,
+      method: 'GET',
+      body: new URLSearchParams(parameters).toString(),
+      tls: {},
+      timeoutMs: TIMEOUT_MS,
+    } as const;
     // If the query fails, the page shows only the verdict.
-    const answer = await ask({ ...question, maxBytes: 1024 * 1024 }, new AbortController().signal).catch(() => null);
+    const answer = await ask({ ...request, maxBytes: 1024 * 1024 }, new AbortController().signal).catch(() => null);
     return answer?.kind === 'answer' ? { min, max, points: parsePoints(answer.body, max !== null) } : null;
   }
 }

@@ -1,3 +1,5 @@
+// Keeps the dashboard's data current. Policies, Reloads and pods are watched. Sidecar logs and the charts of gates are polled.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
@@ -13,7 +15,7 @@ import { withDefaults } from '../cluster/objects.ts';
 import { isReady, managedBy, reportFromPin, selectPods, type ObservedPod, readSidecarReport } from '../cluster/pods.ts';
 import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
-import { countedStable, type PolicyView, policyView } from './view.ts';
+import { stableIfAllPodsRunIt, type PolicyView, policyView } from './view.ts';
 
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 
@@ -23,6 +25,7 @@ export type LiveView = { readonly policies: readonly PolicyView[]; readonly fail
 export type Live = {
   /** True after the first list of policies has arrived or failed. */
   readonly isKnown: () => boolean;
+  /** The current data of the page. */
   readonly see: () => LiveView;
   readonly policies: () => readonly ReloadPolicy[];
   /** Oldest first. */
@@ -32,39 +35,40 @@ export type Live = {
 };
 
 /** The interval between reads of logs while a page is open. */
-const EVERY_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 
 /** The page shows failures from `health()`, so nothing is logged to the terminal. */
 const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Watches one namespace, or all if `namespace` is null. Logs are read only while `isWatched` returns true. */
-export function watchCluster(kube: Kube, namespace: string | null, signal: AbortSignal, isWatched: () => boolean): Live {
-  let next = Promise.withResolvers<void>();
+/** Watches one namespace, or all if `namespace` is null. Logs are read only while `isPageOpen` returns true. */
+export function watchCluster(kube: Kube, namespace: string | null, signal: AbortSignal, isPageOpen: () => boolean): Live {
+  let nextChange = Promise.withResolvers<void>();
   const onChange = () => {
-    next.resolve();
-    next = Promise.withResolvers();
+    nextChange.resolve();
+    nextChange = Promise.withResolvers();
   };
   const watch = <R extends KubeObject, T>(resource: typeof PODS, strip: (object: R, before?: T) => T): Store<T> =>
     reflect<R, T>({ kube, path: pathIn(resource, namespace), strip, onChange, onRefused: onChange, signal, log: SILENT });
   const policies = watch<ReloadPolicy, ReloadPolicy>(POLICIES, withDefaults);
   const reloads = watch<Reload, Reload>(RELOADS, (reload) => reload);
   const pods = watch<RawPod, Pod>(PODS, stripPod);
+  // A failed list is ignored here: `watchFailure` reports it.
   for (const { synced } of [policies, reloads, pods]) synced.then(onChange, () => {});
 
-  const logs = createLogs(kube);
-  const lines = createGateLines(kube);
+  const logs = createReportCache(kube);
+  const charts = createGateLines(kube);
   const targets = () => policies.list().map((policy) => ({ policy, pods: selectPods(pods.list(policy.metadata.namespace), policy.spec) }));
-  const readLogs = async () => {
+  const pollLogsAndCharts = async () => {
     while (!signal.aborted) {
-      if (isWatched() && pods.isSynced()) {
-        const isNews = await logs.read(targets());
-        const known = targets().map(({ policy, pods: selectedPods }) => ({ policy, pods: logs.pods(policy, selectedPods) }));
-        if ((await lines.read(known, Date.now())) || isNews) onChange();
+      if (isPageOpen() && pods.isSynced()) {
+        const hasNewReport = await logs.read(targets());
+        const observed = targets().map(({ policy, pods: selectedPods }) => ({ policy, pods: logs.pods(policy, selectedPods) }));
+        if ((await charts.read(observed, Date.now())) || hasNewReport) onChange();
       }
-      await sleep(EVERY_MS, null, { signal }).catch(() => {});
+      await sleep(POLL_INTERVAL_MS, null, { signal }).catch(() => {});
     }
   };
-  void readLogs();
+  void pollLogsAndCharts();
 
   return {
     isKnown: () => policies.isSynced() || watchFailure(policies) !== null,
@@ -74,7 +78,7 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
           policyView({
             policy,
             reloads: reloads.list(policy.metadata.namespace),
-            lines: lines.of(policy),
+            lines: charts.of(policy),
             pods: pods.isSynced() ? logs.pods(policy, selectedPods) : (watchFailure(pods) ?? 'they are being listed'),
           }),
         )
@@ -82,8 +86,8 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
       failing: watchFailure(policies) ?? watchFailure(reloads),
     }),
     policies: () => policies.list(),
-    reloads: (of) => reloads.list(of).toSorted(byAge),
-    changed: () => next.promise,
+    reloads: (reloadNamespace) => reloads.list(reloadNamespace).toSorted(byAge),
+    changed: () => nextChange.promise,
   };
 }
 
@@ -93,7 +97,7 @@ function watchFailure(store: Pick<Store<unknown>, 'health'>): string | null {
 }
 
 /** A cache of the pods' reports. */
-export type Logs = {
+export type ReportCache = {
   readonly pods: (policy: ReloadPolicy, pods: readonly Pod[]) => readonly ObservedPod[];
   /** Reads the next batch of logs. Returns true if a report changed. */
   readonly read: (targets: readonly PolicyPods[]) => Promise<boolean>;
@@ -104,10 +108,11 @@ export type PolicyPods = { readonly policy: ReloadPolicy; readonly pods: readonl
 /** Each log costs one request, so many pods are read in turns. */
 const MAX_LOGS_AT_ONCE = 50;
 
-type Read = { readonly report: ObservedPod['report']; readonly turn: number; readonly version: string };
+/** `turn` is the number of the batch that read the log. `version` is the policy's resourceVersion at that time. */
+type CachedReport = { readonly report: ObservedPod['report']; readonly turn: number; readonly version: string };
 
-function createLogs(kube: Kube): Logs {
-  let known = new Map<string, Read>();
+function createReportCache(kube: Kube): ReportCache {
+  let cache = new Map<string, CachedReport>();
   let turn = 0;
   const keyOf = (policy: ReloadPolicy, pod: Pod) => `${policy.metadata.uid} ${pod.uid}`;
 
@@ -118,33 +123,35 @@ function createLogs(kube: Kube): Logs {
         name: pod.name,
         ready: isReady(pod),
         managed: isManaged(pod),
-        report: isReplacing(policy) ? reportFromPin(pod, policy) : (known.get(keyOf(policy, pod))?.report ?? null),
+        report: isReplacing(policy) ? reportFromPin(pod, policy) : (cache.get(keyOf(policy, pod))?.report ?? null),
       }));
     },
     read: async (targets) => {
       turn += 1;
       const due = targets.flatMap(({ policy, pods }) => {
-        if (isReplacing(policy) || countedStable(policy.status ?? {}) !== null) return [];
+        // No log is needed if the pods have no sidecar, or if the status says that all pods run stable.
+        if (isReplacing(policy) || stableIfAllPodsRunIt(policy.status ?? {}) !== null) return [];
         const [sidecarIn, version] = [sidecarOf(policy), policy.metadata.resourceVersion];
         return pods.flatMap((pod) => {
           const key = keyOf(policy, pod);
-          const last = known.get(key);
+          const last = cache.get(key);
+          // During a rollout, a log is always due. Between rollouts, it is due only after the policy has changed.
           const isDue = sidecarIn(pod) !== null && (policy.status?.candidateRevision !== undefined || last?.version !== version);
           return isDue ? [{ key, pod, sidecar: sidecarIn(pod), version, turn: last?.turn ?? 0 }] : [];
         });
       });
       // Logs that were never read come first, then those that were read longest ago.
-      const next = due.toSorted((a, b) => a.turn - b.turn).slice(0, MAX_LOGS_AT_ONCE);
+      const batch = due.toSorted((a, b) => a.turn - b.turn).slice(0, MAX_LOGS_AT_ONCE);
       const results = await Promise.all(
-        next.map(async ({ key, pod, sidecar, version }) => {
+        batch.map(async ({ key, pod, sidecar, version }) => {
           const report = await readSidecarReport(kube, pod.namespace, pod.name, sidecar);
           return [key, { report, turn, version }] as const;
         }),
       );
-      const isNews = results.some(([key, { report }]) => JSON.stringify(known.get(key)?.report) !== JSON.stringify(report));
-      const alive = new Set(targets.flatMap(({ policy, pods }) => pods.map((pod) => keyOf(policy, pod))));
-      known = new Map([...known, ...results].filter(([key]) => alive.has(key)));
-      return isNews;
+      const hasNewReport = results.some(([key, { report }]) => JSON.stringify(cache.get(key)?.report) !== JSON.stringify(report));
+      const existingKeys = new Set(targets.flatMap(({ policy, pods }) => pods.map((pod) => keyOf(policy, pod))));
+      cache = new Map([...cache, ...results].filter(([key]) => existingKeys.has(key)));
+      return hasNewReport;
     },
   };
 }

@@ -37,23 +37,25 @@ export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput
   const { name, namespace } = metadata;
   const { candidateRevision: candidate = '', stableRevision: stable = '', rollout = 0, wave = 0, reasons = [] } = status;
   const reload = openReloadName(policy);
-  const goingBack = candidate === '' ? 'The pods are on their way back to stable.' : null;
-  const idle = reload === null ? describeNoRollout(policy) : goingBack;
+  // An open rollout without a candidate is rolling back.
+  const rollbackMessage = candidate === '' ? 'The pods are on their way back to stable.' : null;
+  const whyNotRunning = reload === null ? describeNoRollout(policy) : rollbackMessage;
   const isPaused = reloads.find((it) => it.metadata.name === reload)?.spec.pause !== undefined;
-  const awaited = reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
-  const isLast = wave >= spec.waves.length;
-  const earlier = previousStable(policy, reloads);
-  const notStable = status.outcome === 'Succeeded' ? null : 'The last rollout did not succeed, so its revision never became stable.';
+  const waveAwaitingApproval = reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave;
+  const isLastWave = wave >= spec.waves.length;
+  const previousRevision = previousStable(policy, reloads);
+  const whyNeverStable = status.outcome === 'Succeeded' ? null : 'The last rollout did not succeed, so its revision never became stable.';
   const failed = retryableRevisions(status).at(-1);
 
   const target = { uid: metadata.uid, rollout, revision: candidate };
 
+  // Builds one button. A missing right wins over any other reason why the action is unavailable.
   const action = (
     right: Right,
     args: readonly string[],
     does: string,
     lacks: string | null,
-    more: Partial<OfferedAction> = {},
+    overrides: Partial<OfferedAction> = {},
   ): OfferedAction => ({
     name: args[0] ?? '',
     does,
@@ -62,31 +64,33 @@ export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput
     reason: 'optional',
     hasRight: rights.has(right),
     lacks: rights.has(right) ? lacks : `You may not ${right} in ${namespace}.`,
-    ...more,
+    ...overrides,
   });
   return [
     action(
       'patch reloads',
-      ['approve', name, ...(awaited === undefined ? [] : ['--wave', String(awaited)])],
-      `Wave ${awaited} of ${spec.waves.length} opens: its pods get ${candidate}.`,
-      awaited === undefined ? 'No wave waits for approval.' : null,
+      ['approve', name, ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)])],
+      `Wave ${waveAwaitingApproval} of ${spec.waves.length} opens: its pods get ${candidate}.`,
+      waveAwaitingApproval === undefined ? 'No wave waits for approval.' : null,
     ),
     isPaused
-      ? action('patch reloads', ['resume', name], `The rollout of ${candidate} goes on from where it stands.`, idle, { reason: 'none' })
-      : action('patch reloads', ['pause', name], `No further pod gets ${candidate}, and no wave opens, until you resume.`, idle),
+      ? action('patch reloads', ['resume', name], `The rollout of ${candidate} goes on from where it stands.`, whyNotRunning, {
+          reason: 'none',
+        })
+      : action('patch reloads', ['pause', name], `No further pod gets ${candidate}, and no wave opens, until you resume.`, whyNotRunning),
     action(
       'patch reloads',
       ['promote', name],
-      isLast
+      isLastWave
         ? `The rollout ends now as a success: ${candidate} becomes stable without the rest of the bake and its gates.`
         : `Wave ${wave + 1} of ${spec.waves.length} opens now, without the rest of the bake, its gates or an approval. Its pods get ${candidate}.`,
-      idle,
+      whyNotRunning,
     ),
     action(
       'patch reloads',
       ['abort', name],
       `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is in quarantine: it is not rolled out again until you retry it.`,
-      idle,
+      whyNotRunning,
     ),
     action(
       'patch reloads',
@@ -99,14 +103,14 @@ export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput
     ),
     action(
       'create reloads',
-      ['undo', name, ...(earlier === null ? [] : ['--to', earlier])],
-      `The fleet goes back from ${stable} to ${earlier}, in waves. What the sources say now is passed over until it changes.`,
+      ['undo', name, ...(previousRevision === null ? [] : ['--to', previousRevision])],
+      `The fleet goes back from ${stable} to ${previousRevision}, in waves. What the sources say now is passed over until it changes.`,
       reload !== null
-        ? (goingBack ?? 'A rollout is under way: abort takes its pods back to stable.')
-        : earlier === null
+        ? (rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.')
+        : previousRevision === null
           ? 'No record says what ran before.'
-          : notStable,
-      { target: { ...target, revision: earlier ?? '' } },
+          : whyNeverStable,
+      { target: { ...target, revision: previousRevision ?? '' } },
     ),
     isFrozen
       ? action('patch namespaces', ['unfreeze', namespace], `Rollouts in ${namespace} go forward again.`, null, {

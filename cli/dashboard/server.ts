@@ -1,3 +1,5 @@
+// The dashboard's local HTTP server. It serves the page's files to the browser, and data only to requests with the secret token.
+
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -69,14 +71,14 @@ async function handleRequest(site: Site, token: string, request: IncomingMessage
   }
   if (!hasToken(request, token))
     return sendJson(response, 401, { message: 'the address lacks its token: open the one that the terminal shows' });
-  const action = Object.hasOwn(site.offers, pathname) ? site.offers[pathname] : undefined;
-  if (request.method === 'POST' && action !== undefined) {
+  const postHandler = Object.hasOwn(site.offers, pathname) ? site.offers[pathname] : undefined;
+  if (request.method === 'POST' && postHandler !== undefined) {
     if (Number(request.headers['content-length'] ?? MAX_BODY_BYTES) >= MAX_BODY_BYTES)
       return sendJson(response, 413, { message: 'that is too long' });
-    return sendJson(response, 200, await action(JSON.parse(await text(request))));
+    return sendJson(response, 200, await postHandler(JSON.parse(await text(request))));
   }
-  const asked = Object.hasOwn(site.answers, pathname) ? site.answers[pathname] : undefined;
-  if (request.method === 'GET' && asked !== undefined) return sendJson(response, 200, await asked(url.searchParams));
+  const getHandler = Object.hasOwn(site.answers, pathname) ? site.answers[pathname] : undefined;
+  if (request.method === 'GET' && getHandler !== undefined) return sendJson(response, 200, await getHandler(url.searchParams));
   if (request.method === 'GET' && pathname === '/live') return await stream(site, response);
   sendJson(response, 404, { message: 'there is nothing here' });
 }
@@ -90,22 +92,23 @@ function isSameOrigin({ headers, socket }: IncomingMessage): boolean {
 
 /** The token is in a header, which no other website can send. A cookie would go to every port of this machine. */
 function hasToken({ headers }: IncomingMessage, token: string): boolean {
+  // `timingSafeEqual` needs equal lengths, so the digests are compared.
   const [received, expected] = [headers.authorization ?? '', `Bearer ${token}`].map((it) => createHash('sha256').update(it).digest());
   return received !== undefined && expected !== undefined && timingSafeEqual(received, expected);
 }
 
 async function stream(site: Site, response: ServerResponse): Promise<void> {
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
+  const disconnected = new AbortController();
+  response.once('close', () => disconnected.abort());
   response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson; charset=utf-8' });
   const write: Write = async (line) => {
-    if (response.write(`${line}\n`) || gone.signal.aborted) return;
+    if (response.write(`${line}\n`) || disconnected.signal.aborted) return;
     await new Promise<void>((resolve) => {
       response.once('drain', resolve);
-      gone.signal.addEventListener('abort', () => resolve(), { once: true });
+      disconnected.signal.addEventListener('abort', () => resolve(), { once: true });
     });
   };
-  await site.stream(write, gone.signal);
+  await site.stream(write, disconnected.signal);
   response.end();
 }
 
@@ -113,7 +116,7 @@ function sendJson(response: ServerResponse, status: number, body: object): void 
   response.writeHead(status, { ...HEADERS, 'content-type': 'application/json; charset=utf-8' }).end(JSON.stringify(body));
 }
 
-const TYPES: Readonly<Record<string, string>> = {
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html',
   '.css': 'text/css',
   '.mjs': 'text/javascript',
@@ -121,15 +124,15 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** The released plugin is one file. Its build replaces this expression with the page's files, as JSON by name. */
-const BUILT_IN = process.env['FLEETRELOAD_PAGE'];
+const BUNDLED_PAGE_JSON = process.env['FLEETRELOAD_PAGE'];
 
 /** The page's files by path; the page itself is `/`. */
 export function pageFiles(): ReadonlyMap<string, PageFile> {
-  const texts = BUILT_IN === undefined ? readPage() : (JSON.parse(BUILT_IN) as Readonly<Record<string, string>>);
+  const texts = BUNDLED_PAGE_JSON === undefined ? readPage() : (JSON.parse(BUNDLED_PAGE_JSON) as Readonly<Record<string, string>>);
   return new Map(
     Object.entries(texts).map(([name, text]) => [
       name === 'index.html' ? '/' : `/${name}`,
-      { type: TYPES[extname(name)] ?? 'text/plain', text },
+      { type: CONTENT_TYPES[extname(name)] ?? 'text/plain', text },
     ]),
   );
 }

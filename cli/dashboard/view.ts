@@ -1,4 +1,7 @@
-/** The data of the dashboard, which `dashboard -o json` also prints. The functions here are pure. */
+/**
+ * Turns a policy, its Reloads (one object for each rollout) and its pods into the data that the dashboard shows. `dashboard -o json` prints
+ * the same data. The functions here are pure.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
@@ -24,9 +27,14 @@ export type PodView = {
   readonly message?: string | undefined;
 };
 
-/** `bake.startedAt` is null unless this wave's bake has begun and the wave is still open. */
+/** One step of a rollout. The bake is the time for which the gates must pass. `bake.startedAt` is null unless the wave is baking now. */
 export type WaveView = {
+  /** How many pods the wave reaches, such as `1` or `50%`. */
   readonly upTo: string;
+  /**
+   * passed: its gates passed. open: it is running. promoted: the next wave opened before this one passed. ended: the rollout ended before
+   * this wave passed. next: it has not opened yet.
+   */
   readonly state: 'passed' | 'open' | 'promoted' | 'ended' | 'next';
   readonly pods: number | null;
   readonly needsApproval: boolean;
@@ -36,7 +44,7 @@ export type WaveView = {
   readonly bake: { readonly startedAt: string | null; readonly ms: number };
 };
 
-/** `verdict` is null if the status has no result of the gate. `line` is null if the CLI cannot query the gate's values. */
+/** `verdict` is null if the status has no result of the gate. `line` is the chart of a metrics gate, or null if the CLI cannot query it. */
 export type GateView = {
   readonly name: string;
   readonly verdict: string | null;
@@ -47,11 +55,13 @@ export type GateView = {
 export type RolloutView = {
   readonly rollout: number;
   readonly revision: string;
+  /** The stable revision before this rollout. */
   readonly from: string | null;
   /** Null while the rollout runs. */
   readonly outcome: string | null;
   readonly startedAt: string | null;
   readonly finishedAt: string | null;
+  /** What started the rollout, and who edited the source. */
   readonly why: string;
   readonly message: string;
 };
@@ -66,6 +76,7 @@ export type PolicyView = {
   readonly candidate: string | null;
   /** The revision of the last rollout, if that rollout put it in quarantine. */
   readonly failed: string | null;
+  /** A warning if nothing checks that the apps loaded an edit. */
   readonly unproved: string | null;
   /** The number of the current or last rollout, or 0 before the first rollout. */
   readonly rollout: number;
@@ -99,7 +110,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
   const history = reloads
     .filter(({ spec }) => spec.policy === metadata.name && spec.rollout !== undefined)
     .toSorted((a, b) => (b.spec.rollout ?? 0) - (a.spec.rollout ?? 0));
-  const last = history.find(({ spec }) => spec.rollout === rollout);
+  const lastReload = history.find(({ spec }) => spec.rollout === rollout);
   return {
     namespace: metadata.namespace,
     name: metadata.name,
@@ -107,10 +118,10 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     message: oneLine(message),
     stable: stableRevision,
     candidate: candidateRevision,
-    failed: status.quarantined?.findLast((it) => it.rollout === rollout && it.revision === last?.spec.revision)?.revision ?? null,
+    failed: status.quarantined?.findLast((it) => it.rollout === rollout && it.revision === lastReload?.spec.revision)?.revision ?? null,
     unproved: describeUnproved(policy),
     rollout,
-    begun: candidateRevision ? oneLine(withEditor(sayStart(startOf(status)), last?.spec.changedBy)) : null,
+    begun: candidateRevision ? oneLine(withEditor(sayStart(startOf(status)), lastReload?.spec.changedBy)) : null,
     awaitsApproval: status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
     pods: typeof pods === 'string' ? pods : pods.map((pod) => podView(pod, status)),
     waves: waveViews(policy),
@@ -120,48 +131,50 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
 }
 
 function podView(pod: ObservedPod, status: Status): PodView {
-  const known = pod.managed && pod.report === null ? { ...pod, report: reportFromCounts(status) } : pod;
-  const { mark, state, message } = describePod(known, status);
-  const { report } = known;
+  // A null report means that the sidecar's log was not read.
+  const podWithReport = pod.managed && pod.report === null ? { ...pod, report: reportFromCounts(status) } : pod;
+  const { mark, state, message } = describePod(podWithReport, status);
+  const { report } = podWithReport;
   return {
     name: pod.name,
     revision: report !== null && typeof report !== 'string' ? (report.running?.revision ?? '') : '',
+    // A coloured mark is [colour, symbol].
     mark: typeof mark === 'string' ? mark : mark[1],
     state,
     ...(message && { message: oneLine(message) }),
   };
 }
 
-/** If the status counts every pod on stable, no log has to be read. */
+/** A report in place of the sidecar's log, if the status says that all pods run stable. Else null. */
 function reportFromCounts(status: Status): ObservedPod['report'] {
-  const revision = countedStable(status);
+  const revision = stableIfAllPodsRunIt(status);
   return revision && { running: { revision, proof: 'on stable' }, asked: null, answered: true, refused: null, trouble: null };
 }
 
 /** The stable revision, if the status counts all pods on it. Else null. */
-export function countedStable({ phase, candidateRevision, stableRevision, pods }: Status): string | null {
-  const isCounted = pods !== undefined && pods.applied === pods.managed && !pods.unknown;
-  return phase === 'Healthy' && candidateRevision === undefined && isCounted ? (stableRevision ?? null) : null;
+export function stableIfAllPodsRunIt({ phase, candidateRevision, stableRevision, pods }: Status): string | null {
+  const areAllApplied = pods !== undefined && pods.applied === pods.managed && !pods.unknown;
+  return phase === 'Healthy' && candidateRevision === undefined && areAllApplied ? (stableRevision ?? null) : null;
 }
 
 /** The waves that the current or last rollout opened, followed by the policy's remaining waves. */
 function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   const { waves = [], candidateRevision, bakeStartedAt = null } = status;
-  const plan = toPlannerPolicy(spec).waves;
-  const opened = waves.map(({ upTo, pods, openedAt, passedAt, approvedBy }, i): WaveView => {
-    const isLast = i === waves.length - 1;
+  const plannedWaves = toPlannerPolicy(spec).waves;
+  const openedWaves = waves.map(({ upTo, pods, openedAt, passedAt, approvedBy }, i): WaveView => {
+    const isNewest = i === waves.length - 1;
     return {
       upTo,
-      state: passedAt ? 'passed' : !isLast ? 'promoted' : candidateRevision ? 'open' : 'ended',
+      state: passedAt ? 'passed' : !isNewest ? 'promoted' : candidateRevision ? 'open' : 'ended',
       pods,
-      needsApproval: plan[i]?.approval ?? false,
+      needsApproval: plannedWaves[i]?.approval ?? false,
       approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),
       openedAt,
       passedAt: passedAt ?? null,
-      bake: { startedAt: isLast && candidateRevision ? bakeStartedAt : null, ms: plan[i]?.bakeMs ?? 0 },
+      bake: { startedAt: isNewest && candidateRevision ? bakeStartedAt : null, ms: plannedWaves[i]?.bakeMs ?? 0 },
     };
   });
-  const next = plan.slice(waves.length).map(
+  const remainingWaves = plannedWaves.slice(waves.length).map(
     ({ upTo, approval, bakeMs }): WaveView => ({
       upTo: String(upTo),
       state: 'next',
@@ -173,15 +186,15 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
       bake: { startedAt: null, ms: bakeMs },
     }),
   );
-  return [...opened, ...next];
+  return [...openedWaves, ...remainingWaves];
 }
 
 function gateViews({ spec, status }: ReloadPolicy, lines: ViewInput['lines']): readonly GateView[] {
   return mapGates(spec.gates, (kind, entry): GateView => {
     const { name } = kind.plan(entry);
-    const last = status?.gates?.find((it) => it.name === name);
-    const message = oneLine(last?.message ?? 'measured while a wave bakes');
-    return { name, verdict: last?.verdict ?? null, message, line: lines?.get(name) ?? null };
+    const lastResult = status?.gates?.find((it) => it.name === name);
+    const message = oneLine(lastResult?.message ?? 'measured while a wave bakes');
+    return { name, verdict: lastResult?.verdict ?? null, message, line: lines?.get(name) ?? null };
   });
 }
 

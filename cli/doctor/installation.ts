@@ -1,3 +1,6 @@
+// The checks of `kubectl reload doctor` for the installation. A function such as `leaderMissing` or `crdSkew` returns the problem
+// and its remedy as a sentence, or null if all is well.
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
@@ -13,10 +16,10 @@ import { type Finding, runCheck } from './finding.ts';
 /** A Lease counts as abandoned after this many lease durations without a renewal. */
 const MAX_LEASE_DURATIONS = 3;
 
-const INSTALL = 'install one by the chart, helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
+const INSTALL_HINT = 'install one by the chart, helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
 
-/** Checks everything that a rollout needs. `system` is the operator's namespace. Without it, the operator is searched. */
-export async function checkInstallation(cluster: Cluster, system?: string): Promise<readonly Finding[]> {
+/** Checks everything that a rollout needs. `operatorNamespace` is the operator's namespace. Without it, the operator is searched. */
+export async function checkInstallation(cluster: Cluster, operatorNamespace?: string): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
   let operators: readonly Operator[] = [];
   return [
@@ -25,9 +28,9 @@ export async function checkInstallation(cluster: Cluster, system?: string): Prom
       return null;
     }),
     await runCheck('an operator is installed', async () => {
-      operators = await findOperators(cluster, system);
-      const where = system === undefined ? '' : ` in ${system}`;
-      return operators.length > 0 ? null : `no Deployment${where} has the label app.kubernetes.io/name=fleet-reload: ${INSTALL}`;
+      operators = await findOperators(cluster, operatorNamespace);
+      const where = operatorNamespace === undefined ? '' : ` in ${operatorNamespace}`;
+      return operators.length > 0 ? null : `no Deployment${where} has the label app.kubernetes.io/name=fleet-reload: ${INSTALL_HINT}`;
     }),
     ...(await Promise.all(operators.map((operator) => checkOperator(cluster, operator)))).flat(),
     ...(operators.length === 0 ? [] : await checkCoverage(cluster, operators)),
@@ -75,12 +78,14 @@ export function namespaceUnwatched(namespace: string, operators: readonly Operat
 }
 
 export function secretsMissing(namespace: string, policies: readonly ReloadPolicy[], operators: readonly Operator[]): string | null {
-  const naming = policies.filter((policy) => sourcesOfPolicy(policy).some(({ kind }) => kind === 'Secret'));
-  if (naming.length === 0 || operators.some((it) => isIn(namespace, it.namespaces) && isIn(namespace, it.secretsIn))) return null;
-  const names = naming.map(({ metadata }) => metadata.name).join(', ');
+  const policiesWithSecrets = policies.filter((policy) => sourcesOfPolicy(policy).some(({ kind }) => kind === 'Secret'));
+  if (policiesWithSecrets.length === 0 || operators.some((it) => isIn(namespace, it.namespaces) && isIn(namespace, it.secretsIn)))
+    return null;
+  const names = policiesWithSecrets.map(({ metadata }) => metadata.name).join(', ');
   return `${names} names Secrets, and the operator reads none there: set the chart's value secrets.enabled, or add ${namespace} to secrets.namespaces`;
 }
 
+/** Null means all namespaces. */
 function isIn(namespace: string, namespaces: readonly string[] | null): boolean {
   return namespaces === null || namespaces.includes(namespace);
 }
@@ -109,15 +114,15 @@ export function webhookMissing(
 ): string | null {
   if (found === null)
     return `there is no MutatingWebhookConfiguration ${name}: upgrade the release, which makes it, or write the sidecar into manifests by \`inject\``;
-  const isTrusted = found.webhooks?.every(({ clientConfig }) => clientConfig.caBundle);
-  if (isTrusted && webhookReady === 0)
+  const hasCaBundle = found.webhooks?.every(({ clientConfig }) => clientConfig.caBundle);
+  if (hasCaBundle && webhookReady === 0)
     return `no replica of it is Ready, so that pods start without a sidecar: kubectl describe deployment -n ${namespace} ${operator}-webhook`;
-  return isTrusted
+  return hasCaBundle
     ? null
     : 'it has no caBundle yet, so that pods start without a sidecar: an operator that leads fills it in, so look at its log';
 }
 
-const DEFINITIONS = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
+const CRDS = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions' };
 const CRD_NAMES = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
 const VERSION_LABEL = 'app.kubernetes.io/version';
 
@@ -129,9 +134,9 @@ type WithImages = RawPod & {
   };
 };
 
-export function versionSkew(ours: string, { namespace, version }: Operator): string | null {
-  if (version === null || version === ours) return null;
-  return `the plugin is ${ours}, the operator in ${namespace} ${version}: use the plugin of ${version}`;
+export function versionSkew(pluginVersion: string, { namespace, version }: Operator): string | null {
+  if (version === null || version === pluginVersion) return null;
+  return `the plugin is ${pluginVersion}, the operator in ${namespace} ${version}: use the plugin of ${version}`;
 }
 
 /** An upgrade may have skipped the CRDs. Then they are older than the operator. */
@@ -140,7 +145,7 @@ function checkCrds({ kube }: Cluster, operators: readonly Operator[]): Promise<F
     const found: Labelled[] = [];
     // The reads are sequential, so a user without the right always sees the same error.
     for (const name of CRD_NAMES) {
-      const definition = await kube.get<Labelled>(pathOf(DEFINITIONS, { name }), { metadataOnly: true });
+      const definition = await kube.get<Labelled>(pathOf(CRDS, { name }), { metadataOnly: true });
       if (definition !== null) found.push(definition);
     }
     return crdSkew(found, operators);
@@ -151,11 +156,11 @@ export function crdSkew(found: readonly Labelled[], operators: readonly Operator
   const versions = operators.flatMap(({ version }) => version ?? []);
   const [version] = versions;
   // CRDs that were applied by hand have no version label, and are not compared.
-  const apart = found.find(
+  const mismatched = found.find(
     ({ metadata: { labels = {} } }) => labels[VERSION_LABEL] !== undefined && !versions.includes(labels[VERSION_LABEL]),
   );
-  if (!apart || version === undefined) return null;
-  return `${apart.metadata.name} is of ${apart.metadata.labels?.[VERSION_LABEL]}, the operator ${version}: upgrade the release with crds.install=true, or apply crds/ of ${version}`;
+  if (!mismatched || version === undefined) return null;
+  return `${mismatched.metadata.name} is of ${mismatched.metadata.labels?.[VERSION_LABEL]}, the operator ${version}: upgrade the release with crds.install=true, or apply crds/ of ${version}`;
 }
 
 /** A pod keeps its sidecar image until the pod is recreated. */
@@ -167,11 +172,11 @@ function checkSidecarImages({ kube, namespace }: Cluster, operators: readonly Op
 }
 
 export function sidecarSkew(pods: readonly WithImages[], operators: readonly Operator[]): string | null {
-  const wanted = operators.flatMap(({ sidecarImage }) => sidecarImage ?? []);
+  const currentImages = operators.flatMap(({ sidecarImage }) => sidecarImage ?? []);
   const images = pods.flatMap(({ spec }) =>
     [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ name, image }) => (isSidecar(name) ? (image ?? []) : [])),
   );
-  const apart = images.filter((image) => !wanted.includes(image));
-  if (apart.length === 0 || wanted.length === 0) return null;
-  return `${apart.length} of ${images.length} have ${[...new Set(apart)].toSorted().join(' and ')}, and new pods get ${wanted.join(' or ')}: they go on as they are; make them again by kubectl rollout restart`;
+  const mismatched = images.filter((image) => !currentImages.includes(image));
+  if (mismatched.length === 0 || currentImages.length === 0) return null;
+  return `${mismatched.length} of ${images.length} have ${[...new Set(mismatched)].toSorted().join(' and ')}, and new pods get ${currentImages.join(' or ')}: they go on as they are; make them again by kubectl rollout restart`;
 }

@@ -1,3 +1,6 @@
+// The checks of `kubectl reload doctor POD`. Each check returns a finding: its title says what should be true, and its `problem` says
+// what to change. In these texts, "it" is the pod.
+
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { policiesSelecting, provingPolicy, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
@@ -11,72 +14,85 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import type { Finding } from './finding.ts';
 
-const SIDECAR = 'it has the sidecar';
+const HAS_SIDECAR_TITLE = 'it has the sidecar';
 
 /**
- * Checks one pod against each policy that selects it. `report` returns a sidecar's report, or the error of reading its log. `isLabelled`
- * says whether the Namespace has the inject label, and is null if the user may not read the Namespace.
+ * Checks one pod against each policy that selects it. `getReport` returns the state from a sidecar's log, or the error of reading the log.
+ * `isNamespaceLabelled` says whether the Namespace has the inject label, and is null if the user may not read the Namespace.
  */
 export function checkPod(
   pod: PodManifest,
   policies: readonly ReloadPolicy[],
-  report: (sidecar: string) => PodReport | string,
-  isLabelled: boolean | null = null,
+  getReport: (sidecar: string) => PodReport | string,
+  isNamespaceLabelled: boolean | null = null,
 ): readonly Finding[] {
-  const claims = policiesSelecting(pod.metadata?.labels ?? {}, policies);
-  const selected = 'a policy selects the pod';
-  if (claims.length === 0) return [{ title: selected, problem: `none does: give it the labels of a policy's spec.targets.selector` }];
-  const seen = stripPod(pod as unknown as RawPod);
-  const ofEach = claims.flatMap((policy, i) => {
+  const selectingPolicies = policiesSelecting(pod.metadata?.labels ?? {}, policies);
+  const selectedTitle = 'a policy selects the pod';
+  if (selectingPolicies.length === 0)
+    return [{ title: selectedTitle, problem: `none does: give it the labels of a policy's spec.targets.selector` }];
+  const strippedPod = stripPod(pod as unknown as RawPod);
+  const policyFindings = selectingPolicies.flatMap((policy, i) => {
     const { name } = policy.metadata;
-    const conflict = claims.slice(0, i).flatMap((older) => conflictWith(older, policy, [seen]) ?? [])[0];
+    // The policies are sorted oldest first. In a conflict, the older policy wins.
+    const conflict = selectingPolicies.slice(0, i).flatMap((older) => conflictWith(older, policy, [strippedPod]) ?? [])[0];
     if (conflict !== undefined) return [{ title: `policy ${name} has its own part of the pod`, problem: conflict }];
-    const findings = checkPodForPolicy({ pod, policy, claims, sidecar: sidecarOf(policy)(seen), report, isLabelled });
-    return claims.length === 1 ? findings : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
+    const findings = checkPodForPolicy({
+      pod,
+      policy,
+      claims: selectingPolicies,
+      sidecar: sidecarOf(policy)(strippedPod),
+      report: getReport,
+      isLabelled: isNamespaceLabelled,
+    });
+    return selectingPolicies.length === 1 ? findings : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
   });
-  if (seen.isHeld) {
-    const name = provingPolicy(pod.metadata?.labels ?? {}, policies)?.metadata.name ?? claims[0]?.metadata.name;
+  // A scheduling gate holds the pod until the first pod of a new pod template (a release) has passed. The pod does not run yet.
+  if (strippedPod.isHeld) {
+    const name = provingPolicy(pod.metadata?.labels ?? {}, policies)?.metadata.name ?? selectingPolicies[0]?.metadata.name;
     const problem = `it waits for the first pod of its release: see until when, and what to do, by get ${name}`;
     return [
-      { title: selected, problem: null },
+      { title: selectedTitle, problem: null },
       { title: 'it may start', problem },
     ];
   }
-  return [{ title: selected, problem: null }, ...ofEach];
+  return [{ title: selectedTitle, problem: null }, ...policyFindings];
 }
 
-type PodFacts = {
+type PodCheckInput = {
   readonly pod: PodManifest;
   readonly policy: ReloadPolicy;
   /** All policies that select the pod. */
   readonly claims: readonly ReloadPolicy[];
-  /** The name of the policy's sidecar in the pod. */
+  /** The container name of the policy's sidecar. Null if the pod has no such sidecar. */
   readonly sidecar: string | null;
   readonly report: (sidecar: string) => PodReport | string;
   readonly isLabelled: boolean | null;
 };
 
-function checkPodForPolicy({ pod, policy, claims, sidecar, report, isLabelled }: PodFacts): readonly Finding[] {
-  if (policy.spec.handle.restart !== undefined) return checkRestartedPod(pod as unknown as RawPod, isLabelled);
+/** A policy either replaces pods (`handle.restart`) or reloads them through a sidecar. A reload by signal needs three more checks. */
+function checkPodForPolicy(input: PodCheckInput): readonly Finding[] {
+  const { pod, policy, claims: selectingPolicies, sidecar, report: getReport, isLabelled: isNamespaceLabelled } = input;
+  if (policy.spec.handle.restart !== undefined) return checkRestartedPod(pod as unknown as RawPod, isNamespaceLabelled);
   // The other checks need the sidecar.
-  if (sidecar === null) return [explainMissingSidecar(pod, policy, claims)];
+  if (sidecar === null) return [explainMissingSidecar(pod, policy, selectingPolicies)];
   const target = signalTarget(policy.spec.handle);
   return [
-    { title: SIDECAR, problem: null },
+    { title: HAS_SIDECAR_TITLE, problem: null },
     ...(target === null ? [] : [checkTargetContainer(pod, target), checkProcessNamespace(pod), checkUsers(pod, sidecar, target)]),
-    ...checkReport(report(sidecar), policy, sidecar),
+    ...checkReport(getReport(sidecar), policy, sidecar),
   ];
 }
 
-function explainMissingSidecar(pod: PodManifest, policy: ReloadPolicy, claims: readonly ReloadPolicy[]): Finding {
-  const each = injectEach(pod, claims, { image: 'sidecar', operator: 'fleet-reload:8443' });
-  const injection = each.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ?? each[0];
-  if (injection.kind !== 'injected') return { title: SIDECAR, problem: injection.message };
+/** Tries the injection on a copy of the pod, with placeholder options, to learn whether the webhook would refuse the pod now. */
+function explainMissingSidecar(pod: PodManifest, policy: ReloadPolicy, selectingPolicies: readonly ReloadPolicy[]): Finding {
+  const injections = injectEach(pod, selectingPolicies, { image: 'sidecar', operator: 'fleet-reload:8443' });
+  const injection = injections.find((it) => it.kind !== 'none' && it.policy === policy.metadata.name) ?? injections[0];
+  if (injection.kind !== 'injected') return { title: HAS_SIDECAR_TITLE, problem: injection.message };
   const problem =
     pod.metadata?.labels?.[INJECT_LABEL] === 'true'
       ? 'nothing hinders it any more: let its controller make the pod again, kubectl rollout restart'
       : `nothing hinders it: label the pod template ${INJECT_LABEL}: "true", unless the namespace has this label, and let its controller make the pod again`;
-  return { title: SIDECAR, problem };
+  return { title: HAS_SIDECAR_TITLE, problem };
 }
 
 function checkProcessNamespace({ spec }: PodManifest): Finding {
@@ -86,30 +102,31 @@ function checkProcessNamespace({ spec }: PodManifest): Finding {
   return { title: 'its containers see each other', problem };
 }
 
-type Target = NonNullable<ReturnType<typeof signalTarget>>;
+type SignalTarget = NonNullable<ReturnType<typeof signalTarget>>;
 
-function checkTargetContainer(pod: PodManifest, { handle, by, process, container }: Target): Finding {
+/** Checks that the pod has the container that the policy sends its signal to. */
+function checkTargetContainer(pod: PodManifest, { handle, by, process, container }: SignalTarget): Finding {
   const title = `it has what is told by ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
   const names = appsOf(pod).map(({ name }) => name);
-  const isThere = container === undefined || names.includes(container);
-  return { title, problem: isThere ? null : `it has ${names.join(', ')}: let spec.handle.${handle}.container be one of them` };
+  const hasContainer = container === undefined || names.includes(container);
+  return { title, problem: hasContainer ? null : `it has ${names.join(', ')}: let spec.handle.${handle}.container be one of them` };
 }
 
 /** A process can signal only processes of the same user. Root is the exception: injection gives a root sidecar the capability. */
-function checkUsers(pod: PodManifest, name: string, { container }: Target): Finding {
+function checkUsers(pod: PodManifest, sidecarName: string, { container }: SignalTarget): Finding {
   const title = 'the sidecar may signal the app';
-  const ofPod = pod.spec.securityContext?.runAsUser;
-  const sidecar = allContainers(pod).find((it) => it.name === name)?.securityContext?.runAsUser ?? ofPod;
-  const appUser = appsOf(pod).find((it) => container === undefined || it.name === container)?.securityContext?.runAsUser ?? ofPod;
-  if (sidecar === 0) return { title, problem: null };
+  const podUser = pod.spec.securityContext?.runAsUser;
+  const sidecarUser = allContainers(pod).find((it) => it.name === sidecarName)?.securityContext?.runAsUser ?? podUser;
+  const declaredAppUser = appsOf(pod).find((it) => container === undefined || it.name === container)?.securityContext?.runAsUser ?? podUser;
+  if (sidecarUser === 0) return { title, problem: null };
   // The annotation states the user of the app's image.
-  const app = appUser ?? annotatedUser(pod);
-  if (app === undefined)
+  const appUser = declaredAppUser ?? annotatedUser(pod);
+  if (appUser === undefined)
     return { title, problem: "only the app's image says which that is: set runAsUser in the pod's securityContext", unknown: true };
-  if (sidecar === app) return { title, problem: null };
+  if (sidecarUser === appUser) return { title, problem: null };
   return {
     title,
-    problem: `the sidecar runs as ${sidecar ?? "its image's user"}, the app as ${app}: set one runAsUser in the pod's securityContext`,
+    problem: `the sidecar runs as ${sidecarUser ?? "its image's user"}, the app as ${appUser}: set one runAsUser in the pod's securityContext`,
   };
 }
 
@@ -118,26 +135,38 @@ function annotatedUser({ metadata }: PodManifest): number | undefined {
   return text === undefined ? undefined : Number(text);
 }
 
+/**
+ * Makes up to three findings from the sidecar's log: the connection to the operator, the result of the last assignment, and the running
+ * revision. `asked` is the last assignment, and `trouble` says why the sidecar is disconnected or waits for files.
+ */
 function checkReport(report: PodReport | string, policy: ReloadPolicy, sidecar: string): readonly Finding[] {
-  const [connected, applied, files] = [
+  const [connectedTitle, appliedTitle, filesTitle] = [
     'its sidecar is connected',
     'it applied what it was asked last',
     'its files are those that it should run',
   ];
-  if (typeof report === 'string') return [{ title: connected, problem: report, unknown: true }];
+  if (typeof report === 'string') return [{ title: connectedTitle, problem: report, unknown: true }];
   const { running, trouble, refused, answered, asked } = report;
   if ([running, asked, refused, trouble].every((it) => it === null))
     return [
-      { title: connected, problem: 'its sidecar has said nothing of late: see whether it runs by kubectl describe pod', unknown: true },
+      {
+        title: connectedTitle,
+        problem: 'its sidecar has said nothing of late: see whether it runs by kubectl describe pod',
+        unknown: true,
+      },
     ];
   const isRefused = refused !== null && refused.attempt === asked?.attempt;
-  const before = refused !== null && !isRefused ? `; before that it refused ${refused.revision}: ${oneLine(refused.message)}` : '';
-  const answer: Finding = {
-    title: applied + before,
+  const earlierRefusal = refused !== null && !isRefused ? `; before that it refused ${refused.revision}: ${oneLine(refused.message)}` : '';
+  const assignmentFinding: Finding = {
+    title: appliedTitle + earlierRefusal,
     problem: isRefused ? `it refused ${refused.revision}: ${refused.message}` : answered ? null : `${asked?.revision} is under way`,
   };
-  const isAnswer = asked !== null || refused !== null;
-  return [{ title: connected, problem: trouble }, ...(isAnswer ? [answer] : []), checkFiles(files, report, policy, sidecar)];
+  const hasAssignment = asked !== null || refused !== null;
+  return [
+    { title: connectedTitle, problem: trouble },
+    ...(hasAssignment ? [assignmentFinding] : []),
+    checkFiles(filesTitle, report, policy, sidecar),
+  ];
 }
 
 /** Compares the revision in the sidecar's log with the policy's status. The files themselves are not read. */
@@ -150,29 +179,35 @@ function checkFiles(title: string, { running, asked }: PodReport, { metadata, st
   if (revision === candidateRevision) return { title: `${title}: ${revision}, the candidate`, problem: null };
   if (stableRevision === undefined)
     return { title: `${title}: ${revision}`, problem: `${metadata.name} has no stable yet: see why by get ${metadata.name}` };
-  const isOnItsWay = asked !== null && [stableRevision, candidateRevision].includes(asked.revision);
-  const next = isOnItsWay ? `it is asked for ${asked.revision}` : `it is not asked yet: see what holds it by get ${metadata.name}`;
-  return { title, problem: `they are ${revision}, and stable is ${stableRevision}; ${next}` };
+  const isAssignedCurrentRevision = asked !== null && [stableRevision, candidateRevision].includes(asked.revision);
+  const nextStep = isAssignedCurrentRevision
+    ? `it is asked for ${asked.revision}`
+    : `it is not asked yet: see what holds it by get ${metadata.name}`;
+  return { title, problem: `they are ${revision}, and stable is ${stableRevision}; ${nextStep}` };
 }
 
-const PINNED = 'its config is pinned';
-const LABELLED = `it takes part by the label ${INJECT_LABEL}`;
+const PINNED_TITLE = 'its config is pinned';
+const LABEL_TITLE = `it takes part by the label ${INJECT_LABEL}`;
 /** Argo Rollouts puts this label on its pods. */
-const ROLLOUT = 'rollouts-pod-template-hash';
+const ARGO_ROLLOUT_LABEL = 'rollouts-pod-template-hash';
 
-/** Checks a pod whose policy has `handle.restart`. */
-function checkRestartedPod(pod: RawPod, isLabelled: boolean | null): readonly Finding[] {
+/**
+ * Checks a pod whose policy has `handle.restart`. Such a pod has no sidecar. The webhook pins it: the pod refers to immutable copies of one
+ * revision in place of the sources. Only a pinned pod has the slot annotation.
+ */
+function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): readonly Finding[] {
   const { annotations = {} } = pod.metadata;
   if (annotations[SLOT_ANNOTATION] !== undefined)
-    return [checkOwner(pod), { title: `${PINNED} to revision ${annotations[REVISION_ANNOTATION]}`, problem: null }];
+    return [checkOwner(pod), { title: `${PINNED_TITLE} to revision ${annotations[REVISION_ANNOTATION]}`, problem: null }];
   const unpinnable = annotations[UNPINNABLE_ANNOTATION];
-  if (unpinnable !== undefined) return [checkOwner(pod), { title: PINNED, problem: unpinnable }];
-  const label = checkLabel(pod, isLabelled);
+  if (unpinnable !== undefined) return [checkOwner(pod), { title: PINNED_TITLE, problem: unpinnable }];
+  const labelFinding = checkLabel(pod, isNamespaceLabelled);
   // A missing pin is no problem: the next rollout replaces the pod with a pinned one.
-  const live = 'it reads the live objects until the next rollout: it was made before its policy, or the webhook did not answer';
-  return [checkOwner(pod), label, ...(label.problem === null ? [{ title: live, problem: null }] : [])];
+  const unpinnedTitle = 'it reads the live objects until the next rollout: it was made before its policy, or the webhook did not answer';
+  return [checkOwner(pod), labelFinding, ...(labelFinding.problem === null ? [{ title: unpinnedTitle, problem: null }] : [])];
 }
 
+/** Checks that a controller recreates the pod. A detached pod has been taken out of its ReplicaSet, and serves until its successor is Ready. */
 function checkOwner(pod: RawPod): Finding {
   const title = 'its owner makes a successor';
   const { owner, isDetached } = stripPod(pod);
@@ -180,21 +215,22 @@ function checkOwner(pod: RawPod): Finding {
   if (owner !== null) return { title: `${title}: ${owner}`, problem: null };
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
   if (controller === undefined) return { title, problem: 'no controller makes it again: let a Deployment make it' };
-  const name = pod.metadata.labels?.[ROLLOUT] === undefined ? `${controller.kind} ${controller.name}` : 'an Argo Rollout';
+  const name = pod.metadata.labels?.[ARGO_ROLLOUT_LABEL] === undefined ? `${controller.kind} ${controller.name}` : 'an Argo Rollout';
   return {
     title,
     problem: `it is of ${name}, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends`,
   };
 }
 
-function checkLabel({ metadata }: RawPod, isLabelled: boolean | null): Finding {
-  const own = metadata.labels?.[INJECT_LABEL];
-  if (own === 'false') return { title: LABELLED, problem: 'its own is "false": remove it from the pod template' };
-  if (own === 'true' || isLabelled === true) return { title: LABELLED, problem: null };
-  if (isLabelled === null)
-    return { title: LABELLED, problem: 'you may not read the labels of its namespace, and the pod has none', unknown: true };
+/** The inject label of the pod wins over the label of its Namespace. */
+function checkLabel({ metadata }: RawPod, isNamespaceLabelled: boolean | null): Finding {
+  const podLabel = metadata.labels?.[INJECT_LABEL];
+  if (podLabel === 'false') return { title: LABEL_TITLE, problem: 'its own is "false": remove it from the pod template' };
+  if (podLabel === 'true' || isNamespaceLabelled === true) return { title: LABEL_TITLE, problem: null };
+  if (isNamespaceLabelled === null)
+    return { title: LABEL_TITLE, problem: 'you may not read the labels of its namespace, and the pod has none', unknown: true };
   return {
-    title: LABELLED,
+    title: LABEL_TITLE,
     problem: `neither the pod nor its namespace has it: kubectl label namespace ${metadata.namespace} ${INJECT_LABEL}=true`,
   };
 }

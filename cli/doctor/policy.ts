@@ -29,11 +29,11 @@ export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): 
 type Counts = { readonly total: number; readonly managed: number; readonly connected: number };
 
 function describeMissingPods(name: string, { total, managed, connected }: Counts): string | null {
-  const which = `see which by get ${name}, and why by doctor with its name`;
+  const hint = `see which by get ${name}, and why by doctor with its name`;
   if (total === 0) return 'its selector matches no pod: compare spec.targets.selector with the labels of the pods';
-  if (managed < total) return `${total - managed} of ${total} pods ${total - managed === 1 ? 'takes' : 'take'} no part: ${which}`;
+  if (managed < total) return `${total - managed} of ${total} pods ${total - managed === 1 ? 'takes' : 'take'} no part: ${hint}`;
   return connected < managed
-    ? `${managed - connected} of ${managed} sidecars ${managed - connected === 1 ? 'is' : 'are'} not connected: ${which}`
+    ? `${managed - connected} of ${managed} sidecars ${managed - connected === 1 ? 'is' : 'are'} not connected: ${hint}`
     : null;
 }
 
@@ -51,10 +51,10 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
 
 /** Names the policies' workloads that another tool also restarts, or returns null. With such a tool, an edit reaches all pods without waves. */
 export function findOtherRestarts(policies: readonly ReloadPolicy[], objects: readonly AnnotatedObject[]): string | null {
-  const pods = objects.filter((it) =>
+  const workloads = objects.filter((it) =>
     policies.some(({ spec }) => matches(spec.targets.selector, it.spec?.template?.metadata?.labels ?? {})),
   );
-  const restarted = pods.flatMap((workload) =>
+  const restarted = workloads.flatMap((workload) =>
     findToolSetups(workload, objects).map(({ tool }) => `${tool} restarts those of ${nameOf(workload)}`),
   );
   return restarted.length === 0 ? null : `${restarted.join('; ')}: remove its annotations there, as docs/migrate.md says`;

@@ -22,6 +22,7 @@ export function fileOption(description = 'a file of manifests, or - for stdin; r
   return new Option('-f, --filename <file>', description).argParser(appended);
 }
 
+/** The parser of a repeatable option: it collects the values in a list. */
 export function appended(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value];
 }

@@ -19,30 +19,33 @@ type InjectedObject = { readonly value: unknown; readonly notes: readonly Note[]
 export function injectInto(files: readonly ManifestFile[], policyFiles: readonly ManifestFile[], options: InjectOptions): Outcome {
   const problems: string[] = [];
   const parsedFiles = files.map((file) => parseFile(file, problems));
-  const all = policiesIn([...parsedFiles, ...policyFiles.map((file) => parseFile(file, problems))], problems);
+  const allPolicies = policiesIn([...parsedFiles, ...policyFiles.map((file) => parseFile(file, problems))], problems);
   // The same policy may be in several files.
-  const policies = all.filter((policy, i) => i === all.findIndex((it) => isSame(it, policy)));
+  const policies = allPolicies.filter((policy, i) => i === allPolicies.findIndex((it) => isSamePolicy(it, policy)));
   if (problems.length === 0 && policies.length === 0)
     problems.push('there is no ReloadPolicy in the files: name a file that has it with --policy');
   if (problems.length > 0) return { exitCode: 2, stdout: '', stderr: problems };
 
-  const changes = parsedFiles.map((file) => ({
+  const injectedFiles = parsedFiles.map((file) => ({
     ...file,
     changes: file.manifests.map(({ value }) => injectObject(value, policies, options)),
   }));
-  const notes = changes.flatMap(({ name, changes }) =>
+  const notes = injectedFiles.flatMap(({ name, changes }) =>
     changes.flatMap((change, i) =>
       change.notes.flatMap((note) => (note ? { ...note, message: `${formatLocation(name, i)}: ${note.message}` } : [])),
     ),
   );
+  // The highest exit code wins, and only its messages are printed.
   const exitCode = Math.max(0, ...notes.map((note) => note.exitCode)) as Outcome['exitCode'];
   const stderr = notes.filter((note) => note.exitCode === exitCode).map(({ message }) => message);
   if (exitCode > 0) return { exitCode, stdout: '', stderr };
-  const texts = changes.map(({ manifests, changes }) => manifests.map((manifest, i) => editDocument(manifest, changes[i]?.value)).join(''));
+  const texts = injectedFiles.map(({ manifests, changes }) =>
+    manifests.map((manifest, i) => editDocument(manifest, changes[i]?.value)).join(''),
+  );
   return { exitCode, stdout: joinDocuments(texts), stderr };
 }
 
-function isSame({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPolicy): boolean {
+function isSamePolicy({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPolicy): boolean {
   return a.name === b.name && a.namespace === b.namespace;
 }
 
@@ -59,9 +62,9 @@ function policiesIn(files: readonly ParsedFile[], problems: string[]): readonly 
   return files.flatMap(({ name, manifests }) =>
     manifests.flatMap(({ value }, i) =>
       objectsIn(value).flatMap((object) => {
-        const written = parsePolicy(object);
-        problems.push(...(written?.problems ?? []).map((it) => `${formatLocation(name, i)}: ${it}`));
-        return written?.policy ?? [];
+        const parsed = parsePolicy(object);
+        problems.push(...(parsed?.problems ?? []).map((it) => `${formatLocation(name, i)}: ${it}`));
+        return parsed?.policy ?? [];
       }),
     ),
   );
@@ -81,6 +84,7 @@ function injectObject(object: unknown, policies: readonly ReloadPolicy[], option
     policies.filter(({ metadata }) => metadata.namespace === '' || namespace === undefined || metadata.namespace === namespace),
     options,
   );
+  // Each injection builds on the one before, so the last one has all sidecars.
   const injected = injections.findLast(({ kind }) => kind === 'injected');
   return {
     value: injected?.kind === 'injected' ? template.with(injected.pod) : object,
@@ -113,9 +117,9 @@ function formatLocation(name: string, index: number): string {
 
 /** Joins the texts to one YAML stream. */
 function joinDocuments(texts: readonly string[]): string {
-  return texts.reduce((all, text) => {
-    if (all === '') return text;
-    const ended = all.endsWith('\n') ? all : `${all}\n`;
+  return texts.reduce((joined, text) => {
+    if (joined === '') return text;
+    const ended = joined.endsWith('\n') ? joined : `${joined}\n`;
     return /^---(\s|$)/.test(text) ? ended + text : `${ended}---\n${text}`;
   }, '');
 }

@@ -18,10 +18,10 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   const problems: string[] = [];
   const objects = files.flatMap((file) => parseFile(file, problems));
   const policies = objects.flatMap(({ location, value }) => {
-    const written = parsePolicy(value);
-    return written === null ? [] : [{ location, ...written }];
+    const parsed = parsePolicy(value);
+    return parsed === null ? [] : [{ location, ...parsed }];
   });
-  const found = [
+  const mistakes = [
     ...problems,
     ...policies.flatMap((it) => it.problems.map((message) => `${it.location}: ${message}`)),
     ...findMistakes({
@@ -35,12 +35,12 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   ];
   if (problems.length > 0) return { exitCode: 2, stdout: '', stderr: problems };
   if (policies.length === 0) return { exitCode: 2, stdout: '', stderr: ['there is no ReloadPolicy in the files'] };
-  if (found.length > 0) return { exitCode: 1, stdout: '', stderr: found };
-  const unproved = policies.flatMap(({ location, policy }) =>
+  if (mistakes.length > 0) return { exitCode: 1, stdout: '', stderr: mistakes };
+  const missingCheckWarnings = policies.flatMap(({ location, policy }) =>
     policy !== null && !provesEdits(policy.spec) ? [`${location}: ReloadPolicy ${policy.metadata.name}: ${adviceFor(policy)}\n`] : [],
   );
-  const checked = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: nothing to mend\n`;
-  return { exitCode: unproved.length > 0 ? 3 : 0, stdout: checked + unproved.join(''), stderr: [] };
+  const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: nothing to mend\n`;
+  return { exitCode: missingCheckWarnings.length > 0 ? 3 : 0, stdout: summary + missingCheckWarnings.join(''), stderr: [] };
 }
 
 /** A reloaded app needs `handle.verify`. A replaced pod always runs the edit, so it needs a gate instead. */
@@ -74,7 +74,7 @@ type Files = {
 };
 
 /** These values are placeholders: lint ignores the injected pod. */
-const OPTIONS = { image: 'sidecar', operator: 'fleet-reload:8443' };
+const PLACEHOLDER_OPTIONS = { image: 'sidecar', operator: 'fleet-reload:8443' };
 
 /** Finds mistakes that the API server would accept. An object that is in no file is no mistake: it may be in the cluster. */
 function findMistakes(files: Files): readonly string[] {
@@ -91,8 +91,8 @@ function windowMistakes({ location, policy }: LocatedPolicy): readonly string[] 
 }
 
 function selectorMistakes({ location, policy }: LocatedPolicy, { templates }: Files): readonly string[] {
-  const near = templates.filter(({ template }) => sameNamespace(policy, template.namespace));
-  if (near.length === 0 || near.some(({ template }) => selects(policy, template))) return [];
+  const templatesInNamespace = templates.filter(({ template }) => sameNamespace(policy, template.namespace));
+  if (templatesInNamespace.length === 0 || templatesInNamespace.some(({ template }) => selects(policy, template))) return [];
   return [
     `${location}: ReloadPolicy ${policy.metadata.name}: spec.targets.selector selects none of the pods in the files: give it labels of a pod template`,
   ];
@@ -100,16 +100,16 @@ function selectorMistakes({ location, policy }: LocatedPolicy, { templates }: Fi
 
 function sourceMistakes({ location, policy }: LocatedPolicy, { sources }: Files): readonly string[] {
   return sourcesOf(policy.spec.sources).flatMap(({ kind, name, keys }) => {
-    const found = sources
+    const source = sources
       .map(({ value }) => value as Source)
       .find((it) => it.kind === kind && it.metadata?.name === name && sameNamespace(policy, it.metadata.namespace));
-    if (found === undefined) return [];
-    const has = new Set([found.data, found.stringData, found.binaryData].flatMap((data) => Object.keys(data ?? {})));
-    const missing = (keys ?? []).filter((key) => !has.has(key));
+    if (source === undefined) return [];
+    const existingKeys = new Set([source.data, source.stringData, source.binaryData].flatMap((data) => Object.keys(data ?? {})));
+    const missing = (keys ?? []).filter((key) => !existingKeys.has(key));
     const label = `${location}: ReloadPolicy ${policy.metadata.name}: ${kind} ${name}`;
     return [
-      ...missing.map((key) => `${label} has no key ${key}: it has ${[...has].join(', ') || 'none'}`),
-      ...(found.immutable === true ? [`${label} is immutable: no edit of it can ever be rolled out`] : []),
+      ...missing.map((key) => `${label} has no key ${key}: it has ${[...existingKeys].join(', ') || 'none'}`),
+      ...(source.immutable === true ? [`${label} is immutable: no edit of it can ever be rolled out`] : []),
     ];
   });
 }
@@ -124,12 +124,12 @@ type Source = {
 };
 
 function templateMistakes({ location, template }: LocatedTemplate, { policies }: Files): readonly string[] {
-  const claims = policies
+  const selectingPolicies = policies
     .map(({ policy }) => policy)
     .filter((policy) => sameNamespace(policy, template.namespace) && selects(policy, template));
-  if (claims.length === 0) return [];
-  const replacing = claims.filter(replacesPods).map(({ metadata }) => metadata.name);
-  const refused = injectEach(template.pod, claims, OPTIONS).flatMap((it) =>
+  if (selectingPolicies.length === 0) return [];
+  const replacing = selectingPolicies.filter(replacesPods).map(({ metadata }) => metadata.name);
+  const refused = injectEach(template.pod, selectingPolicies, PLACEHOLDER_OPTIONS).flatMap((it) =>
     it.kind === 'refused' ? [`${location}: ${template.label} is refused by policy ${it.policy}: ${it.message}`] : [],
   );
   return replacing.length > 1

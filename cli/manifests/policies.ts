@@ -11,6 +11,7 @@ export function parsePolicy(object: unknown): ParsedPolicy | null {
   const { kind, metadata, spec } = (object ?? {}) as { kind?: unknown; metadata?: { name?: string }; spec?: unknown };
   if (kind !== 'ReloadPolicy') return null;
   const name = metadata?.name ?? '';
+  // The schema requires metadata that only the API server sets, so placeholders stand in for it.
   const asAdmitted = { namespace: '', uid: name, resourceVersion: '0', ...metadata };
   const { data = null, error } = ReloadPolicy.superRefine(checkExpressions).safeParse({ ...(object as object), metadata: asAdmitted });
   const problems = error

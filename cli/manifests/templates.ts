@@ -11,7 +11,7 @@ export type PodTemplateRef = {
   readonly with: (pod: PodManifest) => unknown;
 };
 
-const PATHS: Readonly<Record<string, readonly string[]>> = {
+const TEMPLATE_PATHS: Readonly<Record<string, readonly string[]>> = {
   Pod: [],
   Deployment: ['spec', 'template'],
   StatefulSet: ['spec', 'template'],
@@ -29,7 +29,7 @@ const Container = z.looseObject({
   ports: z.array(z.looseObject({})).optional(),
 });
 
-const Head = z.object({
+const KindAndMetadata = z.object({
   kind: z.string(),
   metadata: z.object({ name: z.string(), generateName: z.string(), namespace: z.string() }).partial().optional(),
 });
@@ -46,13 +46,13 @@ const PodShape = z.looseObject({
 
 /** Returns null if the kind has no pod template, and an error message if the template is malformed. */
 export function findPodTemplate(object: unknown): PodTemplateRef | string | null {
-  const { kind = '', metadata = {} } = Head.safeParse(object).data ?? {};
-  const path = PATHS[kind];
+  const { kind = '', metadata = {} } = KindAndMetadata.safeParse(object).data ?? {};
+  const path = TEMPLATE_PATHS[kind];
   if (!path) return null;
   const label = `${kind} ${metadata.name ?? metadata.generateName ?? 'without a name'}`;
   const pod = path.reduce<unknown>((at, key) => (at as Record<string, unknown> | undefined)?.[key], object);
-  const problems = PodShape.safeParse(pod).error?.issues[0];
-  if (problems) return `${label}: ${[...path, ...problems.path].join('.')}: ${problems.message}`;
+  const issue = PodShape.safeParse(pod).error?.issues[0];
+  if (issue) return `${label}: ${[...path, ...issue.path].join('.')}: ${issue.message}`;
   return { label, namespace: metadata.namespace, pod: pod as PodManifest, with: (other) => replaceAt(object, path, other) };
 }
 

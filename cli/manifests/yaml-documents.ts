@@ -1,3 +1,5 @@
+// Reads YAML files and writes changed values back, so that comments, quotes and the order of fields stay as the user wrote them.
+
 import { isDeepStrictEqual } from 'node:util';
 import {
   type Document,
@@ -17,27 +19,27 @@ import {
 /** One document of a file. `text` is its part of the file, with the comments before it. */
 export type Manifest = { readonly document: Document.Parsed; readonly text: string; readonly value: unknown };
 
-type Values = Readonly<Record<string, unknown>>;
+type PlainObject = Readonly<Record<string, unknown>>;
 
 /** kubectl reads YAML 1.1: 0644 is octal, and `on` is a boolean. kubectl does not parse timestamps or base-60 numbers. */
-const READING = {
+const PARSE_OPTIONS = {
   version: '1.1',
   customTags: (tags: Tags) => tags.filter((tag) => typeof tag === 'string' || !(tag.tag.endsWith(':timestamp') || tag.format === 'TIME')),
 } as const;
-const ALIASES = { maxAliasCount: 1000 };
+const TO_JS_OPTIONS = { maxAliasCount: 1000 };
 /** A repeated value is written out again, without an alias. */
-const NEW = { aliasDuplicateObjects: false };
+const NEW_NODE_OPTIONS = { aliasDuplicateObjects: false };
 
 /** Splits a file into its documents. Throws with the line number for invalid YAML. */
 export function parseManifests(text: string): readonly Manifest[] {
-  const documents = parseAllDocuments(text, READING);
+  const documents = parseAllDocuments(text, PARSE_OPTIONS);
   if (!Array.isArray(documents)) return [];
   return (documents as Document.Parsed[]).map((document, i, { length }) => {
     const [error] = document.errors;
     // The other lines of the message quote the file.
     if (error) throw new Error(error.message.split('\n')[0]?.replace(/:$/, ''), { cause: error });
-    const own = text.slice(documents[i - 1]?.range[2] ?? 0, i === length - 1 ? text.length : document.range[2]);
-    return { document, text: own, value: withoutNulls(document.toJS(ALIASES)) };
+    const documentText = text.slice(documents[i - 1]?.range[2] ?? 0, i === length - 1 ? text.length : document.range[2]);
+    return { document, text: documentText, value: withoutNulls(document.toJS(TO_JS_OPTIONS)) };
   });
 }
 
@@ -68,14 +70,14 @@ function isJson(text: string): boolean {
 /** Kubernetes treats a null field as absent. */
 function withoutNulls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNulls);
-  if (!isValues(value)) return value;
+  if (!isPlainObject(value)) return value;
   return Object.fromEntries(Object.entries(value).flatMap(([key, each]) => (each === null ? [] : [[key, withoutNulls(each)]])));
 }
 
 /** Returns undefined if an alias lost its anchor, because the anchor's node was replaced. */
 function valueOf(document: Document, node: unknown): unknown {
   try {
-    return isNode(node) ? withoutNulls(node.toJS(document, ALIASES)) : node;
+    return isNode(node) ? withoutNulls(node.toJS(document, TO_JS_OPTIONS)) : node;
   } catch {
     return undefined;
   }
@@ -85,27 +87,28 @@ function valueOf(document: Document, node: unknown): unknown {
 function changeNode(document: Document, node: unknown, wanted: unknown): unknown {
   const hasValue = () => isDeepStrictEqual(valueOf(document, node), wanted);
   if (hasValue()) return node;
-  if (isMap(node) && isValues(wanted)) changeMap(document, node, wanted);
+  if (isMap(node) && isPlainObject(wanted)) changeMap(document, node, wanted);
   if (isSeq(node) && Array.isArray(wanted)) changeList(document, node, wanted);
   // A key from a merge key (<<) cannot be removed. Then the whole node is replaced.
   return hasValue() ? node : replaceNode(document, node, wanted);
 }
 
 /** A new key takes the position and comments of a removed key. For example, `emptyDir` replaces a volume's `configMap`. */
-function changeMap(document: Document, node: YAMLMap, wanted: Values): void {
+function changeMap(document: Document, node: YAMLMap, wanted: PlainObject): void {
+  // The key of a merge (<<) is a symbol, and is skipped.
   const pairs = (node.items as Pair<unknown>[]).filter(({ key }) => isScalar(key) && typeof key.value !== 'symbol');
   const keyOf = ({ key }: Pair) => String(key);
   for (const pair of pairs) if (keyOf(pair) in wanted) pair.value = changeNode(document, pair.value, wanted[keyOf(pair)]);
-  const gone = pairs.filter((pair) => !(keyOf(pair) in wanted) && valueOf(document, pair.value) !== null);
-  const present = valueOf(document, node) as Values | undefined;
+  const removedPairs = pairs.filter((pair) => !(keyOf(pair) in wanted) && valueOf(document, pair.value) !== null);
+  const currentValues = valueOf(document, node) as PlainObject | undefined;
   const added: Pair[] = [];
   for (const [key, value] of Object.entries(wanted)) {
-    if (isDeepStrictEqual(present?.[key], value)) continue;
-    const pair = gone.shift();
+    if (isDeepStrictEqual(currentValues?.[key], value)) continue;
+    const pair = removedPairs.shift();
     if (pair) Object.assign(pair, { key: replaceNode(document, pair.key, key), value: replaceNode(document, pair.value, value) });
-    else added.push(document.createPair(key, value, NEW));
+    else added.push(document.createPair(key, value, NEW_NODE_OPTIONS));
   }
-  for (const { key } of gone) node.delete(key);
+  for (const { key } of removedPairs) node.delete(key);
   // Comments at the end of a document belong to its last key. So a pod's new keys go before `containers`.
   const containers = node.items.findIndex((pair) => keyOf(pair) === 'containers');
   const [first] = node.items;
@@ -113,14 +116,14 @@ function changeMap(document: Document, node: YAMLMap, wanted: Values): void {
   keepComment(node, first);
 }
 
-/** Containers, volumes and mounts are matched by name. */
+/** If the length stays, items are matched by position. Otherwise containers, volumes and mounts are matched by name. */
 function changeList(document: Document, node: YAMLSeq, wanted: readonly unknown[]): void {
-  const left = [...node.items];
-  const [first] = left;
-  const isInPlace = left.length === wanted.length;
+  const unmatchedItems = [...node.items];
+  const [first] = unmatchedItems;
+  const matchByPosition = unmatchedItems.length === wanted.length;
   node.items = wanted.map((value) => {
-    const at = isInPlace ? 0 : left.findIndex((item) => isSame(valueOf(document, item), value));
-    return at === -1 ? document.createNode(value, NEW) : changeNode(document, left.splice(at, 1)[0], value);
+    const at = matchByPosition ? 0 : unmatchedItems.findIndex((item) => isSameItem(valueOf(document, item), value));
+    return at === -1 ? document.createNode(value, NEW_NODE_OPTIONS) : changeNode(document, unmatchedItems.splice(at, 1)[0], value);
   });
   keepComment(node, first);
 }
@@ -130,25 +133,25 @@ function changeList(document: Document, node: YAMLSeq, wanted: readonly unknown[
  * with its item.
  */
 function keepComment(node: YAMLMap | YAMLSeq, first: unknown): void {
-  const own = isPair(first) ? first.key : first;
-  if (!isNode(own) || node.items[0] === first || !node.commentBefore) return;
-  own.commentBefore = node.commentBefore;
+  const firstNode = isPair(first) ? first.key : first;
+  if (!isNode(firstNode) || node.items[0] === first || !node.commentBefore) return;
+  firstNode.commentBefore = node.commentBefore;
   node.commentBefore = null;
 }
 
-function isSame(a: unknown, b: unknown): boolean {
-  const nameOf = (value: unknown) => (isValues(value) ? value['name'] : undefined);
+function isSameItem(a: unknown, b: unknown): boolean {
+  const nameOf = (value: unknown) => (isPlainObject(value) ? value['name'] : undefined);
   return nameOf(a) === undefined ? isDeepStrictEqual(a, b) : nameOf(a) === nameOf(b);
 }
 
 /** A new node with the comments of the old one. */
 function replaceNode(document: Document, node: unknown, value: unknown): Node {
-  const fresh = document.createNode(value, NEW);
-  if (!isNode(node)) return fresh;
+  const newNode = document.createNode(value, NEW_NODE_OPTIONS);
+  if (!isNode(node)) return newNode;
   const { comment, commentBefore, spaceBefore } = node;
-  return Object.assign(fresh, { comment, commentBefore, spaceBefore, ...('flow' in node && { flow: node.flow }) });
+  return Object.assign(newNode, { comment, commentBefore, spaceBefore, ...('flow' in node && { flow: node.flow }) });
 }
 
-function isValues(value: unknown): value is Values {
+function isPlainObject(value: unknown): value is PlainObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,3 +1,5 @@
+// `kubectl reload migrate` writes a ReloadPolicy for each workload that another reload tool acts on.
+
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
@@ -9,23 +11,24 @@ import { readSpring } from './spring.ts';
 import { readWave } from './wave.ts';
 
 /** To support another tool, add a file and an entry here. */
-const TOOLS: readonly ((workload: AnnotatedObject, objects: readonly AnnotatedObject[]) => ToolSetup | null)[] = [
+const TOOL_READERS: readonly ((workload: AnnotatedObject, objects: readonly AnnotatedObject[]) => ToolSetup | null)[] = [
   readReloader,
   readWave,
   readSpring,
 ];
 
 /** These kinds recreate their pods, so a policy can replace the pods in waves. */
-const REPLACED = ['Deployment', 'StatefulSet', 'DaemonSet'];
+const REPLACEABLE_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
 
-/** The setup of each tool that acts on this workload, in the order of `TOOLS`. */
+/** The setup of each tool that acts on this workload, in the order of `TOOL_READERS`. */
 export function findToolSetups(workload: AnnotatedObject, objects: readonly AnnotatedObject[]): readonly ToolSetup[] {
-  return TOOLS.flatMap((read) => read(workload, objects) ?? []);
+  return TOOL_READERS.flatMap((read) => read(workload, objects) ?? []);
 }
 
 /** Prints policies that replace the other tools, as YAML. stderr lists settings without an equivalent. The exit code is 1 if no tool is found. */
 export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
   const workloads = objects.filter(({ spec }) => spec?.template !== undefined);
+  // If several tools act on one workload, the first tool gives the policy. The others only cause a warning.
   const found = workloads.flatMap((workload) =>
     findToolSetups(workload, objects)
       .slice(0, 1)
@@ -41,19 +44,22 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
   const stderr: string[] = [];
   for (const { setup, others } of found) {
     const { workload, tool, sources, gaps } = setup;
-    const what = `${nameOf(workload)} (${tool})`;
-    stderr.push(...gaps.map((it) => `${what}: ${it}`), ...others.map((it) => `${what}: ${it.tool} tells it, too: remove its annotations`));
+    const label = `${nameOf(workload)} (${tool})`;
+    stderr.push(
+      ...gaps.map((it) => `${label}: ${it}`),
+      ...others.map((it) => `${label}: ${it.tool} tells it, too: remove its annotations`),
+    );
     const message = explainNoPolicy(setup);
     if (message === null) policies.push(buildPolicy(setup, choosePolicyName(workload, workloads)));
-    else stderr.push(`${what}: no policy: ${message}`);
+    else stderr.push(`${label}: no policy: ${message}`);
     if (message === null && sources.some((source) => source.startsWith('Secret/')))
-      stderr.push(`${what}: it has Secrets among its sources, which the chart's value secrets.enabled allows`);
+      stderr.push(`${label}: it has Secrets among its sources, which the chart's value secrets.enabled allows`);
   }
   return { exitCode: 0, stdout: policies.map((policy) => stringify(policy)).join('---\n'), stderr };
 }
 
 function explainNoPolicy({ workload, sources }: ToolSetup): string | null {
-  if (!REPLACED.includes(workload.kind)) return `each pod of a ${workload.kind} reads its config as it starts`;
+  if (!REPLACEABLE_KINDS.includes(workload.kind)) return `each pod of a ${workload.kind} reads its config as it starts`;
   if (workload.spec?.selector === undefined) return 'it has no spec.selector';
   if (sources.length === 0) return 'its pods refer to none of the ConfigMaps and Secrets that it is restarted for';
   return sources.length > SOURCES_MAX ? `it has ${sources.length} sources, and a policy takes ${SOURCES_MAX}: write two` : null;
@@ -86,6 +92,6 @@ function toSourceSpec(source: string): object {
 
 /** The policy gets the workload's name. The kind is added if two workloads have the same name. */
 function choosePolicyName({ kind, metadata: { name, namespace } }: AnnotatedObject, workloads: readonly AnnotatedObject[]): string {
-  const alike = workloads.filter(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
-  return alike.length > 1 ? `${name}-${kind.toLowerCase()}` : name;
+  const sameName = workloads.filter(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
+  return sameName.length > 1 ? `${name}-${kind.toLowerCase()}` : name;
 }

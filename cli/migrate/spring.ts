@@ -1,7 +1,7 @@
 import { referencesIn } from '../../lib/kube/references.ts';
 import { type ToolSetup, isTrue, splitList, type AnnotatedObject, type WorkloadTemplate } from './objects.ts';
 
-/** `word` names the kind in annotations. `mark` is the label on a source that has the app's name. */
+/** `word` names the kind in annotations. `mark` is the label that tells the watcher to watch a source. */
 const KINDS = [
   { kind: 'ConfigMap', word: 'configmap', mark: 'spring.cloud.kubernetes.config' },
   { kind: 'Secret', word: 'secret', mark: 'spring.cloud.kubernetes.secret' },
@@ -72,7 +72,7 @@ function refreshEndpoint(
   const [, port, path] = /^\w+:\/\/[^:/]*(?::(\d+))?(\/.*)?$/.exec(metadata.annotations?.[ACTUATOR] ?? '') ?? [];
   const [first] = spec?.ports ?? [];
   const target = first?.targetPort ?? first?.port ?? 8080;
-  const named = template?.spec?.containers?.flatMap(({ ports = [] }) => ports).find(({ name }) => name === target);
-  const served = typeof target === 'number' ? target : (named?.containerPort ?? first?.port ?? 8080);
-  return { port: port === undefined ? served : Number(port), path: `${(path ?? '/actuator').replace(/\/$/, '')}/refresh` };
+  const namedPort = template?.spec?.containers?.flatMap(({ ports = [] }) => ports).find(({ name }) => name === target);
+  const containerPort = typeof target === 'number' ? target : (namedPort?.containerPort ?? first?.port ?? 8080);
+  return { port: port === undefined ? containerPort : Number(port), path: `${(path ?? '/actuator').replace(/\/$/, '')}/refresh` };
 }

@@ -1,3 +1,5 @@
+// Measures a policy's gates once, from the CLI, so that `kubectl reload plan` can show whether they would pass now.
+
 import type { GateName, GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Gate as Measurable } from '../../lib/gates/gate.ts';
@@ -23,18 +25,18 @@ type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
 const MAX_PODS = 10;
 const TIMEOUT_MS = 10_000;
 
-/** Measures and judges the gates with the operator's own code. The same pods serve as canary and as control. */
+/** Measures and judges the gates with the operator's own code. No rollout runs, so the same pods stand for both the new and the old revision. */
 export async function previewGates(kube: Kube, policy: ReloadPolicy, pods: readonly Pod[]): Promise<readonly GatePreview[]> {
-  const asked = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, MAX_PODS);
+  const samplePods = pods.filter(({ managed, ip }) => managed && ip !== null).slice(0, MAX_PODS);
   return await Promise.all(
     mapGates(policy.spec.gates, async (gate, entry, kind) => {
       const { name } = gate.plan(entry);
-      const measureHere = MEASURE_BY_KIND[kind];
-      const now =
-        measureHere === undefined
+      const measureFromCli = MEASURE_BY_KIND[kind];
+      const result =
+        measureFromCli === undefined
           ? `it is measured in each bake and no sooner${describeLastBake(policy, name)}`
-          : measureHere(kube, policy, entry, asked);
-      return { name, now: await now };
+          : measureFromCli(kube, policy, entry, samplePods);
+      return { name, now: await result };
     }),
   );
 }
@@ -51,6 +53,7 @@ async function measureHttp(kube: Kube, policy: ReloadPolicy, spec: HttpSpec, pod
   if (pods.length === 0) return 'there is no pod to ask now';
   if (spec.auth !== undefined || spec.ca !== undefined) return describeOperatorOnly(policy, spec.name, 'the pods have its login or its CA');
   const ask = createPodProxy(kube, policy.metadata.namespace);
+  // `inTurn` limits concurrent requests. `askPod` would go through a sidecar, which the CLI cannot reach.
   const gate = httpGate(spec, { kube, ask, podOf: podOf(pods), inTurn: slots(1), askPod: () => Promise.resolve(null) });
   return await measureAndJudge(gate, policy, pods, `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`);
 }
@@ -75,7 +78,7 @@ function describeOperatorOnly(policy: ReloadPolicy, name: string, message: strin
 
 type PassMessage = string | ((values: string) => string);
 
-async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: readonly Pod[], holds: PassMessage): Promise<string> {
+async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: readonly Pod[], passMessage: PassMessage): Promise<string> {
   const uids = pods.map(({ uid }) => uid);
   const measure = { rollout: 0, wave: 0, since: 0, candidate: '', canary: uids, control: uids };
   try {
@@ -83,10 +86,12 @@ async function measureAndJudge(gate: Measurable, policy: ReloadPolicy, pods: rea
     const measurement = { ...outcome, at: 0 } as Measurement;
     if (measurement.kind === 'unknown') return `not known now: ${measurement.message}${describeLastBake(policy, gate.name)}`;
     const plan = toPlannerPolicy(policy.spec);
-    const judged = plan.gates.find(({ name }) => name === gate.name);
-    const wrong = judged ? faultIn(judged, measurement, { policy: plan }) : null;
-    if (wrong !== null) return `does not hold now: ${wrong}`;
-    return typeof holds === 'string' ? holds : holds(measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '');
+    const plannedGate = plan.gates.find(({ name }) => name === gate.name);
+    const failure = plannedGate ? faultIn(plannedGate, measurement, { policy: plan }) : null;
+    if (failure !== null) return `does not hold now: ${failure}`;
+    return typeof passMessage === 'string'
+      ? passMessage
+      : passMessage(measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '');
   } catch (error) {
     return `cannot be measured from here: ${describeError(error)}${describeLastBake(policy, gate.name)}`;
   }

@@ -20,21 +20,25 @@ type ProposalArguments = {
 /** Reads the policy from the cluster or from files, and edited sources from files. Throws `Misuse` if the arguments or files are wrong. */
 export async function readProposal(
   cluster: Cluster,
-  { name, filename = [], with: edited = [], namespace }: ProposalArguments,
+  { name, filename = [], with: editedFiles = [], namespace }: ProposalArguments,
 ): Promise<Proposal> {
   if (filename.length === 0) {
     if (name === undefined) throw new Misuse('say which policy: its name, or -f and a file that has it');
     const policy = await getPolicy(cluster, name);
-    return { policy, present: policy, edits: editsOnly(parseObjects(readFiles(edited)), policy) };
+    return { policy, present: policy, edits: requireSourceEdits(parseObjects(readFiles(editedFiles)), policy) };
   }
   const objects = parseObjects(readFiles(filename));
-  const file = choosePolicy(policiesAmong(objects), name);
-  const at = file.metadata.namespace || cluster.namespace;
-  if (namespace !== undefined && at !== namespace)
-    throw new Misuse(`${file.metadata.name} is of the namespace ${at}, and --namespace says ${namespace}`);
-  const present = await findPolicy({ ...cluster, namespace: at }, file.metadata.name);
-  const policy = asAdmitted(file, at, present);
-  return { policy, present, edits: [...editsAmong(objects, policy), ...editsOnly(parseObjects(readFiles(edited)), policy)] };
+  const policyInFile = choosePolicy(policiesAmong(objects), name);
+  const policyNamespace = policyInFile.metadata.namespace || cluster.namespace;
+  if (namespace !== undefined && policyNamespace !== namespace)
+    throw new Misuse(`${policyInFile.metadata.name} is of the namespace ${policyNamespace}, and --namespace says ${namespace}`);
+  const policyInCluster = await findPolicy({ ...cluster, namespace: policyNamespace }, policyInFile.metadata.name);
+  const policy = asAdmitted(policyInFile, policyNamespace, policyInCluster);
+  return {
+    policy,
+    present: policyInCluster,
+    edits: [...pickSourceEdits(objects, policy), ...requireSourceEdits(parseObjects(readFiles(editedFiles)), policy)],
+  };
 }
 
 function policiesAmong(objects: readonly LocatedObject[]): readonly ReloadPolicy[] {
@@ -55,32 +59,37 @@ function choosePolicy(policies: readonly ReloadPolicy[], name: string | undefine
 }
 
 /** The policy as it would be after `kubectl apply`. An existing policy keeps its status. */
-function asAdmitted({ apiVersion, kind, metadata, spec }: ReloadPolicy, namespace: string, present: ReloadPolicy | null): ReloadPolicy {
-  const { uid = '', creationTimestamp = new Date().toISOString() } = present?.metadata ?? {};
+function asAdmitted(
+  { apiVersion, kind, metadata, spec }: ReloadPolicy,
+  namespace: string,
+  policyInCluster: ReloadPolicy | null,
+): ReloadPolicy {
+  const { uid = '', creationTimestamp = new Date().toISOString() } = policyInCluster?.metadata ?? {};
   const admitted = { apiVersion, kind, metadata: { ...metadata, namespace, uid, creationTimestamp }, spec };
-  return present?.status ? { ...admitted, status: present.status } : admitted;
+  return policyInCluster?.status ? { ...admitted, status: policyInCluster.status } : admitted;
 }
 
-const texts = () => z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
+const stringMap = () => z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
 
 /** A ConfigMap or Secret from a file. */
 export type EditedSource = z.output<typeof EditedSource>;
 const EditedSource = z.object({
   kind: z.enum(['ConfigMap', 'Secret']),
   metadata: z.object({ name: z.string(), namespace: z.string().optional() }),
-  data: texts(),
-  binaryData: texts(),
-  stringData: texts(),
+  data: stringMap(),
+  binaryData: stringMap(),
+  stringData: stringMap(),
 });
 
 /** Picks the policy's sources from the objects. Other objects and other namespaces are ignored. */
-function editsAmong(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
-  const isHere = ({ metadata }: EditedSource) => (metadata.namespace ?? policy.metadata.namespace) === policy.metadata.namespace;
-  return objects.flatMap((located) => parseEdit(located, policy) ?? []).filter(isHere);
+function pickSourceEdits(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
+  const isInPolicyNamespace = ({ metadata }: EditedSource) =>
+    (metadata.namespace ?? policy.metadata.namespace) === policy.metadata.namespace;
+  return objects.flatMap((located) => parseEdit(located, policy) ?? []).filter(isInPolicyNamespace);
 }
 
-/** Like `editsAmong`, but throws `Misuse` for an object that is no source of the policy. The object's namespace does not matter. */
-function editsOnly(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
+/** Like `pickSourceEdits`, but throws `Misuse` for an object that is no source of the policy. The object's namespace does not matter. */
+function requireSourceEdits(objects: readonly LocatedObject[], policy: ReloadPolicy): readonly EditedSource[] {
   return objects.flatMap((located) => {
     if (located.value === null || located.value === undefined) return [];
     const edit = parseEdit(located, policy);

@@ -28,7 +28,7 @@ export async function readComparison(
   edits: readonly EditedSource[],
 ): Promise<Comparison> {
   const unread = new Map<string, string>();
-  const orUnread = async <T>({ kind, name }: SourceRef | Source, read: () => Promise<T>): Promise<readonly T[]> => {
+  const readUnlessForbidden = async <T>({ kind, name }: SourceRef | Source, read: () => Promise<T>): Promise<readonly T[]> => {
     try {
       return [await read()];
     } catch (error) {
@@ -38,13 +38,15 @@ export async function readComparison(
     }
   };
   const [from, to] = await Promise.all([
-    Promise.all(stable.map((ref) => orUnread(ref, () => readContents(cluster, [ref])))),
+    Promise.all(stable.map((ref) => readUnlessForbidden(ref, () => readContents(cluster, [ref])))),
     Promise.all(
-      sourcesOfPolicy(policy).map((source) => orUnread(source, () => readSource(cluster, policy.metadata.namespace, source, edits))),
+      sourcesOfPolicy(policy).map((source) =>
+        readUnlessForbidden(source, () => readSource(cluster, policy.metadata.namespace, source, edits)),
+      ),
     ),
   ]);
-  const isRead = ({ kind, name }: SourceContent) => !unread.has(`${kind} ${name}`);
-  return { from: from.flat(2).filter(isRead), to: to.flat().filter(isRead), unread };
+  const isReadable = ({ kind, name }: SourceContent) => !unread.has(`${kind} ${name}`);
+  return { from: from.flat(2).filter(isReadable), to: to.flat().filter(isReadable), unread };
 }
 
 async function readSource({ kube }: Cluster, namespace: string, source: Source, edits: readonly EditedSource[]): Promise<SourceContent> {

@@ -1,3 +1,6 @@
+// `kubectl reload history --audit`. When a rollout ends, the operator seals its Reload: it stores a digest of the Reload, and the digest
+// of the Reload before it (`previous`). This chain shows whether a Reload was later changed or deleted.
+
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
 import { renderTable } from './format.ts';
@@ -17,32 +20,31 @@ export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy'
 export type Audit = { readonly records: readonly AuditRecord[]; readonly problems: readonly string[] };
 
 /**
- * Finds changed and deleted Reloads of one policy. `reloads` is oldest first. `limit` is the policy's revisionHistoryLimit. `ended` is the
- * number of the last rollout that has ended.
+ * Finds changed and deleted Reloads of one policy. `reloads` is oldest first. `limit` is the policy's revisionHistoryLimit.
  */
-export function auditReloads(reloads: readonly Reload[], limit: number, ended: number): Audit {
+export function auditReloads(reloads: readonly Reload[], limit: number, lastEndedRollout: number): Audit {
   const records = reloads.map(toAuditRecord);
-  const missingIn = (numbers: readonly number[]) =>
+  const describeMissing = (numbers: readonly number[]) =>
     numbers
-      .filter((number) => !isCollected(number, records, limit))
+      .filter((number) => !isRemovedByLimit(number, records, limit))
       .map((number) => `rollout ${number}: its record is missing, and revisionHistoryLimit ${limit} would have kept it`);
   const problems = records.flatMap((record, index) => {
     const { rollout, seal, previous } = record;
     const changed = seal === 'Changed' ? [`rollout ${rollout}: its record was changed after its end`] : [];
     const before = records[index - 1];
     // With `previous`, the oldest record proves that there was one before it.
-    if (before === undefined) return [...missingIn(previous === undefined ? [] : [rollout - 1]), ...changed];
-    const gone = missingIn(numbersBetween(before.rollout, rollout));
-    const isNext = before.rollout === rollout - 1 && seal !== 'Open';
-    const broken =
-      isNext && previous !== before.digest
+    if (before === undefined) return [...describeMissing(previous === undefined ? [] : [rollout - 1]), ...changed];
+    const missing = describeMissing(numbersBetween(before.rollout, rollout));
+    const isDirectSuccessor = before.rollout === rollout - 1 && seal !== 'Open';
+    const brokenChain =
+      isDirectSuccessor && previous !== before.digest
         ? [`rollout ${before.rollout}: its record is not the one that rollout ${rollout} came after`]
         : [];
-    return [...gone, ...broken, ...changed];
+    return [...missing, ...brokenChain, ...changed];
   });
   // Only the policy's status reveals that the newest Reloads are missing.
-  const newest = records.at(-1)?.rollout ?? Math.max(0, ended - 1);
-  return { records, problems: [...problems, ...missingIn(numbersBetween(newest, ended + 1))] };
+  const newest = records.at(-1)?.rollout ?? Math.max(0, lastEndedRollout - 1);
+  return { records, problems: [...problems, ...describeMissing(numbersBetween(newest, lastEndedRollout + 1))] };
 }
 
 function toAuditRecord(reload: Reload): AuditRecord {
@@ -78,6 +80,7 @@ function checkSeal(reload: Reload, status: ReloadStatus): Seal {
   return sealOf(reload, status) === status.digest ? 'Sealed' : 'Changed';
 }
 
+/** The whole numbers between `a` and `b`, without these two, and at most `MAX_MISSING`. */
 function numbersBetween(a: number, b: number): readonly number[] {
   return Array.from({ length: Math.min(MAX_MISSING, Math.max(0, b - a - 1)) }, (_, index) => a + 1 + index);
 }
@@ -88,7 +91,7 @@ const MAX_MISSING = 100;
  * one is unknown, so any outcome with enough newer Reloads counts. The lowest limit since then applies, because a higher limit brings no
  * Reload back.
  */
-function isCollected(number: number, records: readonly AuditRecord[], limit: number): boolean {
+function isRemovedByLimit(number: number, records: readonly AuditRecord[], limit: number): boolean {
   const newer = records.filter(({ rollout, outcome }) => rollout > number && outcome !== undefined);
   const lowest = newer.reduce((least, { historyLimit = limit }) => Math.min(least, historyLimit), limit);
   return lowest === 0 || [...Map.groupBy(newer, ({ outcome }) => outcome).values()].some(({ length }) => length >= lowest);

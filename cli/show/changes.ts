@@ -54,9 +54,10 @@ function diffLines(before: SourceFile | undefined, after: SourceFile | undefined
   return all.flatMap(([sign, line], i) => {
     if (sign < 0) return [paint('green', `+ ${sanitizeLine(line)}`)];
     if (sign > 0) return [paint('red', `- ${sanitizeLine(line)}`)];
-    const isNear = all.slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1).some(([other]) => other !== 0);
-    const isFirstLeftOut = i === 0 || all.slice(Math.max(0, i - 1 - CONTEXT_LINES), i + CONTEXT_LINES).some(([other]) => other !== 0);
-    return isNear ? [`  ${sanitizeLine(line)}`] : isFirstLeftOut ? [paint('dim', '  …')] : [];
+    // An unchanged line is shown only near a change. Each run of omitted lines becomes one `…`.
+    const isNearChange = all.slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1).some(([other]) => other !== 0);
+    const startsOmittedRun = i === 0 || all.slice(Math.max(0, i - 1 - CONTEXT_LINES), i + CONTEXT_LINES).some(([other]) => other !== 0);
+    return isNearChange ? [`  ${sanitizeLine(line)}`] : startsOmittedRun ? [paint('dim', '  …')] : [];
   });
 }
 

@@ -10,27 +10,32 @@ const RECENT_ROLLOUTS = 5;
 export type Estimate = { readonly ms: number; readonly message: string };
 
 /**
- * Estimates the duration of a rollout: its bakes, plus the extra time of each wave in recent successful rollouts. Waves that waited for an
- * approval are ignored. `reloads` are the policy's own, oldest first. `pods` is the number of pods, if known.
+ * Estimates the duration of a rollout: its bakes (the time for which each wave's gates must pass), plus the extra time of each wave in
+ * recent successful rollouts. Waves that waited for an approval are ignored.
+ * `reloads` are the policy's own, oldest first. `pods` is the number of pods, if known.
  */
 export function estimateRollout(waves: readonly Wave[], reloads: readonly Reload[], pods?: number): Estimate {
-  const bakes = totalBakeMs(waves, pods);
-  const last = reloads.filter(({ status }) => status?.outcome === 'Succeeded').slice(-RECENT_ROLLOUTS);
-  const taken = last.flatMap((reload) => waveOverheads(waves, reload));
-  const people = waves.some(({ approval }) => approval) ? ', without what approvals take' : '';
-  if (taken.length === 0)
+  const bakesMs = totalBakeMs(waves, pods);
+  const recentRollouts = reloads.filter(({ status }) => status?.outcome === 'Succeeded').slice(-RECENT_ROLLOUTS);
+  const overheads = recentRollouts.flatMap((reload) => waveOverheads(waves, reload));
+  const approvalNote = waves.some(({ approval }) => approval) ? ', without what approvals take' : '';
+  if (overheads.length === 0)
     return {
-      ms: bakes,
-      message: `It takes ${formatDuration(bakes)} of bakes at least${people}: no rollout has succeeded yet that tells the rest.`,
+      ms: bakesMs,
+      message: `It takes ${formatDuration(bakesMs)} of bakes at least${approvalNote}: no rollout has succeeded yet that tells the rest.`,
     };
-  const usual = median(taken.map(({ ms }) => ms));
-  const rest = waves.map(({ upTo }) => {
-    const same = taken.filter((it) => it.upTo === String(upTo));
-    return same.length > 0 ? median(same.map(({ ms }) => ms)) : usual;
+  const medianOverheadMs = median(overheads.map(({ ms }) => ms));
+  const overheadMsByWave = waves.map(({ upTo }) => {
+    const sameWave = overheads.filter((it) => it.upTo === String(upTo));
+    return sameWave.length > 0 ? median(sameWave.map(({ ms }) => ms)) : medianOverheadMs;
   });
-  const ms = bakes + rest.reduce((sum, it) => sum + it, 0);
-  const from = last.length === 1 ? 'the last rollout that succeeded' : `the last ${last.length} rollouts that succeeded`;
-  return { ms, message: `It takes about ${formatDuration(ms)}${people}: ${formatDuration(bakes)} of bakes, and the rest as in ${from}.` };
+  const ms = bakesMs + overheadMsByWave.reduce((sum, it) => sum + it, 0);
+  const basis =
+    recentRollouts.length === 1 ? 'the last rollout that succeeded' : `the last ${recentRollouts.length} rollouts that succeeded`;
+  return {
+    ms,
+    message: `It takes about ${formatDuration(ms)}${approvalNote}: ${formatDuration(bakesMs)} of bakes, and the rest as in ${basis}.`,
+  };
 }
 
 /** Waves that reach the same pods bake together, so only the longest bake counts. */

@@ -50,6 +50,7 @@ const UNITS = [
 
 /** Formats a duration as kubectl does: `42s`, `10m`, `3h`, `12d`. A negative duration, from clock skew, is `0s`. */
 export function formatDuration(ms: number): string {
+  // A unit above seconds is used from 2 on: 90 seconds are `90s`, and 120 seconds are `2m`.
   const [unit, length] = UNITS.find(([, length]) => ms >= length * (length > 1000 ? 2 : 1)) ?? ['s', 1000];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
 }

@@ -43,9 +43,9 @@ export function renderObservedEdits(edits: readonly Edit[], now: number): string
   return renderTable(['AGE', 'REVISION', 'READY', 'STOPPED BY', 'WHAT IT DID'], rows);
 }
 
-function describeResult({ first, pods, ready, message }: Edit, isPresent: boolean): string {
+function describeResult({ first, pods, ready, message }: Edit, isNewest: boolean): string {
   if (message !== undefined) return oneLine(message);
   if (pods === 0) return first ? 'no edit: observing began' : 'not known: no pod has started on it';
   if (ready > 0) return 'pods that started on it got Ready';
-  return isPresent ? 'its pods are starting' : 'not known: the next edit came before its pods got Ready';
+  return isNewest ? 'its pods are starting' : 'not known: the next edit came before its pods got Ready';
 }

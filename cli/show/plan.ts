@@ -27,14 +27,14 @@ export type PlanFacts = HoldFacts & {
 
 /** Renders the output of `kubectl reload plan`. The planner's own functions compute the sizes of the waves. */
 export function renderPlan(facts: PlanFacts): string {
-  const { policy, edited, pods, changes, unread, reloads } = facts;
+  const { policy, edited: specDiff, pods, changes: sourceDiff, unread: forbiddenSources, reloads } = facts;
   const { name } = policy.metadata;
-  const isNothing = changes === '' && unread.size === 0 && edited !== null;
-  const nothing =
+  const hasNoSourceChange = sourceDiff === '' && forbiddenSources.size === 0 && specDiff !== null;
+  const noChangeMessage =
     sourcesOfPolicy(policy).length === 0
       ? `${name}: its sources are not known yet: the operator finds them in the pods\n`
       : `${name}: nothing would be rolled out: the sources say what stable is\n`;
-  if (isNothing && edited === '') return nothing;
+  if (hasNoSourceChange && specDiff === '') return noChangeMessage;
   const { waves, maxUnavailable } = toPlannerPolicy(policy.spec);
   const rows = waves.map(({ upTo, bakeMs, approval }, i) => [
     String(i + 1),
@@ -45,10 +45,10 @@ export function renderPlan(facts: PlanFacts): string {
   ]);
   const { ms, message: duration } = estimateRollout(waves, reloads, pods.managed || undefined);
   const paragraphs = [
-    edited ?? `${name} is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n`,
-    edited === null ? '' : changes,
-    isNothing ? `${nothing}The next edit of them would go so:\n` : '',
-    [...unread].map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`).join(''),
+    specDiff ?? `${name} is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n`,
+    specDiff === null ? '' : sourceDiff,
+    hasNoSourceChange ? `${noChangeMessage}The next edit of them would go so:\n` : '',
+    [...forbiddenSources].map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`).join(''),
     renderTable(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
     lines([
       ...describeUnmanaged(pods),
@@ -58,24 +58,30 @@ export function renderPlan(facts: PlanFacts): string {
       duration,
       ...describeHolds(facts, ms),
     ]),
-    lines(['Gates, in each bake:', `  ${readiness(facts)}`, ...facts.gates.map((gate) => `  ${gate.name}: ${oneLine(gate.now)}`)]),
+    lines([
+      'Gates, in each bake:',
+      `  ${describeReadinessGate(facts)}`,
+      ...facts.gates.map((gate) => `  ${gate.name}: ${oneLine(gate.now)}`),
+    ]),
   ];
   return paragraphs.filter((it) => it !== '').join('\n');
 }
 
 function describeUnmanaged({ total, managed }: PlanFacts['pods']): readonly string[] {
   if (total === 0) return ['No pod is selected now.'];
-  const outside = total - managed;
-  return outside === 0 ? [] : [`${outside} of ${total} pods ${outside === 1 ? 'takes' : 'take'} no part: edits reach them without waves.`];
+  const unmanaged = total - managed;
+  return unmanaged === 0
+    ? []
+    : [`${unmanaged} of ${total} pods ${unmanaged === 1 ? 'takes' : 'take'} no part: edits reach them without waves.`];
 }
 
-function readiness({ policy, pods: { managed, unready } }: PlanFacts): string {
+function describeReadinessGate({ policy, pods: { managed, unready } }: PlanFacts): string {
   const { restarts } = policy.spec.gates.readiness;
-  const again = restarts === 0 ? 'none of its containers starts again' : `its containers start again ${restarts} times at most`;
-  const asks = `readiness: every pod asked is Ready, and ${again}`;
-  if (managed === 0) return asks;
-  const shown = unready.slice(0, 3).join(', ') + (unready.length > 3 ? ' and more' : '');
-  return `${asks}; now ${managed - unready.length} of ${managed} are Ready${unready.length > 0 ? `, and not ${shown}` : ''}`;
+  const restartRule = restarts === 0 ? 'none of its containers starts again' : `its containers start again ${restarts} times at most`;
+  const rule = `readiness: every pod asked is Ready, and ${restartRule}`;
+  if (managed === 0) return rule;
+  const unreadyNames = unready.slice(0, 3).join(', ') + (unready.length > 3 ? ' and more' : '');
+  return `${rule}; now ${managed - unready.length} of ${managed} are Ready${unready.length > 0 ? `, and not ${unreadyNames}` : ''}`;
 }
 
 function lines(all: readonly string[]): string {
@@ -95,8 +101,8 @@ export type HoldFacts = {
   readonly now: Millis;
 };
 
-/** One sentence for each thing that would delay the rollout. `takesMs` is the rollout's estimated duration. */
-function describeHolds({ policy, freeze, quarantined, isCandidate, older, now }: HoldFacts, takesMs: Millis): readonly string[] {
+/** One sentence for each thing that would delay the rollout. `durationMs` is the rollout's estimated duration. */
+function describeHolds({ policy, freeze, quarantined, isCandidate, older, now }: HoldFacts, durationMs: Millis): readonly string[] {
   const { metadata, spec, status } = policy;
   return [
     ...(older === null
@@ -106,7 +112,7 @@ function describeHolds({ policy, freeze, quarantined, isCandidate, older, now }:
     ...(spec.paused ? ['It would wait: the policy is paused.'] : []),
     ...(freeze === null ? [] : [`It would wait: ${freeze}.`]),
     ...(status?.candidateRevision ? [describeOpenRollout(`${metadata.name}-${status.rollout}`, isCandidate, spec.onNewRevision)] : []),
-    ...describeWindows(spec.windows, now, takesMs),
+    ...describeWindows(spec.windows, now, durationMs),
   ];
 }
 
@@ -115,20 +121,20 @@ function describeOpenRollout(rollout: string, isCandidate: boolean, onNewRevisio
   return `${rollout} is under way: ${onNewRevision === 'Finish' ? 'it would end first' : 'it would be superseded'}.`;
 }
 
-function describeWindows(specs: ReloadPolicy['spec']['windows'], now: Millis, takesMs: Millis): readonly string[] {
+function describeWindows(specs: ReloadPolicy['spec']['windows'], now: Millis, durationMs: Millis): readonly string[] {
   if (!specs) return [];
   const windows = windowOf(specs, now);
   if (windows.kind === 'mistake') return [`It would wait: ${windows.message}.`];
   const { open, changesAt } = windows.window;
   if (changesAt === null) return [];
   if (!open) return [`It would wait for the next window at ${formatTime(changesAt)}.`];
-  const after = windowOf(specs, changesAt);
+  const followingWindow = windowOf(specs, changesAt);
   const next =
-    after.kind === 'window' && !after.window.open && after.window.changesAt !== null
-      ? `; the next one opens at ${formatTime(after.window.changesAt)}`
+    followingWindow.kind === 'window' && !followingWindow.window.open && followingWindow.window.changesAt !== null
+      ? `; the next one opens at ${formatTime(followingWindow.window.changesAt)}`
       : '';
-  const late = now + takesMs > changesAt ? ' It would not end by then, and go on in the next one.' : '';
-  return [`Its window is open until ${formatTime(changesAt)}${next}.${late}`];
+  const overrunNote = now + durationMs > changesAt ? ' It would not end by then, and go on in the next one.' : '';
+  return [`Its window is open until ${formatTime(changesAt)}${next}.${overrunNote}`];
 }
 
 function formatTime(at: Millis): string {

@@ -2,12 +2,12 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { formatDuration, renderTable } from './format.ts';
 
-type Shown = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
+type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 
 /** Renders one line for each policy. `UP-TO-DATE` counts the managed pods on the candidate, or on stable between rollouts. */
-export function renderPolicies(found: readonly ReloadPolicy[], { everywhere, wide, now }: Shown): string {
+export function renderPolicies(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions): string {
   const heads = [...(everywhere ? ['NAMESPACE'] : []), 'NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'AGE'];
-  const rows = found.map(({ metadata, spec, status = {} }) => {
+  const rows = policies.map(({ metadata, spec, status = {} }) => {
     const { phase = '', stableRevision = '', candidateRevision = '', wave, pods, message = '', conditions = [] } = status;
     return [
       ...(everywhere ? [metadata.namespace] : []),
@@ -29,7 +29,7 @@ export function renderPolicies(found: readonly ReloadPolicy[], { everywhere, wid
 export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): string {
   const { phase, message, wave, candidateRevision, pods } = status;
   if (!phase) return `${metadata.name} was looked at by no operator yet\n`;
-  const at = candidateRevision && wave ? `, wave ${wave} of ${spec.waves.length}` : '';
+  const waveText = candidateRevision && wave ? `, wave ${wave} of ${spec.waves.length}` : '';
   const applied = pods ? `, ${pods.applied} of ${pods.managed} applied` : '';
-  return `${metadata.name} ${phase}${at}${applied}${message ? `: ${oneLine(message)}` : ''}\n`;
+  return `${metadata.name} ${phase}${waveText}${applied}${message ? `: ${oneLine(message)}` : ''}\n`;
 }

@@ -21,7 +21,7 @@ export type PolicySnapshot = {
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
-const PHASES: Readonly<Record<NonNullable<Status['phase']>, Colour>> = {
+const PHASE_COLOURS: Readonly<Record<NonNullable<Status['phase']>, Colour>> = {
   Healthy: 'green',
   Progressing: 'cyan',
   Paused: 'yellow',
@@ -29,22 +29,22 @@ const PHASES: Readonly<Record<NonNullable<Status['phase']>, Colour>> = {
 };
 
 /** Builds the tree of `kubectl reload get`: the policy, its rollout, the waves, and the pods of each wave. */
-export function buildPolicyTree({ policy, reload, pods: found }: PolicySnapshot): Branch {
-  const pods = typeof found === 'string' ? [] : found;
+export function buildPolicyTree({ policy, reload, pods: podsOrError }: PolicySnapshot): Branch {
+  const pods = typeof podsOrError === 'string' ? [] : podsOrError;
   const { metadata, status = {} } = policy;
   const { phase, message, stableRevision, candidateRevision } = status;
   const rollout = rolloutBranch(policy, reload, pods);
   const unproved = describeUnproved(policy);
   return {
-    line: [['bold', metadata.name], '  ', phase ? [PHASES[phase], phase] : 'no operator has looked yet'],
+    line: [['bold', metadata.name], '  ', phase ? [PHASE_COLOURS[phase], phase] : 'no operator has looked yet'],
     message,
     branches: [
       ...(stableRevision ? [{ line: [`stable     ${stableRevision}`] }] : []),
       ...(candidateRevision ? [{ line: [`candidate  ${candidateRevision}`] }] : []),
       ...(unproved === null ? [] : [{ line: [['yellow', unproved]] } as const]),
       ...(rollout ? [rollout] : []),
-      ...(typeof found === 'string'
-        ? [{ line: ['pods are not known'], message: found }]
+      ...(typeof podsOrError === 'string'
+        ? [{ line: ['pods are not known'], message: podsOrError }]
         : candidateRevision
           ? []
           : podListBranch(pods, status)),
@@ -56,34 +56,38 @@ export function buildPolicyTree({ policy, reload, pods: found }: PolicySnapshot)
 function rolloutBranch({ metadata, spec, status = {} }: ReloadPolicy, reload: Reload | null, pods: readonly ObservedPod[]): Branch | null {
   const { rollout = 0, outcome, candidateRevision, waves = [] } = status;
   if (rollout === 0) return null;
-  const begun = withEditor(sayStart(startOf(status)), reload?.spec.changedBy);
+  const startCause = withEditor(sayStart(startOf(status)), reload?.spec.changedBy);
   const name = `${metadata.name}-${rollout}  `;
-  if (!candidateRevision) return { line: [name, ...outcomeText(outcome)], message: reload?.status?.message ?? begun };
+  if (!candidateRevision) return { line: [name, ...outcomeText(outcome)], message: reload?.status?.message ?? startCause };
   const waveIndexes = waveIndexByPod(pods, { rollout, candidate: candidateRevision, waves });
-  const opened = waves.map((wave, i): Branch => {
+  const openedWaves = waves.map((wave, i): Branch => {
     const isOpen = i === waves.length - 1;
-    const here = pods.filter(({ name }) => waveIndexes.get(name) === i);
-    return { line: waveLine(i + 1, wave, isOpen), branches: podBranches(here, status) };
+    const podsOfWave = pods.filter(({ name }) => waveIndexes.get(name) === i);
+    return { line: waveLine(i + 1, wave, isOpen), branches: podBranches(podsOfWave, status) };
   });
-  const next = spec.waves.slice(waves.length).map(
+  const remainingWaves = spec.waves.slice(waves.length).map(
     ({ upTo, approval }, i): Branch => ({
       line: [['dim', `○ wave ${waves.length + i + 1}  up to ${upTo}`], ...(approval ? [', needs approval'] : [])],
     }),
   );
-  const rest = pods.filter(({ name }) => !waveIndexes.has(name));
+  const unassignedPods = pods.filter(({ name }) => !waveIndexes.has(name));
   return {
     line: [name, ...progressBar(...countOnCandidate(candidateRevision, pods, status)), ' on the candidate'],
-    message: begun,
-    branches: [...opened, ...next, ...(rest.length > 0 ? [{ line: ['not asked'], branches: podBranches(rest, status) }] : [])],
+    message: startCause,
+    branches: [
+      ...openedWaves,
+      ...remainingWaves,
+      ...(unassignedPods.length > 0 ? [{ line: ['not asked'], branches: podBranches(unassignedPods, status) }] : []),
+    ],
   };
 }
 
 /** Returns [pods on the candidate, managed pods]. The pods' reports are counted. If a report is missing, the status gives the numbers. */
-function countOnCandidate(candidate: string, pods: readonly ObservedPod[], { pods: counted }: Status): readonly [number, number] {
+function countOnCandidate(candidate: string, pods: readonly ObservedPod[], { pods: statusCounts }: Status): readonly [number, number] {
   const managed = pods.filter((pod) => pod.managed);
   const running = managed.map(({ report }) => (report !== null && typeof report !== 'string' ? (report.running?.revision ?? '') : null));
   return running.length === 0 || running.includes(null)
-    ? [counted?.applied ?? 0, counted?.managed ?? 0]
+    ? [statusCounts?.applied ?? 0, statusCounts?.managed ?? 0]
     : [running.filter((revision) => revision === candidate).length, running.length];
 }
 
@@ -106,6 +110,7 @@ type OpenRollout = { readonly rollout: number; readonly candidate: string; reado
 function waveIndexByPod(pods: readonly ObservedPod[], { rollout, candidate, waves }: OpenRollout): ReadonlyMap<string, number> {
   return new Map(
     pods.flatMap(({ name, report }) => {
+      // `asked` is the pod's last assignment. Its attempt starts with the rollout's number, as in `7.1`.
       if (report === null || typeof report === 'string' || !report.asked?.attempt.startsWith(`${rollout}.`)) return [];
       const { at, revision } = report.asked;
       // A pod that starts during the rollout may be assigned stable, in the same attempt.
@@ -151,14 +156,15 @@ export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodSt
   const { name, managed, ready, report } = pod;
   const unready = ready ? '' : ', not Ready';
   if (!managed) return { mark: ['yellow', '!'], state: `takes no part${unready}` };
-  const offence = status.offenders?.find((it) => it.member === name)?.message;
+  // `status.offenders` lists the pods that refused or failed. It is the only source if the pod's log was not read.
+  const failureInStatus = status.offenders?.find((it) => it.member === name)?.message;
   if (report === null || typeof report === 'string')
     return {
-      mark: offence ? ['red', '✗'] : ['dim', '?'],
-      state: `${offence ? 'refused' : 'not known'}${unready}`,
-      message: offence ?? report ?? undefined,
+      mark: failureInStatus ? ['red', '✗'] : ['dim', '?'],
+      state: `${failureInStatus ? 'refused' : 'not known'}${unready}`,
+      message: failureInStatus ?? report ?? undefined,
     };
-  const message = currentRefusal(report, status) ?? offence;
+  const message = currentRefusal(report, status) ?? failureInStatus;
   if (message) return { mark: ['red', '✗'], state: `refused${unready}`, message };
   if (report.trouble) return { mark: ['yellow', '!'], state: `in trouble${unready}`, message: report.trouble };
   if (!report.answered) return { mark: ['cyan', '●'], state: `is asked for ${report.asked?.revision ?? ''}${unready}` };

@@ -39,11 +39,12 @@ export function createLineWriter(write: Draw): Draw {
  * is cut to `rows` - 1 lines, because lines that have scrolled away cannot be redrawn.
  */
 export function createRedrawer(write: Draw, rows: number): Draw {
-  let drawn = 0;
+  let drawnLineCount = 0;
   return (text) => {
     const all = text.trimEnd().split('\n');
-    const fit = all.length < rows ? all : [...all.slice(0, Math.max(0, rows - 2)), '…'];
-    write(`${drawn > 0 ? `\u001b[${drawn}A` : ''}\u001b[J${fit.map((line) => `${line}\n`).join('')}`);
-    drawn = fit.length;
+    const visibleLines = all.length < rows ? all : [...all.slice(0, Math.max(0, rows - 2)), '…'];
+    // ESC[nA moves the cursor up by n lines. ESC[J erases everything below the cursor.
+    write(`${drawnLineCount > 0 ? `\u001b[${drawnLineCount}A` : ''}\u001b[J${visibleLines.map((line) => `${line}\n`).join('')}`);
+    drawnLineCount = visibleLines.length;
   };
 }
