@@ -17,7 +17,7 @@ export type Access = {
   readonly expect: Expect;
 };
 
-/** Describes a good response. Null means any 2xx status, the whole body, and any value, in this order. */
+/** Describes a good response. A null `status` accepts any 2xx. A null `jsonPath` selects the whole body. A null `matches` accepts any value. */
 export type Expect = {
   readonly status: readonly number[] | null;
   readonly jsonPath: string | null;
@@ -30,15 +30,16 @@ export const SCHEMES = ['HTTP', 'HTTPS'] as const;
 const LOGIN_KEYS = { Basic: ['username', 'password'], Bearer: ['token'] } as const;
 export const LOGINS = ['Basic', 'Bearer'] as const;
 
-type KeyIn = { readonly name: string; readonly key: string };
+type KeyRef = { readonly name: string; readonly key: string };
 /** The same fields as users write them in a policy. */
 export type AccessSpec = {
   readonly scheme: (typeof SCHEMES)[number];
-  readonly ca?: { readonly configMap?: KeyIn | undefined; readonly secret?: KeyIn | undefined } | undefined;
+  readonly ca?: { readonly configMap?: KeyRef | undefined; readonly secret?: KeyRef | undefined } | undefined;
   readonly auth?: { readonly type: (typeof LOGINS)[number]; readonly secret: { readonly name: string } } | undefined;
   readonly expect?: { readonly [Field in keyof Expect]?: Expect[Field] | undefined } | undefined;
 };
 
+/** Converts the policy's fields into the form that the operator sends to a sidecar. An absent field becomes null. */
 export function accessToWire({ scheme, ca, auth, expect }: AccessSpec): Access {
   return {
     scheme,

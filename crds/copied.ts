@@ -1,4 +1,7 @@
-/** The marks that the ExternalConfig program writes on a ConfigMap or Secret. The operator reads them to report the author of an edit. */
+/**
+ * An ExternalConfig copies config from a server into a ConfigMap or Secret, and writes this metadata on the copy.
+ * The operator reads the metadata to report the author of an edit.
+ */
 
 /** The program's field manager, in `managedFields`. */
 export const COPIER = 'fleet-reload-external';

@@ -1,3 +1,5 @@
+// The ExternalConfig kind: it copies config from a server outside Kubernetes into a ConfigMap or Secret.
+
 import { z } from 'zod';
 import { conditionOf, time } from './status-fields.ts';
 import { durationField } from './duration.ts';
@@ -8,27 +10,27 @@ import { type Kind, objectOf } from './kind.ts';
 import { objectName } from './names.ts';
 import { mapOf, type Rule, ruled } from './rule.ts';
 
-const names = Object.keys(SERVERS) as readonly (keyof typeof SERVERS)[];
+const serverNames = Object.keys(SERVERS) as readonly (keyof typeof SERVERS)[];
 
-type Schemas = { readonly [Name in keyof typeof SERVERS]: z.ZodOptional<(typeof SERVERS)[Name]['schema']> };
-const schemas = Object.fromEntries(
+type ServerSchemas = { readonly [Name in keyof typeof SERVERS]: z.ZodOptional<(typeof SERVERS)[Name]['schema']> };
+const serverSchemas = Object.fromEntries(
   Object.entries(SERVERS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
-) as unknown as Schemas;
+) as unknown as ServerSchemas;
 
-const From = ruled(z.object(schemas), exactlyOne('from', names));
+const From = ruled(z.object(serverSchemas), exactlyOne('from', serverNames));
 
-function exactlyOne(what: string, kinds: readonly string[]): Rule<object> {
+function exactlyOne(field: string, kinds: readonly string[]): Rule<object> {
   return {
     cel: `[${kinds.map((name) => `has(self.${name})`).join(', ')}].filter(given, given).size() == 1`,
-    message: `${what} must be exactly one of ${kinds.join(', ')}`,
+    message: `${field} must be exactly one of ${kinds.join(', ')}`,
     holds: (it) => kinds.filter((name) => (it as Readonly<Record<string, unknown>>)[name] !== undefined).length === 1,
   };
 }
 
-const named = (kind: string) => z.object({ name: objectName('name').describe(`The ${kind}'s name.`) });
+const objectRef = (kind: string) => z.object({ name: objectName('name').describe(`The ${kind}'s name.`) });
 const To = z.object({
-  configMap: named('ConfigMap').optional().describe('A ConfigMap of the same namespace.'),
-  secret: named('Secret').optional().describe('A Secret of the same namespace, of the type Opaque.'),
+  configMap: objectRef('ConfigMap').optional().describe('A ConfigMap of the same namespace.'),
+  secret: objectRef('Secret').optional().describe('A Secret of the same namespace, of the type Opaque.'),
 });
 
 const oneTarget: Rule<z.output<typeof To>> = {
@@ -38,26 +40,26 @@ const oneTarget: Rule<z.output<typeof To>> = {
 };
 
 const Webhook = z.object({
-  secret: named('Secret').describe('A Secret of the same namespace, with the key webhookSecret.'),
+  secret: objectRef('Secret').describe('A Secret of the same namespace, with the key webhookSecret.'),
   contains: contains(),
 });
-type EventSchemas = { readonly [Name in keyof typeof BROKERS]: z.ZodOptional<(typeof BROKERS)[Name]['schema']> };
-const events = Object.fromEntries(
+type BrokerSchemas = { readonly [Name in keyof typeof BROKERS]: z.ZodOptional<(typeof BROKERS)[Name]['schema']> };
+const brokerSchemas = Object.fromEntries(
   Object.entries(BROKERS).map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)]),
-) as unknown as EventSchemas;
+) as unknown as BrokerSchemas;
 const triggerKinds = ['webhook', ...Object.keys(BROKERS)] as const;
 
 const RefreshOn = ruled(
   z.object({
     webhook: Webhook.optional().describe('POST /look/NAMESPACE/NAME, signed by that Secret as GitHub, Gitea and MLflow sign.'),
-    ...events,
+    ...brokerSchemas,
   }),
   exactlyOne('an entry of refreshOn', triggerKinds),
 );
 
 export type ExternalConfigSpec = z.output<typeof ExternalConfigSpec>;
 export const ExternalConfigSpec = z.object({
-  from: From.describe(`Where the config lives: exactly one of ${names.join(', ')}.`),
+  from: From.describe(`Where the config lives: exactly one of ${serverNames.join(', ')}.`),
   to: ruled(To, oneTarget).describe(
     'What it is copied into. The ExternalConfig makes the object, and never takes over one that is there already.',
   ),

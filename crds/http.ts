@@ -18,19 +18,19 @@ export function httpPath(example: string) {
   return path.describe(`The path of the request, with its query if there is one, such as ${example}.`);
 }
 
-function keyIn(kind: string) {
+function caKeyRef(kind: string) {
   return z.object({
     name: objectName('name').describe(`The ${kind}'s name.`),
     key: dataKey('key').default('ca.crt').describe('The key in it.'),
   });
 }
 
-/** The schema of a reference to a CA. `whose` names the owner of the namespace in descriptions, such as "the policy's". */
-export function caIn(whose: string) {
+/** The schema of a reference to a CA. `namespaceOwner` names the owner of the namespace in descriptions, such as "the policy's". */
+export function caIn(namespaceOwner: string) {
   return ruled(
     z.object({
-      configMap: keyIn('ConfigMap').optional().describe(`A ConfigMap of ${whose} namespace.`),
-      secret: keyIn('Secret').optional().describe(`A Secret of ${whose} namespace.`),
+      configMap: caKeyRef('ConfigMap').optional().describe(`A ConfigMap of ${namespaceOwner} namespace.`),
+      secret: caKeyRef('Secret').optional().describe(`A Secret of ${namespaceOwner} namespace.`),
     }),
     {
       cel: 'has(self.configMap) != has(self.secret)',
@@ -40,12 +40,12 @@ export function caIn(whose: string) {
   );
 }
 
-export function authIn(whose: string) {
+export function authIn(namespaceOwner: string) {
   return z.object({
     type: z.enum(LOGINS).describe('Basic: a user and a password. Bearer: a token.'),
     secret: z
       .object({ name: objectName('name').describe("The Secret's name.") })
-      .describe(`A Secret of ${whose} namespace: with the keys username and password for Basic, and token for Bearer.`),
+      .describe(`A Secret of ${namespaceOwner} namespace: with the keys username and password for Basic, and token for Bearer.`),
   });
 }
 

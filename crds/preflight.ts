@@ -1,9 +1,11 @@
+// The schema of `spec.preflight`: checks of an edit that run before any pod gets it.
+
 import { z } from 'zod';
 import { durationField } from './duration.ts';
 import { matches, ruled, setOf } from './rule.ts';
 
 /** Changes that preflight rejects unless the policy lists them in `preflight.allow`. */
-const ALLOWED = ['Empty', 'RemovedKey'] as const;
+const ALLOWABLE_CHANGES = ['Empty', 'RemovedKey'] as const;
 
 const KeySchema = z.object({
   source: z.string().min(1).max(253).describe('The name of the ConfigMap or Secret.'),
@@ -58,7 +60,7 @@ export const Preflight = z.object({
     .describe(
       'How much smaller than in stable a source may be, all of its keys together. With 50%, a source of 100 KB must keep 50 KB. With 100% there is no limit. A source of up to 1 KiB has no limit either.',
     ),
-  allow: setOf(z.array(z.enum(ALLOWED)).max(ALLOWED.length))
+  allow: setOf(z.array(z.enum(ALLOWABLE_CHANGES)).max(ALLOWABLE_CHANGES.length))
     .default([])
     .describe('What an edit may also do. Empty: make a key empty that has a value in stable. RemovedKey: remove a key that stable has.'),
 });

@@ -1,3 +1,5 @@
+// Validates the regular expressions that users write in a policy, and detects those that would be slow to compile.
+
 import { RE2JS } from 're2js';
 import { z } from 'zod';
 import { ruled } from './rule.ts';
@@ -26,14 +28,14 @@ export function checkExpressions(value: unknown, context: z.RefinementCtx, path:
 }
 
 /** Two things make RE2 slow to compile: counts such as `{1000}`, and large character classes that ignore case. */
-const EXPANDED_MAX = 2_256;
-const FOLDED_MAX = 3;
+const MAX_EXPANDED_LENGTH = 2_256;
+const MAX_CASE_INSENSITIVE_CLASSES = 3;
 
 /** Returns true if compiling could take seconds, as for `a{0,1000}|` repeated many times. The API server accepts such expressions. */
 export function isSlowToCompile(text: string): boolean {
   // Large classes look like `\pL`, `k-\x{10ffff}` or `A-ſ`.
-  const folded = /\(\?[a-zA-Z]*i/.test(text) ? [...text.matchAll(/\\[pP]|-(?:\\x|[\u{80}-\u{10ffff}])/gu)].length : 0;
-  return expandedLength(text) > EXPANDED_MAX || folded > FOLDED_MAX;
+  const caseInsensitiveClasses = /\(\?[a-zA-Z]*i/.test(text) ? [...text.matchAll(/\\[pP]|-(?:\\x|[\u{80}-\u{10ffff}])/gu)].length : 0;
+  return expandedLength(text) > MAX_EXPANDED_LENGTH || caseInsensitiveClasses > MAX_CASE_INSENSITIVE_CLASSES;
 }
 
 /**
@@ -53,28 +55,28 @@ function expandedLength(text: string): number {
       .join('')
       .includes('-[:')
   )
-    return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce((all, [, least, max]) => all * timesOf(least, max), text.length);
-  const openedAt: number[] = [];
+    return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce((product, [, least, max]) => product * repeatCount(least, max), text.length);
+  const lengthAtOpenGroups: number[] = [];
   let length = 0;
   /** The length of the token or group that a count would repeat. */
-  let last = 1;
+  let repeatableLength = 1;
   for (const { 0: token, groups: { nothing, least, most, quoted } = {} } of text.matchAll(TOKEN)) {
     if (nothing !== undefined) continue;
     if (least !== undefined) {
-      const times = timesOf(least, most);
-      length += last * (times - 1);
-      last *= times;
+      const times = repeatCount(least, most);
+      length += repeatableLength * (times - 1);
+      repeatableLength *= times;
       continue;
     }
-    if (token === '(') openedAt.push(length);
+    if (token === '(') lengthAtOpenGroups.push(length);
     length += quoted?.length ?? 1;
-    if (token === ')') last = length - (openedAt.pop() ?? 0);
-    else last = '*+?'.includes(token) ? last + 1 : 1;
+    if (token === ')') repeatableLength = length - (lengthAtOpenGroups.pop() ?? 0);
+    else repeatableLength = '*+?'.includes(token) ? repeatableLength + 1 : 1;
   }
   return length;
 }
 
-function timesOf(least = '1', max = '0'): number {
+function repeatCount(least = '1', max = '0'): number {
   return Math.max(1, Number(least), Number(max));
 }
 

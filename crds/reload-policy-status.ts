@@ -1,3 +1,5 @@
+// The schema of a ReloadPolicy's status. Each `describe` text becomes the field's description in the CRD.
+
 import { z } from 'zod';
 import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './status-fields.ts';
 import { GATES_MAX } from './gates/gates.ts';
@@ -25,7 +27,7 @@ const EDITS_MAX = 30;
 export const EXEMPTIONS_MAX = 10;
 
 const count = () => z.int().min(0);
-const words = z.string().max(64);
+const shortText = z.string().max(64);
 
 const PodCounts = z.object({
   total: count().describe('Pods that the selector matches, except those that have ended or are terminating.'),
@@ -51,7 +53,7 @@ const Revision = z.object({
 const Quarantined = z.object({
   revision: revisionName('revision').describe('The revision that failed a gate.'),
   at: time().describe('When it failed.'),
-  reason: words.describe('Why it failed, as a code, such as MemberRefused.'),
+  reason: shortText.describe('Why it failed, as a code, such as MemberRefused.'),
   message: messageField(LISTED_MESSAGE_MAX).describe('Why it failed, in words. The messages of older entries are shortened.'),
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
@@ -71,8 +73,8 @@ const Offender = z.object({
 });
 
 const Reason = z.object({
-  reason: words.describe('The code, such as AwaitingApproval: docs/reference/conditions.md lists them.'),
-  revision: words.optional().describe('The revision that the reason is about.'),
+  reason: shortText.describe('The code, such as AwaitingApproval: docs/reference/conditions.md lists them.'),
+  revision: shortText.optional().describe('The revision that the reason is about.'),
   wave: count().optional().describe('The wave that it is about; the first one is 1.'),
   waves: count().optional().describe('How many waves there are.'),
   rollout: count().optional().describe('The rollout that it is about.'),
@@ -82,8 +84,8 @@ const Reason = z.object({
     .optional()
     .describe('Pods, gates, controllers or budgets that it is about: four of them at most, except for gates.'),
   by: z.string().max(BY_MAX).optional().describe('The person who caused it.'),
-  at: words.optional().describe('When it ends.'),
-  limit: words.optional().describe('The limit that is reached, as the policy says it.'),
+  at: shortText.optional().describe('When it ends.'),
+  limit: shortText.optional().describe('The limit that is reached, as the policy says it.'),
   text: messageField(MESSAGE_MAX).optional().describe('What a person, an app or an API said.'),
 });
 
@@ -101,7 +103,7 @@ const Start = z.object({
 
 const Renewed = z.object({
   source: z.string().max(264).describe('What a machine renews, such as Secret/app-tls.'),
-  digest: words.describe('A keyed digest of the content that pods should have.'),
+  digest: shortText.describe('A keyed digest of the content that pods should have.'),
   at: time().optional().describe('When pods began to be replaced for it. Absent where it was there when the policy first saw the object.'),
 });
 
@@ -115,7 +117,7 @@ const Template = z.object({
 const ContainerUser = z.object({
   owner: z.string().max(270).describe('The workload, such as Deployment web.'),
   container: z.string().max(63).describe('The name of the container.'),
-  user: words.describe('Its number, and that of its group, such as 101:101.'),
+  user: shortText.describe('Its number, and that of its group, such as 101:101.'),
 });
 
 const Bounds = z
@@ -168,7 +170,7 @@ const Gate = z.object({
   message: messageField(LISTED_MESSAGE_MAX).describe('What was measured.'),
 });
 
-/** The operator's only persistent state. The planner's Progress can be restored from it. `rollout` is set after the first plan. */
+/** The operator's only persistent state. A new leader continues a rollout from it. `rollout` is set after the first plan. */
 export type ReloadPolicyStatus = z.output<typeof ReloadPolicyStatus>;
 export const ReloadPolicyStatus = z.object({
   observedGeneration: count().optional().describe('The generation of the spec that this status was made from.'),
@@ -213,7 +215,7 @@ export const ReloadPolicyStatus = z.object({
   failed: messageField(MESSAGE_MAX)
     .optional()
     .describe('Why a gate failed, while the rollout waits for a person because of onFailure: Pause.'),
-  failedReason: words.optional().describe('The same as a code, such as MemberRefused.'),
+  failedReason: shortText.optional().describe('The same as a code, such as MemberRefused.'),
   forgiven: count().optional().describe('The number of pod failures that a person skipped with promote.'),
   heard: AcknowledgedActions.optional().describe("The results of abort, pause, promote and approve on the rollout's Reload."),
   undone: revisionName('undone')

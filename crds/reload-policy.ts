@@ -1,3 +1,5 @@
+// The ReloadPolicy kind: which ConfigMaps and Secrets go to which pods, and how an edit of them is rolled out.
+
 import { z } from 'zod';
 import { durationField } from './duration.ts';
 import { Gates } from './gates/gates.ts';
@@ -14,7 +16,7 @@ import { Trigger, Waves, Windows } from './schedule.ts';
 
 const Targets = z.object({ selector: Selector.describe("Selects pods in the policy's own namespace.") });
 
-/** The first bake is long enough to catch an app that runs for a minute on a bad edit and then crashes. */
+/** `bake` is the wait before the next wave. The first one is long enough to catch an app that crashes a minute after a bad edit. */
 const DEFAULT_WAVES = [
   { upTo: 1, bake: '2m' },
   { upTo: '10%', bake: '1m' },
@@ -22,7 +24,7 @@ const DEFAULT_WAVES = [
   { upTo: '100%', bake: '1m' },
 ];
 
-const UnruledSpec = z.object({
+const SpecFields = z.object({
   sources: Sources.default([]).describe(
     'Up to 64 ConfigMaps and Secrets. One revision spans all of them: cert and config arrive together or not at all. Left out, with restart: those that the pods refer to.',
   ),
@@ -101,7 +103,7 @@ const UnruledSpec = z.object({
     ),
 });
 
-const equalsNamesASource: Rule<z.output<typeof UnruledSpec>> = {
+const verifiedSourceIsListed: Rule<z.output<typeof SpecFields>> = {
   cel: [
     '!has(self.handle) || !has(self.handle.verify) || !has(self.handle.verify.http) || !has(self.handle.verify.http.equals) || !has(self.handle.verify.http.equals.source) || self.sources.exists_one(s,',
     '(has(s.configMap) && s.configMap.name == self.handle.verify.http.equals.source) ||',
@@ -109,25 +111,25 @@ const equalsNamesASource: Rule<z.output<typeof UnruledSpec>> = {
   ].join(' '),
   message: 'handle.verify.http.equals.source must be the name of exactly one of spec.sources',
   holds: ({ handle, sources }) => {
-    const named = handle.verify?.http?.equals?.source;
-    return named === undefined || sourcesOf(sources).filter(({ name }) => name === named).length === 1;
+    const sourceName = handle.verify?.http?.equals?.source;
+    return sourceName === undefined || sourcesOf(sources).filter(({ name }) => name === sourceName).length === 1;
   },
 };
 
-const reloadsNeedSources: Rule<z.output<typeof UnruledSpec>> = {
+const reloadsNeedSources: Rule<z.output<typeof SpecFields>> = {
   cel: '!has(self.handle) || has(self.handle.restart) || size(self.sources) > 0',
   message: 'sources must name at least one ConfigMap or Secret, unless handle is restart, or left out',
   holds: ({ handle, sources }) => handle.restart !== undefined || sources.length > 0,
 };
 
-const liveIsForRestarts: Rule<z.output<typeof UnruledSpec>> = {
+const liveSourcesNeedRestart: Rule<z.output<typeof SpecFields>> = {
   cel: '!has(self.handle) || has(self.handle.restart) || !self.sources.exists(s, (has(s.configMap) && has(s.configMap.live) && s.configMap.live) || (has(s.secret) && has(s.secret.live) && s.secret.live))',
   message: 'sources: live is for a policy that replaces pods (restart): with another handle the sidecar brings the files',
   holds: ({ handle, sources }) => handle.restart !== undefined || !sources.some(({ configMap, secret }) => (configMap ?? secret)?.live),
 };
 
 export type ReloadPolicySpec = z.output<typeof ReloadPolicySpec>;
-export const ReloadPolicySpec = ruled(UnruledSpec, equalsNamesASource, reloadsNeedSources, liveIsForRestarts);
+export const ReloadPolicySpec = ruled(SpecFields, verifiedSourceIsListed, reloadsNeedSources, liveSourcesNeedRestart);
 
 export const reloadPolicyKind: Kind = {
   kind: 'ReloadPolicy',

@@ -8,52 +8,55 @@ import { objectName } from './names.ts';
 import { Outcome, revisionName, RevisionSources, rolloutNumber, templateFields, TEMPLATES_MAX, WaveRecords } from './rollout.ts';
 import { type Rule, ruled } from './rule.ts';
 
-const RECORD = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'changedBy', 'because', 'by'];
+const IMMUTABLE_FIELDS = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'changedBy', 'because', 'by'];
 const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
 
 type Spec = { readonly rollout?: number | undefined } & Partial<Record<(typeof ACTIONS)[number], unknown>>;
 
-const isRecord = RECORD.map(
+const immutabilityRules = IMMUTABLE_FIELDS.map(
   (field): Rule<Spec> => ({
-    cel: isSame(field),
+    cel: celIsUnchanged(field),
     message: `spec.${field} is a record and does not change: make a new Reload`,
     // zod does not have the old object, so only the API server checks this rule.
     holds: () => true,
   }),
 );
 
-const actionsGoToRollouts: Rule<Spec> = {
+const actionsNeedRollout: Rule<Spec> = {
   cel: `has(self.rollout) || (${ACTIONS.map((action) => `!has(self.${action})`).join(' && ')})`,
   message: 'abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request',
   holds: (spec) => spec.rollout !== undefined || ACTIONS.every((action) => spec[action] === undefined),
 };
 
-const SPEC_RULES: readonly Rule<Spec>[] = [...isRecord, actionsGoToRollouts];
+const SPEC_RULES: readonly Rule<Spec>[] = [...immutabilityRules, actionsNeedRollout];
 
-const BEGINS = "self.metadata.name.startsWith(self.spec.policy + '-')";
-const REST = 'self.metadata.name.substring(self.spec.policy.size() + 1)';
+const CEL_NAME_HAS_POLICY_PREFIX = "self.metadata.name.startsWith(self.spec.policy + '-')";
+const CEL_NAME_SUFFIX = 'self.metadata.name.substring(self.spec.policy.size() + 1)';
 
 /** Rules for the whole object. Only the API server checks them. */
 const RELOAD_RULES: readonly ObjectRule[] = [
   {
-    cel: `!has(self.spec.rollout) || (${BEGINS} && ${REST}.matches('^[1-9][0-9]{0,8}$') && int(${REST}) == self.spec.rollout)`,
+    cel: `!has(self.spec.rollout) || (${CEL_NAME_HAS_POLICY_PREFIX} && ${CEL_NAME_SUFFIX}.matches('^[1-9][0-9]{0,8}$') && int(${CEL_NAME_SUFFIX}) == self.spec.rollout)`,
     message: "a Reload with spec.rollout is the operator's, and its name is <policy>-<rollout>",
     fieldPath: '.metadata.name',
   },
   {
-    cel: `has(self.spec.rollout) || !${BEGINS} || !${REST}.matches('^[0-9]+$')`,
+    cel: `has(self.spec.rollout) || !${CEL_NAME_HAS_POLICY_PREFIX} || !${CEL_NAME_SUFFIX}.matches('^[0-9]+$')`,
     message: "<policy>-<n> are the operator's names: use generateName, such as web-undo-",
     fieldPath: '.metadata.name',
   },
   {
-    cel: `!has(oldSelf.status) || !has(oldSelf.status.outcome) || (${['abort', 'pause', 'promote', 'approve'].map((action) => isSame(`spec.${action}`)).join(' && ')})`,
+    cel: `!has(oldSelf.status) || !has(oldSelf.status.outcome) || (${['abort', 'pause', 'promote', 'approve'].map((action) => celIsUnchanged(`spec.${action}`)).join(' && ')})`,
     message: 'the rollout has ended: of it only retry can still be said',
     fieldPath: '.spec',
   },
 ];
 
-/** CEL's `==` fails if a field is absent. The API server rejects optionals (`self.?by`), because it cannot estimate their cost. */
-function isSame(path: string): string {
+/**
+ * A CEL expression that is true if an update leaves the field as it is. CEL's `==` fails if a field is absent. The API server rejects
+ * optionals (`self.?by`), because it cannot estimate their cost.
+ */
+function celIsUnchanged(path: string): string {
   return `(has(self.${path}) ? has(oldSelf.${path}) && self.${path} == oldSelf.${path} : !has(oldSelf.${path}))`;
 }
 
@@ -80,7 +83,7 @@ export const ReloadSpec = ruled(
   ...SPEC_RULES,
 );
 
-/** Allows for all receivers of messages that an operator can have, and for some that were removed. */
+/** The maximum number of notification receivers in `status.messages`. It leaves room for receivers that were removed from the chart. */
 const RECEIVERS_MAX = 64;
 
 const PodCounts = z.object({
@@ -155,7 +158,7 @@ export const reloadKind: Kind = {
   shortName: 'rl',
   description:
     'A Reload is the record of one rollout of a policy, and takes the actions for that rollout. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the pods should get that revision, or try it again.',
-  // Kubernetes' own. It bounds what the rules on the name cost.
+  // This is Kubernetes' own limit. Stating it lowers the estimated cost of the CEL rules on the name.
   nameMax: 253,
   rules: RELOAD_RULES,
   spec: ReloadSpec.describe('What was rolled out, and why. Only the actions can be changed.'),

@@ -13,8 +13,8 @@ export type Rule<T> = {
 
 /** Adds rules to a schema. Call it only once for each schema, because a second call replaces the CEL rules of the first. */
 export function ruled<S extends z.ZodType>(schema: S, ...rules: readonly Rule<z.output<S>>[]): S {
-  const checked = rules.reduce((checking, { holds, message }) => checking.refine(holds, message), schema);
-  return checked.meta({ 'x-kubernetes-validations': rules.map(({ cel, message }) => ({ rule: cel, message })) });
+  const refined = rules.reduce((current, { holds, message }) => current.refine(holds, message), schema);
+  return refined.meta({ 'x-kubernetes-validations': rules.map(({ cel, message }) => ({ rule: cel, message })) });
 }
 
 /** A rule that a string matches `pattern`. The API server uses RE2, so the pattern must have no look-around. */

@@ -25,32 +25,32 @@ const Wave = z.object({
 
 // In CEL, `[value].all(name, …)` gives a value a name: it is computed once.
 
-/** Comparing a count with a percent needs the number of pods, so the planner does that. */
+/** Counts must rise, and percents must rise. A count is not compared with a percent here, because that needs the number of pods. */
 const countsRise: Rule<readonly Wave[]> = {
   cel: '[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))',
   message: 'waves: upTo must rise from wave to wave (counts)',
-  holds: (waves) => rise(waves.flatMap(({ upTo }) => (typeof upTo === 'number' ? [upTo] : []))),
+  holds: (waves) => isStrictlyRising(waves.flatMap(({ upTo }) => (typeof upTo === 'number' ? [upTo] : []))),
 };
 const percentsRise: Rule<readonly Wave[]> = {
   cel: `[${CEL_PERCENTS}].all(percents, self.map(w, w.upTo in percents, w.upTo) == percents.filter(p, self.exists(w, w.upTo == p)))`,
   message: 'waves: upTo must rise from wave to wave (percents)',
-  holds: (waves) => rise(waves.flatMap(({ upTo }) => (typeof upTo === 'string' ? [Number.parseInt(upTo, 10)] : []))),
+  holds: (waves) => isStrictlyRising(waves.flatMap(({ upTo }) => (typeof upTo === 'string' ? [Number.parseInt(upTo, 10)] : []))),
 };
 
 /** A revision that passes the last gate becomes stable for all pods. So the last wave must test it on all pods. */
-const reachesAll: Rule<readonly Wave[]> = {
+const lastWaveReachesAll: Rule<readonly Wave[]> = {
   cel: "self.size() == 0 || self[self.size() - 1].upTo == '100%'",
   message: 'waves: the last one must reach 100%',
   holds: (waves) => waves.length === 0 || waves.at(-1)?.upTo === '100%',
 };
 
-export const Waves = ruled(z.array(Wave).min(1).max(16), countsRise, percentsRise, reachesAll);
+export const Waves = ruled(z.array(Wave).min(1).max(16), countsRise, percentsRise, lastWaveReachesAll);
 
-function rise(numbers: readonly number[]): boolean {
+function isStrictlyRising(numbers: readonly number[]): boolean {
   return numbers.every((number, i) => i === 0 || number > (numbers[i - 1] ?? 0));
 }
 
-const UnruledTrigger = z.object({
+const TriggerFields = z.object({
   quiet: durationField('quiet', { from: '0s', upTo: '10m' })
     .optional()
     .describe(
@@ -68,14 +68,14 @@ const UnruledTrigger = z.object({
 });
 
 /** This rule skips invalid durations, because the fields' own rules report them. */
-const quietEnds: Rule<z.output<typeof UnruledTrigger>> = {
+const quietIsAtMostMaxWait: Rule<z.output<typeof TriggerFields>> = {
   cel: `!has(self.quiet) || !self.quiet.matches(${celText(DURATION)}) || !self.maxWait.matches(${celText(DURATION)}) || duration(self.quiet) <= duration(self.maxWait)`,
   message: 'trigger.quiet must not be longer than trigger.maxWait',
   holds: ({ quiet, maxWait }) =>
     quiet === undefined || !DURATION.test(quiet) || !DURATION.test(maxWait) || millis(quiet) <= millis(maxWait),
 };
 
-export const Trigger = ruled(UnruledTrigger, quietEnds);
+export const Trigger = ruled(TriggerFields, quietIsAtMostMaxWait);
 
 /** Checks only the characters and the number of fields. The operator checks the values. */
 const CRON = /^[-0-9A-Za-z*/,#?]+( +[-0-9A-Za-z*/,#?]+){4}$/;

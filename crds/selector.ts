@@ -19,7 +19,7 @@ const Expression = z.object({
     .describe('For In and NotIn at least one; for Exists and DoesNotExist none.'),
 });
 
-const valuesFit: Rule<Expression> = {
+const valuesFitOperator: Rule<Expression> = {
   cel: "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",
   message: 'values: In and NotIn need at least one, Exists and DoesNotExist none',
   holds: ({ operator, values = [] }) => (operator === 'In' || operator === 'NotIn') === values.length > 0,
@@ -30,7 +30,7 @@ export const Selector = ruled(
   z.object({
     matchLabels: MatchLabels.optional().describe('Labels that a pod must have, such as {app: checkout}.'),
     matchExpressions: z
-      .array(ruled(Expression, valuesFit))
+      .array(ruled(Expression, valuesFitOperator))
       .max(16)
       .optional()
       .describe('Conditions on labels that a pod must meet, besides matchLabels.'),

@@ -12,12 +12,12 @@ const PERCENTS: readonly string[] = Array.from({ length: 100 }, (_, i) => `${i +
  */
 export const CEL_PERCENTS = JSON.stringify(PERCENTS);
 /** The largest count. A policy never has this many pods. */
-const MAX = 100_000;
+const MAX_COUNT = 100_000;
 
 /** Parses `10%` to `10%`, and `3` to 3. Returns null for other text. */
 export function shareOf(text: string): Share | null {
   if (isPercent(text)) return text;
-  return /^(0|[1-9][0-9]{0,5})$/.test(text) && Number(text) <= MAX ? Number(text) : null;
+  return /^(0|[1-9][0-9]{0,5})$/.test(text) && Number(text) <= MAX_COUNT ? Number(text) : null;
 }
 
 /** The schema of `3` or `10%`. `0%` is rejected: write the count 0, if `atLeast` allows it. */
@@ -26,9 +26,9 @@ export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1
     .union([z.int(), z.string().max(32) as z.ZodType<Share & string>])
     .meta({ 'x-kubernetes-int-or-string': true, maxLength: 32 });
   return ruled(share, {
-    cel: `type(self) == int ? self >= ${atLeast} && self <= ${MAX} : self in ${CEL_PERCENTS}`,
-    message: `${field} must be a count from ${atLeast} to ${MAX}, such as 1 (no quotes), or a percent from 1% to 100%`,
-    holds: (value) => (typeof value === 'number' ? value >= atLeast && value <= MAX : isPercent(value)),
+    cel: `type(self) == int ? self >= ${atLeast} && self <= ${MAX_COUNT} : self in ${CEL_PERCENTS}`,
+    message: `${field} must be a count from ${atLeast} to ${MAX_COUNT}, such as 1 (no quotes), or a percent from 1% to 100%`,
+    holds: (value) => (typeof value === 'number' ? value >= atLeast && value <= MAX_COUNT : isPercent(value)),
   });
 }
 

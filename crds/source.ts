@@ -1,3 +1,5 @@
+// The schema of `spec.sources`: the ConfigMaps and Secrets that a policy watches.
+
 import { z } from 'zod';
 import { dataKey, objectName } from './names.ts';
 import { type Rule, ruled, setOf } from './rule.ts';
@@ -37,14 +39,18 @@ export type Source = {
   /** Null means all keys. */
   readonly keys: readonly string[] | null;
   readonly optional: boolean;
-  /** The app rereads this source by itself, so the operator does not pin it. */
+  /** The app rereads this source by itself, so pods keep reading the object itself, and not an immutable copy. */
   readonly live?: boolean | undefined;
 };
 
 /** The maximum number of sources in a policy or a revision. */
 export const SOURCES_MAX = 64;
 
-export const Sources = ruled(z.array(ruled(SourceEntry, exactlyOne)).max(SOURCES_MAX), namedOnce('configMap'), namedOnce('secret'));
+export const Sources = ruled(
+  z.array(ruled(SourceEntry, exactlyOne)).max(SOURCES_MAX),
+  uniqueNameRule('configMap'),
+  uniqueNameRule('secret'),
+);
 
 /** Converts the entries of `spec.sources`, and keeps their order. */
 export function sourcesOf(entries: z.output<typeof Sources>): readonly Source[] {
@@ -59,26 +65,28 @@ export type Sourced = {
   readonly spec: { readonly sources: z.output<typeof Sources> };
   readonly status?:
     | {
-        readonly revisions?: readonly { readonly sources: readonly Ref[] }[] | undefined;
+        readonly revisions?: readonly { readonly sources: readonly RevisionSource[] }[] | undefined;
         readonly renewed?: readonly { readonly source: string }[] | undefined;
       }
     | undefined;
 };
-type Ref = Pick<Source, 'kind' | 'name'> & { readonly digest?: string | undefined };
+type RevisionSource = Pick<Source, 'kind' | 'name'> & { readonly digest?: string | undefined };
 
 /** Returns `spec.sources`. If that list is empty, returns the sources in the status, which the operator discovered in the pods. */
 export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
   if (spec.sources.length > 0) return sourcesOf(spec.sources);
-  const found = new Map<string, Source>();
+  const sourcesByRef = new Map<string, Source>();
   for (const { kind, name, digest } of (status?.revisions ?? []).flatMap(({ sources }) => sources)) {
-    const optional = digest === undefined && (found.get(`${kind}/${name}`)?.optional ?? true);
-    found.set(`${kind}/${name}`, { kind, name, keys: null, optional });
+    // A source without a digest was absent. The source is optional only if it was absent in every revision.
+    const optional = digest === undefined && (sourcesByRef.get(`${kind}/${name}`)?.optional ?? true);
+    sourcesByRef.set(`${kind}/${name}`, { kind, name, keys: null, optional });
   }
+  // `renewed` has the sources that a program rewrites, such as certificates. They are listed apart from the revisions.
   for (const { source } of status?.renewed ?? []) {
     const [kind, name] = source.split('/') as [Source['kind'], string];
-    found.set(source, { kind, name, keys: null, optional: true });
+    sourcesByRef.set(source, { kind, name, keys: null, optional: true });
   }
-  return [...found.values()];
+  return [...sourcesByRef.values()];
 }
 
 /** Converts sources back into entries of `spec.sources`. The `live` field is dropped. */
@@ -89,7 +97,7 @@ export function entriesOf(sources: readonly Source[]): z.output<typeof Sources> 
   });
 }
 
-function namedOnce(kind: 'configMap' | 'secret'): Rule<readonly SourceEntry[]> {
+function uniqueNameRule(kind: 'configMap' | 'secret'): Rule<readonly SourceEntry[]> {
   return {
     cel: `self.filter(s, has(s.${kind})).all(a, self.exists_one(b, has(b.${kind}) && a.${kind}.name == b.${kind}.name))`,
     message: `sources: a ${kind} is named twice; put its keys into one entry`,

@@ -69,16 +69,16 @@ export function structural(schema: z.ZodType, path = 'spec'): Structural {
 }
 
 function convertNode(jsonSchema: Json, path: string): Structural {
-  const node = withoutNoise(jsonSchema);
+  const node = dropUnneededKeywords(jsonSchema);
   const unsupported = Object.keys(node).find((keyword) => !KEYWORDS.includes(keyword));
   if (unsupported) throw new Error(`${path}: ${unsupported} has no structural form`);
-  const whole: Json = {
+  const converted: Json = {
     ...node,
     ...(node.properties ? { properties: convertProperties(node.properties as Record<string, Json>, path) } : {}),
     ...(node.additionalProperties ? { additionalProperties: convertNode(node.additionalProperties as Json, `${path}[*]`) } : {}),
     ...(node.items ? { items: convertNode(node.items as Json, `${path}[]`) } : {}),
   };
-  return Object.fromEntries(KEYWORDS.filter((keyword) => keyword in whole).map((keyword) => [keyword, whole[keyword]]));
+  return Object.fromEntries(KEYWORDS.filter((keyword) => keyword in converted).map((keyword) => [keyword, converted[keyword]]));
 }
 
 function convertProperties(properties: Readonly<Record<string, Json>>, path: string) {
@@ -86,8 +86,8 @@ function convertProperties(properties: Readonly<Record<string, Json>>, path: str
 }
 
 /** Removes keywords that Kubernetes does not need or does not accept. */
-function withoutNoise(node: Json): Json {
-  const noise = (keyword: string, value: unknown) =>
+function dropUnneededKeywords(node: Json): Json {
+  const isUnneeded = (keyword: string, value: unknown) =>
     keyword === '$schema' ||
     keyword === UNWRITTEN ||
     (keyword === 'default' && node[UNWRITTEN]) ||
@@ -102,7 +102,7 @@ function withoutNoise(node: Json): Json {
     // The other keyword already keeps all fields.
     (keyword === 'additionalProperties' && node['x-kubernetes-preserve-unknown-fields']) ||
     (keyword === 'required' && (value as readonly string[]).length === 0);
-  return Object.fromEntries(Object.entries(node).filter(([keyword, value]) => !noise(keyword, value)));
+  return Object.fromEntries(Object.entries(node).filter(([keyword, value]) => !isUnneeded(keyword, value)));
 }
 
 /** The CustomResourceDefinition of a kind. */

@@ -1,3 +1,5 @@
+// The schema of `spec.handle.verify`: how the sidecar checks that the app has really loaded the new config.
+
 import { z } from 'zod';
 import { access, caNeedsHttps, httpPath, jsonPath, port } from './http.ts';
 import { dataKey, objectName } from './names.ts';
@@ -22,7 +24,7 @@ const Equals = ruled(
   },
 );
 
-const UnruledVerifyHttp = z.object({
+const VerifyHttpFields = z.object({
   port: port(),
   path: httpPath('/version'),
   jsonPath: jsonPath()
@@ -34,7 +36,7 @@ const UnruledVerifyHttp = z.object({
   ...access(),
 });
 
-const VerifyHttp = ruled(UnruledVerifyHttp, caNeedsHttps, {
+const VerifyHttp = ruled(VerifyHttpFields, caNeedsHttps, {
   cel: 'has(self.equals) || has(self.expect)',
   message: 'verify.http needs equals or expect',
   holds: ({ equals, expect }) => equals !== undefined || expect !== undefined,

@@ -1,3 +1,5 @@
+// The schemas of `spec.refreshOn` in an ExternalConfig: message brokers that announce a change of the config.
+
 import { z } from 'zod';
 import { matches, ruled } from '../rule.ts';
 import { ca, certificate, contains, credentials, password, region, socketAddress } from './fields.ts';

@@ -1,4 +1,4 @@
-/** Fields that several kinds of servers and brokers have. */
+/** Schemas of the ExternalConfig fields that several kinds of servers and brokers share. */
 
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../access.ts';
@@ -7,12 +7,14 @@ import { dataKey, objectName } from '../names.ts';
 import { matches, type Rule, ruled } from '../rule.ts';
 
 const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
-const WITH_QUERY = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/+,:=@]*)?(\?[-A-Za-z0-9._~%/+,:=@&]*)?$/;
+const ADDRESS_WITH_QUERY = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/+,:=@]*)?(\?[-A-Za-z0-9._~%/+,:=@&]*)?$/;
 
-/** With `isWhole`, the program appends no path to the address, so the address may have a query. */
-export function address(example: string, isWhole = false) {
-  const message = `address must be an http or https address without user${isWhole ? ' and fragment' : ', query and fragment'}, such as ${example}`;
-  return ruled(z.string().max(1024), matches(isWhole ? WITH_QUERY : ADDRESS, message)).describe(`Where the server is, such as ${example}.`);
+/** The URL of a server. Set `allowsQuery` if the URL is used as it is, with no path appended. */
+export function address(example: string, allowsQuery = false) {
+  const message = `address must be an http or https address without user${allowsQuery ? ' and fragment' : ', query and fragment'}, such as ${example}`;
+  return ruled(z.string().max(1024), matches(allowsQuery ? ADDRESS_WITH_QUERY : ADDRESS, message)).describe(
+    `Where the server is, such as ${example}.`,
+  );
 }
 
 /** The address of a server that does not use HTTP. */
@@ -23,20 +25,22 @@ export function socketAddress(example: string) {
   );
 }
 
-const WHOSE = "the ExternalConfig's";
+const NAMESPACE_OWNER = "the ExternalConfig's";
 
 export function ca() {
-  return caIn(WHOSE).optional().describe('The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.');
+  return caIn(NAMESPACE_OWNER)
+    .optional()
+    .describe('The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.');
 }
 
 export function auth() {
-  return authIn(WHOSE).optional().describe(`The login to send. ${SEND_TO_NOTE}`);
+  return authIn(NAMESPACE_OWNER).optional().describe(`The login to send. ${SEND_TO_NOTE}`);
 }
 
 export function token() {
   const key = z.object({ name: objectName('name').describe("The Secret's name."), key: dataKey('key').describe('The key in it.') });
   return z
-    .object({ secret: key.describe(`A Secret of ${WHOSE} namespace.`) })
+    .object({ secret: key.describe(`A Secret of ${NAMESPACE_OWNER} namespace.`) })
     .optional()
     .describe(`The token to send. ${SEND_TO_NOTE}`);
 }
@@ -53,7 +57,7 @@ export function password() {
 export function certificate() {
   const secret = z.object({ name: objectName('name').describe("The Secret's name.") });
   return z
-    .object({ secret: secret.describe(`A Secret of ${WHOSE} namespace, with the keys tls.crt and tls.key.`) })
+    .object({ secret: secret.describe(`A Secret of ${NAMESPACE_OWNER} namespace, with the keys tls.crt and tls.key.`) })
     .optional()
     .describe(`The certificate to show, where the server asks for one. ${SEND_TO_NOTE}`);
 }
@@ -125,10 +129,13 @@ export const Model = z.object({
   path: z.string().min(1).max(256).describe("Where the object belongs below the version's folder, such as 1/model.onnx."),
 });
 
-/** The fields that all kinds of buckets share. `own` has the additional fields of one kind. */
-export function objectFields<Own extends z.ZodRawShape, Credentials extends z.ZodType>(own: Own, credentials: Credentials) {
+/** The fields that all kinds of buckets share. `ownFields` has the additional fields of one kind. */
+export function objectFields<OwnFields extends z.ZodRawShape, Credentials extends z.ZodType>(
+  ownFields: OwnFields,
+  credentials: Credentials,
+) {
   return z.object({
-    ...own,
+    ...ownFields,
     bucket: ruled(z.string().max(63), matches(/^[a-z0-9][a-z0-9._-]+$/, 'bucket must be the name of a bucket')).describe(
       "The bucket's name.",
     ),

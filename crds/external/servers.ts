@@ -1,3 +1,5 @@
+// The schemas of `spec.from` in an ExternalConfig: one for each kind of server.
+
 import { z } from 'zod';
 import { jsonPath } from '../http.ts';
 import { matches, ruled } from '../rule.ts';
@@ -71,7 +73,7 @@ const zookeeper = {
   ),
 };
 
-const part = (field: string) =>
+const springPathSegment = (field: string) =>
   ruled(z.string().min(1).max(253), matches(/^[-A-Za-z0-9._,/]+$/, `${field} must have letters, digits, -, _, ., / and , only`));
 
 const springCloudConfig = {
@@ -79,9 +81,9 @@ const springCloudConfig = {
     "The properties of an application from a Spring Cloud Config Server, as one .properties file. The version is the server's Git commit.",
   schema: z.object({
     address: address('http://config-server:8888'),
-    application: part('application').describe('spring.application.name, such as shop.'),
-    profile: part('profile').default('default').describe('Its profiles, such as production or production,eu.'),
-    label: part('label').optional().describe("A branch, tag or commit. Without it, the server's default."),
+    application: springPathSegment('application').describe('spring.application.name, such as shop.'),
+    profile: springPathSegment('profile').default('default').describe('Its profiles, such as production or production,eu.'),
+    label: springPathSegment('label').optional().describe("A branch, tag or commit. Without it, the server's default."),
     file: fileKey('application.properties').default('application.properties'),
     auth: auth(),
     ca: ca(),
@@ -116,14 +118,14 @@ const appConfig = {
   }),
 };
 
-const name = (what: string) => z.string().min(1).max(256).describe(what);
+const mlflowName = (description: string) => z.string().min(1).max(256).describe(description);
 
 const mlflow = {
   describe: 'Which version an alias of a registered model of MLflow means, as the model.json that handle.model reads.',
   schema: z.object({
     address: address('http://mlflow:5000'),
-    model: name('The registered model, such as fraud.'),
-    alias: name('Its alias, such as champion.'),
+    model: mlflowName('The registered model, such as fraud.'),
+    alias: mlflowName('Its alias, such as champion.'),
     file: fileKey('model.json').default('model.json'),
     auth: auth(),
     ca: ca(),

@@ -1,3 +1,6 @@
+// The schema of `spec.gates`: the checks that must pass before a rollout reaches more pods.
+// Readiness is always checked. The other kinds are "measured": the operator sends a request or runs a Job for them.
+
 import { z } from 'zod';
 import { type Rule, ruled } from '../rule.ts';
 import type { GateKind } from './gate-kind.ts';
@@ -25,45 +28,46 @@ type Kinds = typeof GATES;
 export type GateName = keyof Kinds;
 
 const kinds = Object.entries(GATES) as readonly (readonly [name: GateName, kind: Kinds[GateName]])[];
-const specs = Object.fromEntries(kinds.map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)])) as {
+const schemasByKind = Object.fromEntries(kinds.map(([name, { schema, describe }]) => [name, schema.optional().describe(describe)])) as {
   -readonly [Name in GateName]: z.ZodOptional<Kinds[Name]['schema']>;
 };
 
-const UnruledGates = z.object({
+const GateFields = z.object({
   readiness: Readiness.prefault({}).describe('Every pod with the edit must stay Ready during the bake. Always on.'),
-  ...specs,
+  ...schemasByKind,
 });
 
 type Named = readonly { readonly name: string }[];
-const named = kinds.flatMap(([name, { isNamed }]) => (isNamed ? [name] : []));
-const pairs = named.flatMap((a, i) => named.slice(i + 1).map((b) => [a, b] as const));
+const namedKinds = kinds.flatMap(([name, { isNamed }]) => (isNamed ? [name] : []));
+const namedKindPairs = namedKinds.flatMap((a, i) => namedKinds.slice(i + 1).map((b) => [a, b] as const));
 
-const ownNames = pairs.map(
-  ([a, b]): Rule<z.output<typeof UnruledGates>> => ({
+/** A gate's name must be unique across kinds. Within one kind, the list's own key ensures that. */
+const uniqueNameRules = namedKindPairs.map(
+  ([a, b]): Rule<z.output<typeof GateFields>> => ({
     cel: `!has(self.${a}) || !has(self.${b}) || self.${a}.all(h, !self.${b}.exists(m, m.name == h.name))`,
     message: `gates: a name is there twice, in ${a} and in ${b}`,
     holds: (gates) => {
-      const [ofA, ofB] = [gates[a], gates[b]] as readonly (Named | undefined)[];
-      return (ofA ?? []).every(({ name }) => !(ofB ?? []).some((it) => it.name === name));
+      const [gatesOfA, gatesOfB] = [gates[a], gates[b]] as readonly (Named | undefined)[];
+      return (gatesOfA ?? []).every(({ name }) => !(gatesOfB ?? []).some((it) => it.name === name));
     },
   }),
 );
 
 export type GatesSpec = z.output<typeof Gates>;
-export const Gates = ruled(UnruledGates, ...ownNames);
+export const Gates = ruled(GateFields, ...uniqueNameRules);
 
 /** The maximum number of measured gates in one policy. */
 export const GATES_MAX = kinds.reduce((sum, [, { maxGates }]) => sum + maxGates, 0);
 
-/** Calls `use` for each measured gate of the policy, and returns the results. */
+/** Calls `callback` for each measured gate of the policy, and returns the results. */
 export function gatesIn<Result>(
   gates: GatesSpec,
-  use: <Entry>(kind: GateOf<Entry>, entry: Entry, name: GateName) => Result,
+  callback: <Entry>(kind: GateOf<Entry>, entry: Entry, name: GateName) => Result,
 ): readonly Result[] {
   return kinds.flatMap(([name, kind]) => {
     // The compiler cannot see that `kind` and `gates[name]` belong to the same name.
     const anyKind = kind as unknown as GateKind<z.ZodType, unknown>;
-    return gates[name] === undefined ? [] : anyKind.entries(gates[name]).map((entry) => use(anyKind, entry, name));
+    return gates[name] === undefined ? [] : anyKind.entries(gates[name]).map((entry) => callback(anyKind, entry, name));
   });
 }
 

@@ -3,11 +3,11 @@ import { durationField } from '../duration.ts';
 import { oneOf } from './gate-kind.ts';
 
 /** Keeps the field as the user wrote it. The API server validates it later, when the operator creates the Job. */
-const asWritten = () => z.looseObject({}).meta({ 'x-kubernetes-preserve-unknown-fields': true });
+const unvalidatedObject = () => z.looseObject({}).meta({ 'x-kubernetes-preserve-unknown-fields': true });
 
 const PodTemplate = z.object({
-  metadata: asWritten().optional().describe("The pod's labels and annotations."),
-  spec: asWritten().describe("The pod's spec, as in a Job."),
+  metadata: unvalidatedObject().optional().describe("The pod's labels and annotations."),
+  spec: unvalidatedObject().describe("The pod's spec, as in a Job."),
 });
 
 const JobGate = z.object({

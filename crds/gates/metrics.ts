@@ -6,7 +6,7 @@ import { gateName, severalOf } from './gate-kind.ts';
 
 const ADDRESS = /^https?:\/\/[-A-Za-z0-9._:[\]]+(\/[-A-Za-z0-9._~%/]*)?$/;
 
-const InSecret = z.object({
+const SecretKeyRef = z.object({
   secret: z
     .object({ name: objectName('name').describe("The Secret's name."), key: dataKey('key').describe('The key in it.') })
     .describe("A Secret of the policy's own namespace."),
@@ -27,10 +27,10 @@ const Prometheus = z.object({
     .describe(
       'PromQL. {{canary}} and {{control}} become expressions for the names of the pods on the candidate and on stable: sum(rate(errors_total{pod=~"{{canary}}"}[1m])).',
     ),
-  token: InSecret.optional().describe(
+  token: SecretKeyRef.optional().describe(
     'The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the origin of address, such as http://prometheus.monitoring:9090.',
   ),
-  ca: InSecret.optional().describe('The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.'),
+  ca: SecretKeyRef.optional().describe('The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.'),
 });
 
 export type MetricsSpec = z.output<typeof MetricsGate>;
@@ -50,18 +50,18 @@ const MetricsGate = z.object({
   dryRun: z.boolean().default(false).describe('To try a gate: its result is shown, and the rollout does not wait for it.'),
 });
 
-const isBounded: Rule<MetricsSpec> = {
+const hasMinOrMax: Rule<MetricsSpec> = {
   cel: 'has(self.min) || has(self.max)',
   message: 'metrics: an entry needs min, max or both',
   holds: ({ min, max }) => min !== undefined || max !== undefined,
 };
-const boundsMeet: Rule<MetricsSpec> = {
+const minIsAtMostMax: Rule<MetricsSpec> = {
   cel: '!has(self.min) || !has(self.max) || self.min <= self.max',
   message: 'metrics: min must not be more than max',
   holds: ({ min, max }) => min === undefined || max === undefined || min <= max,
 };
 
-export const metrics = severalOf(ruled(MetricsGate, isBounded, boundsMeet), {
+export const metrics = severalOf(ruled(MetricsGate, hasMinOrMax, minIsAtMostMax), {
   maxGates: 8,
   describe: 'Asked of Prometheus while the wave bakes: every value must be within min and max.',
   docs: 'a query to your Prometheus. With `{{canary}}` and `{{control}}` it compares pods with the edit and pods without it, so trouble that all pods have does not fail the edit. Try a new query with [`dryRun`](reference/reloadpolicy.md#spec.gates.metrics.dryRun) first. [`noData`](reference/reloadpolicy.md#spec.gates.metrics.noData) says what happens if the query has no data.',

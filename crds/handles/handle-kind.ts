@@ -1,10 +1,13 @@
 import type { z } from 'zod';
 import type { MountedKey } from '../access.ts';
 
-/** The process that a handle sends the signal `by` to. The pod shares its process namespace, and the sidecar runs as the same user. */
+/** The process to signal. `by` is the signal, such as SIGHUP. The pod shares its process namespace, and the sidecar runs as the app's user. */
 export type Target = { readonly process: string; readonly container?: string | undefined; readonly by: string };
 
-/** Defines a kind of handle for the API and the operator. The code that runs the handle is in sidecar/handles/. */
+/**
+ * A handle is a way to make an app reload its config, such as a signal or an HTTP request. This type defines a kind of handle for the API and
+ * the operator. The code that runs the handle is in sidecar/handles/.
+ */
 export type HandleKind<Schema extends z.ZodType, Wire extends object> = {
   /** `spec.handle.<kind>`. */
   readonly schema: Schema;

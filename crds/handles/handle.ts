@@ -1,3 +1,5 @@
+// The schema of `spec.handle`: how the app in a pod gets new config. Either the pod is replaced (`restart`), or a sidecar reloads the app.
+
 import { z } from 'zod';
 import { keysOf, type MountedKey } from '../access.ts';
 import { durationField } from '../duration.ts';
@@ -20,13 +22,15 @@ export const HANDLES = {
 export type HandleName = keyof typeof HANDLES;
 type AnyKind = HandleKind<z.ZodType, object>;
 
-type Specs = { -readonly [Name in HandleName]: z.ZodOptional<(typeof HANDLES)[Name]['schema']> };
+type SchemasByKind = { -readonly [Name in HandleName]: z.ZodOptional<(typeof HANDLES)[Name]['schema']> };
 
 const kinds = Object.entries(HANDLES) as unknown as readonly (readonly [name: HandleName, kind: AnyKind])[];
-const specs = Object.fromEntries(kinds.map(([name, kind]) => [name, kind.schema.optional().describe(kind.describe)])) as Specs;
+const schemasByKind = Object.fromEntries(
+  kinds.map(([name, kind]) => [name, kind.schema.optional().describe(kind.describe)]),
+) as SchemasByKind;
 
-const withWorkers = namesOf('hasWorkers');
-const answering = namesOf('answers');
+const kindsWithWorkers = kindsWith('hasWorkers');
+const kindsThatAnswerAfterReload = kindsWith('answers');
 
 const Restart = z.object({
   timeout: durationField('timeout', { from: '1s', upTo: '1h' })
@@ -68,7 +72,7 @@ export const Handle = ruled(
     restart: Restart.optional().describe(
       'The app reads its config only as it starts, from files or variables: pods are replaced in waves. Needs no sidecar.',
     ),
-    ...specs,
+    ...schemasByKind,
     verify: Verify.optional().describe('How the app proves that it runs the revision. Without it an ack says Delivered, never Confirmed.'),
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')
@@ -81,19 +85,21 @@ export const Handle = ruled(
   {
     cel: `[has(self.restart), ${kinds.map(([name]) => `has(self.${name})`).join(', ')}].filter(given, given).size() == 1`,
     message: `handle must be exactly one of restart, ${kinds.map(([name]) => name).join(', ')}`,
-    holds: (handle) => ['restart', ...kinds.map(([name]) => name)].filter((name) => isGiven(handle, name)).length === 1,
+    holds: (handle) => ['restart', ...kinds.map(([name]) => name)].filter((name) => hasField(handle, name)).length === 1,
   },
   {
-    cel: `!has(self.verify) || !has(self.verify.workers) || ${withWorkers.map((name) => `has(self.${name})`).join(' || ')}`,
-    message: `handle.verify.workers goes with ${withWorkers.map((name) => `handle.${name}`).join(' or ')} only; with another handle use verify.http`,
-    holds: (handle) => handle.verify?.workers === undefined || withWorkers.some((name) => isGiven(handle, name)),
+    cel: `!has(self.verify) || !has(self.verify.workers) || ${kindsWithWorkers.map((name) => `has(self.${name})`).join(' || ')}`,
+    message: `handle.verify.workers goes with ${kindsWithWorkers.map((name) => `handle.${name}`).join(' or ')} only; with another handle use verify.http`,
+    holds: (handle) => handle.verify?.workers === undefined || kindsWithWorkers.some((name) => hasField(handle, name)),
   },
   {
     // After a signal or a swap, the app may still respond from its old config for some time.
-    cel: `!has(self.verify) || !has(self.verify.http) || has(self.verify.http.equals) || ${answering.map((name) => `has(self.${name})`).join(' || ')}`,
-    message: `handle.verify.http without equals goes with ${answering.map((name) => `handle.${name}`).join(' or ')} only: after a signal, an old answer would be taken for a new one`,
+    cel: `!has(self.verify) || !has(self.verify.http) || has(self.verify.http.equals) || ${kindsThatAnswerAfterReload.map((name) => `has(self.${name})`).join(' || ')}`,
+    message: `handle.verify.http without equals goes with ${kindsThatAnswerAfterReload.map((name) => `handle.${name}`).join(' or ')} only: after a signal, an old answer would be taken for a new one`,
     holds: (handle) =>
-      handle.verify?.http === undefined || handle.verify.http.equals !== undefined || answering.some((name) => isGiven(handle, name)),
+      handle.verify?.http === undefined ||
+      handle.verify.http.equals !== undefined ||
+      kindsThatAnswerAfterReload.some((name) => hasField(handle, name)),
   },
   {
     cel: '!has(self.restartOn) || !has(self.restart)',
@@ -106,14 +112,14 @@ type HandleSpec = z.output<typeof Handle>;
 
 /** Returns the handle as the operator sends it to a sidecar, without `verify`. Throws for `restart`. */
 export function handleToWire(handle: HandleSpec): { readonly kind: HandleName } {
-  const { name, kind, spec } = kindIn(handle);
+  const { name, kind, spec } = findChosenKind(handle);
   return { ...kind.toWire(spec), kind: name };
 }
 
 /** Returns the keys of the logins and CAs that the sidecar needs to reload the app and to verify the reload. */
 export function handleKeys(handle: HandleSpec): readonly MountedKey[] {
   if (handle.restart !== undefined) return [];
-  const { kind, spec } = kindIn(handle);
+  const { kind, spec } = findChosenKind(handle);
   const request = handle.verify?.http;
   return [...(kind.mounts?.(spec) ?? []), ...(request === undefined ? [] : keysOf(request))];
 }
@@ -121,32 +127,32 @@ export function handleKeys(handle: HandleSpec): readonly MountedKey[] {
 /** Returns the name of an additional volume that the sidecar writes to, or null. */
 export function writtenVolume(handle: HandleSpec): string | null {
   if (handle.restart !== undefined) return null;
-  const { kind, spec } = kindIn(handle);
+  const { kind, spec } = findChosenKind(handle);
   return kind.writes?.(spec) ?? null;
 }
 
 /** Returns the process that the sidecar signals, with the name of the handle. Null if the handle sends no signal. */
 export function signalTarget(handle: HandleSpec): (Target & { readonly handle: HandleName }) | null {
   if (handle.restart !== undefined) return null;
-  const { name, kind, spec } = kindIn(handle);
+  const { name, kind, spec } = findChosenKind(handle);
   return kind.target === undefined ? null : { ...kind.target(spec), handle: name };
 }
 
 /** Returns the kind of the handle, and its name in `spec.handle`. Null for `restart`, which needs no sidecar. */
 export function handleKindIn(handle: HandleSpec): { readonly name: HandleName; readonly kind: AnyKind } | null {
-  return handle.restart === undefined ? kindIn(handle) : null;
+  return handle.restart === undefined ? findChosenKind(handle) : null;
 }
 
-function kindIn(handle: HandleSpec) {
-  const [name, kind] = kinds.find(([each]) => isGiven(handle, each)) ?? [];
+function findChosenKind(handle: HandleSpec) {
+  const [name, kind] = kinds.find(([each]) => hasField(handle, each)) ?? [];
   if (name === undefined || kind === undefined) throw new Error('a handle is exactly one of its kinds: the API server lets no other in');
   return { name, kind, spec: handle[name] };
 }
 
-function namesOf(property: 'hasWorkers' | 'answers'): readonly HandleName[] {
+function kindsWith(property: 'hasWorkers' | 'answers'): readonly HandleName[] {
   return kinds.flatMap(([name, kind]) => (kind[property] ? [name] : []));
 }
 
-function isGiven(handle: object, name: string): boolean {
+function hasField(handle: object, name: string): boolean {
   return Reflect.get(handle, name) !== undefined;
 }

@@ -44,12 +44,12 @@ export const http = handleKind({
   },
   answers: true,
   mounts: (spec) => keysOf(spec),
-  toWire: ({ port, path: at, method, headers = [], body, ...more }) => ({
+  toWire: ({ port, path, method, headers = [], body, ...accessFields }) => ({
     port,
-    path: at,
+    path,
     method,
     headers,
     ...(body !== undefined && { bodyKey: body.key }),
-    access: accessToWire(more),
+    access: accessToWire(accessFields),
   }),
 });

@@ -1,3 +1,5 @@
+// The schema of `spec.handle.model`: the sidecar makes an ML model server load a new version of a model, and then switch to it.
+
 import { z } from 'zod';
 import { type AccessSpec, keysOf, signingKeys, accessToWire } from '../access.ts';
 import { durationField, millis } from '../duration.ts';
@@ -14,7 +16,7 @@ const hostName = ruled(
   matches(/^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/, 'an entry of hosts must be the name of a host, such as models.example.com'),
 );
 
-const step = (method: 'GET' | 'POST' = 'POST') =>
+const stepSchema = (method: 'GET' | 'POST' = 'POST') =>
   z.object({
     method: z.enum(['GET', 'POST', 'PUT', 'DELETE']).default(method).describe('The method of the request.'),
     path: httpPath('/models/{{name}}/{{version}}'),
@@ -31,11 +33,11 @@ const fields = z.object({
   grpcPort: port().default(8500).describe("TensorFlow Serving's gRPC port, to which the sidecar sends its config."),
   steps: z
     .object({
-      ready: step('GET').describe('Whether a version is loaded: 2xx says so, and any other answer that it is not.'),
-      load: step().describe('Loads a version beside the others. The sidecar then waits until the request ready answers 2xx.'),
-      swap: step().optional().describe('Makes the new version answer clients. Left out: clients ask for a version.'),
-      unload: step().optional().describe('Ends a version that nobody asks for any more.'),
-      infer: step().optional().describe('Where samples go, as its body.'),
+      ready: stepSchema('GET').describe('Whether a version is loaded: 2xx says so, and any other answer that it is not.'),
+      load: stepSchema().describe('Loads a version beside the others. The sidecar then waits until the request ready answers 2xx.'),
+      swap: stepSchema().optional().describe('Makes the new version answer clients. Left out: clients ask for a version.'),
+      unload: stepSchema().optional().describe('Ends a version that nobody asks for any more.'),
+      infer: stepSchema().optional().describe('Where samples go, as its body.'),
     })
     .optional()
     .describe('For the server HTTP: a request for each step. {{name}}, {{version}} and {{uri}} stand for what the key says.'),
@@ -123,7 +125,7 @@ export const model = handleKind({
     port,
     grpcPort,
     steps: steps === undefined ? null : stepsToWire(steps),
-    fetch: fetch === undefined ? null : { ...fetch, most: bytesOf(fetch.most), ...loginOf(fetch) },
+    fetch: fetch === undefined ? null : { ...fetch, most: parseSizeBytes(fetch.most), ...fetchCredentialsToWire(fetch) },
     key,
     samples,
     tolerance,
@@ -142,11 +144,11 @@ function stepsToWire(steps: { readonly [Name in 'ready' | 'load' | 'swap' | 'unl
 
 type BucketSpec = { readonly region: string; readonly secret: { readonly name: string } };
 
-function loginOf(fetch: Omit<AccessSpec, 'scheme'> & { readonly bucket?: BucketSpec | undefined }) {
+function fetchCredentialsToWire(fetch: Omit<AccessSpec, 'scheme'> & { readonly bucket?: BucketSpec | undefined }) {
   const { ca, auth } = accessToWire({ ...fetch, scheme: 'HTTPS' });
   return { ca, auth, bucket: fetch.bucket === undefined ? null : { region: fetch.bucket.region, secret: fetch.bucket.secret.name } };
 }
 
-function bytesOf(size: string): number {
+function parseSizeBytes(size: string): number {
   return Number.parseInt(size, 10) * (size.endsWith('Gi') ? 2 ** 30 : 2 ** 20);
 }

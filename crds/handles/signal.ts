@@ -24,5 +24,5 @@ export const signal = handleKind({
   },
   target: ({ signal: by, process, container }) => ({ by, process, container }),
   hasWorkers: true,
-  toWire: ({ signal: by, process, container }) => ({ signal: by, process, container: container ?? null }),
+  toWire: ({ signal: signalName, process, container }) => ({ signal: signalName, process, container: container ?? null }),
 });
