@@ -1,4 +1,4 @@
-/** The child process of alone.ts. It runs only the operator's side of the link, without an API server, watches or reconciles. */
+/** The child process of alone.ts. It runs only the server that sidecars connect to (the link), without an API server or reconciles. */
 
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { claimsOf } from '../../operator/link/authenticate.ts';
@@ -48,7 +48,7 @@ async function serve(total: number): Promise<void> {
 function assign(bytes: Buffer): void {
   const revision = revisionOf([{ kind: 'ConfigMap', name: 'web', digest: null, files: [{ key: 'app', bytes }] }]);
   const { content, files } = revision;
-  const same: Omit<Assignment, 'containerId'> = {
+  const sharedAssignment: Omit<Assignment, 'containerId'> = {
     revision: content.slice(0, 16),
     content,
     attempt: '1.1',
@@ -59,5 +59,5 @@ function assign(bytes: Buffer): void {
     timeoutMs: 30_000,
     appRuns: true,
   };
-  for (const uid of pods.keys()) link?.assign(uid, { ...same, containerId: uid.padEnd(64, '0') }, revision.bytes);
+  for (const uid of pods.keys()) link?.assign(uid, { ...sharedAssignment, containerId: uid.padEnd(64, '0') }, revision.bytes);
 }

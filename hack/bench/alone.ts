@@ -1,3 +1,5 @@
+// Benchmarks the link, which is the operator's server for the connections of sidecars. The server runs in a child process.
+
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync } from 'node:fs';
@@ -29,13 +31,13 @@ export async function aloneBench(): Promise<Findings> {
     send({ kind: 'serve', pods: SESSIONS });
     const [{ port, ca }] = (await once(server, 'message')) as [AloneAddress];
     const dials = Array.from({ length: SESSIONS }, (_, i) => ({ operator: `localhost:${port}`, token: tokenOf(`${i}`), ca }));
-    const first = Math.floor(SESSIONS / 4);
-    await crowd.connect(dials.slice(0, first));
+    const warmUpSessions = Math.floor(SESSIONS / 4);
+    await crowd.connect(dials.slice(0, warmUpSessions));
     const before = { mb: memoryOf(pid).rssMb, cpuMs: cpuMsOf(pid) };
-    await crowd.connect(dials.slice(first));
-    const dial = ((cpuMsOf(pid) - before.cpuMs) * 1000) / (SESSIONS - first);
+    await crowd.connect(dials.slice(warmUpSessions));
+    const connectCpuUs = ((cpuMsOf(pid) - before.cpuMs) * 1000) / (SESSIONS - warmUpSessions);
     await sleep(IDLE_MS / 3);
-    const memoryKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / (SESSIONS - first);
+    const memoryKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / (SESSIONS - warmUpSessions);
 
     const idleFrom = cpuMsOf(pid);
     await sleep(IDLE_MS);
@@ -51,10 +53,10 @@ export async function aloneBench(): Promise<Findings> {
       rounds.push({ ms: lastAckedAt - firstAssignedAt, cpuMs: cpuMsOf(pid) - cpuBefore });
     }
     // The first round is not counted, because the pods have no files yet.
-    const sent = rounds.slice(1);
-    const afterwardsKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / (SESSIONS - first);
-    const ofAll = (us: number) => ((us * 10_000) / 1e6).toFixed(2);
-    const cpuUs = (median(sent.map(({ cpuMs }) => cpuMs)) * 1000) / SESSIONS;
+    const measuredRounds = rounds.slice(1);
+    const memoryAfterRoundsKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / (SESSIONS - warmUpSessions);
+    const secondsFor10000 = (us: number) => ((us * 10_000) / 1e6).toFixed(2);
+    const cpuUs = (median(measuredRounds.map(({ cpuMs }) => cpuMs)) * 1000) / SESSIONS;
     return {
       tables: [
         {
@@ -63,12 +65,12 @@ export async function aloneBench(): Promise<Findings> {
           columns: ['', 'measured', 'promised at 10,000'],
           rows: [
             ['memory a session, KB', memoryKb.toFixed(1), '60'],
-            ['… after assignments', afterwardsKb.toFixed(1), '60'],
-            ['a dial, µs of CPU', dial.toFixed(0), ''],
+            ['… after assignments', memoryAfterRoundsKb.toFixed(1), '60'],
+            ['a dial, µs of CPU', connectCpuUs.toFixed(0), ''],
             ['10,000 at rest, % of a core', ((idleCpuMs / IDLE_MS) * 100 * (10_000 / SESSIONS)).toFixed(1), '2.5'],
             ['1 KiB out and an ack in, µs of CPU', cpuUs.toFixed(0), ''],
-            ['… of 10,000, s', ofAll(cpuUs), '0.8'],
-            ['… by the clock, s', (median(sent.map(({ ms }) => ms)) / 1000).toFixed(2), ''],
+            ['… of 10,000, s', secondsFor10000(cpuUs), '0.8'],
+            ['… by the clock, s', (median(measuredRounds.map(({ ms }) => ms)) / 1000).toFixed(2), ''],
           ],
         },
       ],

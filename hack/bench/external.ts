@@ -12,9 +12,9 @@ import { type Findings, median } from './findings.ts';
 
 const NAMESPACE = 'bench-external';
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
-const HOOK = 's3cret';
+const WEBHOOK_SECRET = 's3cret';
 const KEY = 'shop/application.properties';
-const MAX_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Writes a version to the external server, and resolves when that server has it. */
 type Change = (version: number) => Promise<void>;
@@ -22,39 +22,40 @@ type ExternalSource = { readonly name: string; readonly promisedMs: number; read
 
 /** Measures the time from a change in etcd, Consul or Git (behind Spring Cloud Config) until the first pod serves it. */
 export async function externalBench(): Promise<Findings> {
-  const ends: (() => unknown)[] = [];
-  const test = { after: (end: () => unknown) => void ends.push(end) };
-  const here = machine();
+  const cleanups: (() => unknown)[] = [];
+  // `startServer` expects a test context, and uses it to register its cleanup.
+  const test = { after: (cleanup: () => unknown) => void cleanups.push(cleanup) };
+  const hostIp = machine();
   try {
-    await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${here}}`]);
+    await applyOperator(['externalConfig.enabled=true', `externalConfig.allow={${hostIp}}`]);
     const rows: (readonly (string | number)[])[] = [];
-    for (const open of [createEtcd, createConsul, createGit]) {
-      const { name, promisedMs, from, change } = await open(test, here);
+    for (const createSource of [createEtcd, createConsul, createGit]) {
+      const { name, promisedMs, from, change } = await createSource(test, hostIp);
       await change(0);
       await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s']);
       await kubectl(['apply', '-f', '-'], manifests(from));
       await kubectl(['wait', '-n', NAMESPACE, 'externalconfig/shop', '--for=condition=Ready', '--timeout=60s']);
       await kubectl(['wait', '-n', NAMESPACE, '--for=create', 'configmap/fleetreload-ca', '--timeout=60s']);
-      await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], PODS);
+      await kubectl(['apply', '-n', NAMESPACE, '-f', '-'], DEPLOYMENT);
       await kubectl(['rollout', 'status', '-n', NAMESPACE, 'deployment/shop', '--timeout=120s']);
       await kubectl(['wait', '-n', NAMESPACE, 'rp/shop', '--for=jsonpath={.status.pods.applied}=3', '--timeout=60s']);
-      const took: number[] = [];
-      for (let version = 1; version <= ROUNDS; version++) took.push(await firstPod(change, version));
-      rows.push([name, Math.round(median(took)), Math.round(Math.max(...took)), promisedMs]);
+      const durationsMs: number[] = [];
+      for (let version = 1; version <= ROUNDS; version++) durationsMs.push(await msUntilFirstPodServes(change, version));
+      rows.push([name, Math.round(median(durationsMs)), Math.round(Math.max(...durationsMs)), promisedMs]);
     }
     const columns = ['change', 'median ms', 'longest ms', 'promised ms'];
     const description = `Until the first of three pods serves it, by a handle that reloads. ${ROUNDS} rounds.`;
     return { tables: [{ title: 'From a change elsewhere to the canary', description, columns, rows }], broken: [] };
   } finally {
-    for (const end of ends) await end();
+    for (const cleanup of cleanups) await cleanup();
     await kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found', '--wait=false']);
   }
 }
 
-type Ends = { readonly after: (end: () => unknown) => void };
+type CleanupRegistry = { readonly after: (cleanup: () => unknown) => void };
 
-async function createEtcd(test: Ends, here: string): Promise<ExternalSource> {
-  const address = `http://${here}:12379`;
+async function createEtcd(test: CleanupRegistry, hostIp: string): Promise<ExternalSource> {
+  const address = `http://${hostIp}:12379`;
   const peer = 'http://127.0.0.1:12380';
   const options = {
     'listen-client-urls': address,
@@ -78,8 +79,8 @@ async function createEtcd(test: Ends, here: string): Promise<ExternalSource> {
   return { name: 'a key in etcd', promisedMs: 1_000, from: { etcd: { address, key: KEY } }, change };
 }
 
-async function createConsul(test: Ends, here: string): Promise<ExternalSource> {
-  const address = `http://${here}:18500`;
+async function createConsul(test: CleanupRegistry, hostIp: string): Promise<ExternalSource> {
+  const address = `http://${hostIp}:18500`;
   const ports = 'ports { http=18500 dns=-1 grpc=-1 grpc_tls=-1 server=18300 serf_lan=18301 serf_wan=18302 }';
   const args = [
     'agent',
@@ -87,7 +88,7 @@ async function createConsul(test: Ends, here: string): Promise<ExternalSource> {
     '-bind',
     '127.0.0.1',
     '-client',
-    here,
+    hostIp,
     '-disable-host-node-id',
     '-hcl',
     'disable_update_check=true',
@@ -101,8 +102,8 @@ async function createConsul(test: Ends, here: string): Promise<ExternalSource> {
   return { name: 'a key in Consul', promisedMs: 1_000, from: { consul: { address, key: KEY } }, change };
 }
 
-async function createGit(test: Ends, here: string): Promise<ExternalSource> {
-  const address = `http://${here}:18888`;
+async function createGit(test: CleanupRegistry, hostIp: string): Promise<ExternalSource> {
+  const address = `http://${hostIp}:18888`;
   const folder = mkdtempSync(join(tmpdir(), 'bench-git-'));
   test.after(() => rmSync(folder, { recursive: true }));
   const git = (...args: readonly string[]) =>
@@ -114,16 +115,16 @@ async function createGit(test: Ends, here: string): Promise<ExternalSource> {
   };
   git('init', '-q', '-b', 'main');
   commit(-1);
-  const options = { 'server.address': here, 'server.port': 18_888, 'spring.cloud.config.server.git.uri': `file://${folder}` };
+  const options = { 'server.address': hostIp, 'server.port': 18_888, 'spring.cloud.config.server.git.uri': `file://${folder}` };
   const args = [...Object.entries(options), ['spring.cloud.config.server.git.default-label', 'main']].map(
     ([name, value]) => `--${name}=${value}`,
   );
   await startServer(test as never, { name: 'spring-config', ready: `${address}/shop/default`, args: () => args });
-  const hooks = await kubectl(['get', 'service', '-n', SYSTEM, 'fleet-reload-external', '-o', 'jsonpath={.spec.clusterIP}']);
-  const headers = { 'x-hub-signature-256': `sha256=${createHmac('sha256', HOOK).update('{}').digest('hex')}` };
+  const webhookServiceIp = await kubectl(['get', 'service', '-n', SYSTEM, 'fleet-reload-external', '-o', 'jsonpath={.spec.clusterIP}']);
+  const headers = { 'x-hub-signature-256': `sha256=${createHmac('sha256', WEBHOOK_SECRET).update('{}').digest('hex')}` };
   const change: Change = async (version) => {
     commit(version);
-    await fetch(`http://${hooks}/look/${NAMESPACE}/shop`, { method: 'POST', headers, body: '{}' });
+    await fetch(`http://${webhookServiceIp}/look/${NAMESPACE}/shop`, { method: 'POST', headers, body: '{}' });
   };
   return {
     name: 'a push to Git, with a webhook',
@@ -133,7 +134,7 @@ async function createGit(test: Ends, here: string): Promise<ExternalSource> {
   };
 }
 
-async function firstPod(change: Change, version: number): Promise<number> {
+async function msUntilFirstPodServes(change: Change, version: number): Promise<number> {
   // Wait until the previous rollout is over.
   await sleep(5_000);
   const ips = (await kubectl(['get', 'pods', '-n', NAMESPACE, '-o', 'jsonpath={.items[*].status.podIP}'])).split(' ');
@@ -141,7 +142,7 @@ async function firstPod(change: Change, version: number): Promise<number> {
   await change(version);
   const serves = async (ip: string) => (await (await fetch(`http://${ip}:8080/`)).text()) === textOf(version);
   while (!(await Promise.all(ips.map(serves))).includes(true)) {
-    if (performance.now() - start > MAX_MS) throw new Error(`no pod serves version ${version}`);
+    if (performance.now() - start > TIMEOUT_MS) throw new Error(`no pod serves version ${version}`);
     await sleep(10);
   }
   return performance.now() - start;
@@ -161,7 +162,7 @@ function manifests(from: object): string {
   };
   const items = [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels: { 'fleetreload.dev/inject': 'true' } } },
-    { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'hook', namespace: NAMESPACE }, stringData: { webhookSecret: HOOK } },
+    { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'hook', namespace: NAMESPACE }, stringData: { webhookSecret: WEBHOOK_SECRET } },
     { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ExternalConfig', metadata: { name: 'shop', namespace: NAMESPACE }, spec },
     { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'shop', namespace: NAMESPACE }, spec: policy },
   ];
@@ -169,11 +170,11 @@ function manifests(from: object): string {
 }
 
 /** An app that responds with the content of its config file. */
-const SCRIPT = `
+const APP_SCRIPT = `
 const read = () => fs.readFileSync('/config/application.properties');
 http.createServer((_, to) => to.end(read())).listen(8080);
 process.on('SIGTERM', () => process.exit());`;
-const PODS = JSON.stringify({
+const DEPLOYMENT = JSON.stringify({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'shop' },
@@ -187,7 +188,7 @@ const PODS = JSON.stringify({
           {
             name: 'shop',
             image: 'localhost/node:24',
-            command: ['node', '--eval', SCRIPT],
+            command: ['node', '--eval', APP_SCRIPT],
             readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1 },
             volumeMounts: [{ name: 'config', mountPath: '/config' }],
           },

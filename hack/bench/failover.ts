@@ -10,9 +10,12 @@ import { type Findings, median } from './findings.ts';
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
 const PODS = 8;
 /** The leader is killed when this number of pods has the edit. */
-const DONE = 3;
+const PODS_BEFORE_KILL = 3;
 
-/** `twice` counts the pods that were reloaded or replaced more than once. */
+/**
+ * `leadsMs` and `nextMs` are the times from the kill until another replica leads, and until the next pod gets the edit.
+ * `twice` counts the pods that were reloaded or replaced more than once.
+ */
 type Round = { readonly handle: string; readonly leadsMs: number; readonly nextMs: number; readonly twice: number };
 
 /** Kills the leader during a rollout. Measures the time until another replica leads, and until the next pod gets the edit. */
@@ -21,27 +24,29 @@ export async function failoverBench(): Promise<Findings> {
   try {
     const operator = await installOperator(cluster, USUAL_LEASE);
     const kind = appFleet({ replicas: PODS, waves: '[{ upTo: 100%, bake: 0s }]', maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' });
-    const hot = await createFleet('bench-failover-hot', kind, cluster, operator);
+    const hotReloadFleet = await createFleet('bench-failover-hot', kind, cluster, operator);
     const rounds: Round[] = [];
     // On a busy machine an app may respond too late, and the edit is rolled back. Such a round is repeated.
-    const repeat = async (act: (version: string) => Promise<Round | null>) => {
-      const enough = rounds.length + ROUNDS;
-      for (let version = 2; rounds.length < enough; version++) rounds.push(...[await act(`${version}`)].filter((round) => round !== null));
+    const repeat = async (runRound: (version: string) => Promise<Round | null>) => {
+      const targetCount = rounds.length + ROUNDS;
+      for (let version = 2; rounds.length < targetCount; version++)
+        rounds.push(...[await runRound(`${version}`)].filter((round) => round !== null));
     };
-    await repeat((version) => reload(hot, `v${version}`));
-    await cluster.kube.remove(`/api/v1/namespaces/${hot.namespace}`);
+    await repeat((version) => measureHotReload(hotReloadFleet, `v${version}`));
+    await cluster.kube.remove(`/api/v1/namespaces/${hotReloadFleet.namespace}`);
     const waves = [{ upTo: '100%', bake: '0s' }];
-    const starting = await createStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
-    await repeat((version) => restart(starting, operator, version));
-    await starting.close();
+    const restartFleet = await createStartingFleet('bench-failover-new', { replicas: PODS, policy: { waves } }, cluster);
+    await repeat((version) => measureRestart(restartFleet, operator, version));
+    await restartFleet.close();
     return findings(rounds);
   } finally {
     await cluster.close();
   }
 }
 
-async function reload(fleet: Fleet, version: string): Promise<Round | null> {
+async function measureHotReload(fleet: Fleet, version: string): Promise<Round | null> {
   await fleet.operator.settle();
+  // `whole` waits until every pod is Ready and connected to the leader.
   await fleet.whole(PODS);
   const [before, rollout] = [fleet.told(), (fleet.status().rollout ?? 0) + 1];
   const reloadCounts = () => Object.values(since(before, fleet.told()));
@@ -53,17 +58,17 @@ async function reload(fleet: Fleet, version: string): Promise<Round | null> {
   return status?.outcome === 'Succeeded' ? { handle: 'hot reload', ...times, twice } : null;
 }
 
-async function restart(fleet: StartingFleet, operator: Operator, version: string): Promise<Round | null> {
+async function measureRestart(fleet: StartingFleet, operator: Operator, version: string): Promise<Round | null> {
   await operator.settle();
   await fleet.whole(PODS);
   const { rollout = 0 } = fleet.status();
   const before = fleet.pods().map(({ metadata }) => metadata.uid);
-  const all = fleet.seen().size;
+  const podsSeenBefore = fleet.seen().size;
   await fleet.edit(version);
   const times = await killWhen(operator, () => before.filter((uid) => isReplaced(fleet.seen().get(uid))).length);
   await fleet.until('the rollout has ended', (status) => status.rollout === rollout + 1 && status.outcome !== undefined);
   await fleet.whole(PODS);
-  const twice = fleet.seen().size - all - PODS;
+  const twice = fleet.seen().size - podsSeenBefore - PODS;
   return fleet.status().outcome === 'Succeeded' ? { handle: 'restart', ...times, twice } : null;
 }
 
@@ -72,21 +77,21 @@ function isReplaced(pod: Pod | undefined): boolean {
   return pod?.metadata.deletionTimestamp !== undefined || pod?.metadata.labels?.['pod-template-hash']?.startsWith('released-') === true;
 }
 
-/** Kills the leader when `count` reaches DONE. */
+/** Kills the leader when `count` reaches PODS_BEFORE_KILL. */
 async function killWhen(operator: Operator, count: () => number): Promise<Pick<Round, 'leadsMs' | 'nextMs'>> {
-  await soon(() => count() >= DONE);
+  await pollUntil(() => count() >= PODS_BEFORE_KILL);
   const leader = operator.identity();
   operator.killLeader();
   const killedAt = performance.now();
-  const passed = () => performance.now() - killedAt;
-  await soon(() => operator.identity() !== leader);
-  const [leadsMs, had] = [passed(), count()];
-  await soon(() => count() > had);
-  return { leadsMs, nextMs: passed() };
+  const elapsedMs = () => performance.now() - killedAt;
+  await pollUntil(() => operator.identity() !== leader);
+  const [leadsMs, countAtTakeover] = [elapsedMs(), count()];
+  await pollUntil(() => count() > countAtTakeover);
+  return { leadsMs, nextMs: elapsedMs() };
 }
 
-async function soon(holds: () => boolean): Promise<void> {
-  while (!holds()) await sleep(25);
+async function pollUntil(condition: () => boolean): Promise<void> {
+  while (!condition()) await sleep(25);
 }
 
 function findings(rounds: readonly Round[]): Findings {
@@ -104,7 +109,7 @@ function findings(rounds: readonly Round[]): Findings {
     tables: [
       {
         title: 'The leader is killed in the middle of a rollout',
-        description: `\`kill -9\` of its process when ${DONE} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`,
+        description: `\`kill -9\` of its process when ${PODS_BEFORE_KILL} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`,
         columns: ['handle', 'leads: median s', 'longest', 'next pod: median s', 'longest', 'twice'],
         rows,
       },

@@ -1,3 +1,5 @@
+// Creates Pod objects on a real API server that look Ready, but never run. Benchmarks use them to simulate a large cluster.
+
 import pLimit from 'p-limit';
 import type { Kube } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
@@ -9,7 +11,7 @@ export type FakePod = { readonly metadata: { readonly namespace: string; readonl
 
 /** This node has no kubelet, so its pods never run. They have no grace period, so they can still be deleted. */
 const NODE = 'made-up';
-const REQUESTS_AT_ONCE = 32;
+const MAX_CONCURRENT_REQUESTS = 32;
 
 /** Creates the fake node and a namespace, and waits for the namespace's ServiceAccount. */
 export async function makeNamespace(kube: Kube, name: string): Promise<void> {
@@ -40,7 +42,7 @@ export async function makePod(kube: Kube, namespace: string, name: string, label
       containers: [container('app')],
     },
   });
-  await kube.patch(`${path}/${name}/status`, { status: ready(container(SIDECAR_CONTAINER), container('app')) }, 'merge');
+  await kube.patch(`${path}/${name}/status`, { status: readyStatus(container(SIDECAR_CONTAINER), container('app')) }, 'merge');
   return pod;
 }
 
@@ -57,11 +59,11 @@ export async function tokenOf(kube: Kube, { metadata: { namespace, name, uid } }
 }
 
 /** Runs `work` for all items with limited concurrency. The results keep the order of the items. */
-export async function mapConcurrently<A, B>(all: readonly A[], work: (one: A, index: number) => Promise<B>): Promise<readonly B[]> {
-  return await pLimit(REQUESTS_AT_ONCE).map(all, work);
+export async function mapConcurrently<A, B>(items: readonly A[], work: (item: A, index: number) => Promise<B>): Promise<readonly B[]> {
+  return await pLimit(MAX_CONCURRENT_REQUESTS).map(items, work);
 }
 
-function ready(...containers: readonly { readonly name: string; readonly image: string }[]): object {
+function readyStatus(...containers: readonly { readonly name: string; readonly image: string }[]): object {
   const now = `${new Date().toISOString().slice(0, 19)}Z`;
   const statuses = containers.map(({ name, image }) => ({
     name,
@@ -87,8 +89,8 @@ function ready(...containers: readonly { readonly name: string; readonly image: 
   };
 }
 
-export async function ignoreAlreadyExists<T>(making: Promise<T>): Promise<void> {
-  await making.catch((error: unknown) => {
+export async function ignoreAlreadyExists<T>(creation: Promise<T>): Promise<void> {
+  await creation.catch((error: unknown) => {
     if (!isKube(error, 'AlreadyExists')) throw error;
   });
 }

@@ -1,3 +1,5 @@
+// A sidecar for benchmarks. The operator assigns it a revision; it asks for the files, waits a moment, and acknowledges.
+
 import { hash } from 'node:crypto';
 import {
   type Ack,
@@ -12,22 +14,23 @@ import {
 } from '../../lib/protocol/protocol.ts';
 import { type Session, session } from '../../sidecar/link/operator-stream.ts';
 
+/** What a sidecar needs to connect: the operator's HOST:PORT, the pod's token, and the CA certificate. */
 export type Dial = { readonly operator: string; readonly token: string; readonly ca: string };
 
 /** Every fake sidecar refuses a revision that has a file with this name. */
 export const REFUSED_KEY = 'refuse-me';
 
 /** The delay from an assignment to its ack. It is random, so that acks arrive one by one, as from real pods. */
-const ANSWER_MS: Spread = { least: 20, most: 600 };
+const ACK_DELAY_MS: Range = { least: 20, most: 600 };
 
-export type Spread = { readonly least: number; readonly most: number };
+export type Range = { readonly least: number; readonly most: number };
 
 /** Callbacks with which a benchmark counts events. */
 export type Watch = {
   readonly connected: () => void;
   readonly lost: () => void;
   readonly assigned: () => void;
-  /** `fired` is true if a real sidecar would have fired its handle. */
+  /** `fired` is true if a real sidecar would have told its app to reload. */
   readonly acked: (fired: boolean) => void;
 };
 
@@ -35,13 +38,15 @@ type Running = { readonly content: string; readonly revision: string; readonly p
 type Refused = { readonly assign: Assign; readonly because: string; readonly at: number };
 
 /** Starts a fake sidecar. It speaks the real protocol over a real session, but has no files and no app. */
-export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, answerMs: Spread = ANSWER_MS): Session {
+export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, ackDelayMs: Range = ACK_DELAY_MS): Session {
   let epoch: Epoch | null = null;
   let running: Running | null = null;
   /** The previous revision. A real sidecar still has its files, so a rollback sends no bytes. */
-  let before: Running | null = null;
+  let previous: Running | null = null;
   let refused: Refused | null = null;
+  /** The assignment in progress, with the number of bytes that have not arrived yet. */
   let trying: { readonly assign: Assign; missing: number } | null = null;
+  /** The SHA-256 of the last CA bundle that the operator sent. */
   let trusts: string | null = null;
 
   const stream = session({
@@ -50,11 +55,11 @@ export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, a
     token: () => token,
     ca: () => [ca],
     hello: () => ({ ...hello(epoch, running, refused), trusts }),
-    onFrame: take,
+    onFrame: handleFrame,
     onBytes: (piece) => {
       if (trying === null) return;
       trying.missing -= piece.length;
-      if (trying.missing <= 0) settleLater(trying.assign);
+      if (trying.missing <= 0) finishAfterDelay(trying.assign);
     },
     onLost: () => {
       trying = null;
@@ -68,44 +73,45 @@ export function startFakeSidecar({ operator, token, ca }: Dial, watch?: Watch, a
   });
   return stream;
 
-  function take(frame: FromOperator): void {
+  function handleFrame(frame: FromOperator): void {
     if (frame.type === 'ca') trusts = hash('sha256', frame.pem);
     if (frame.type !== 'assign') return;
     watch?.assigned();
     epoch = frame.epoch;
     trying = null;
-    if (frame.content === running?.content) return answer(frame, applied(running), null);
-    if (frame.content === refused?.assign.content && frame.attempt === refused.assign.attempt) return answer(frame, refusal(refused), null);
+    if (frame.content === running?.content) return sendAck(frame, applied(running), null);
+    if (frame.content === refused?.assign.content && frame.attempt === refused.assign.attempt)
+      return sendAck(frame, refusal(refused), null);
     trying = { assign: frame, missing: frame.files.reduce((sum, { bytes }) => sum + bytes, 0) };
-    if (frame.content === before?.content || trying.missing === 0 || frame.enclosed !== undefined) return settleLater(frame);
+    if (frame.content === previous?.content || trying.missing === 0 || frame.enclosed !== undefined) return finishAfterDelay(frame);
     const want: Want = { type: 'want', epoch: frame.epoch, files: frame.files.map(({ source, key }) => ({ source, key })) };
     stream.send(want);
   }
 
-  function settleLater(assign: Assign): void {
-    const awayMs = answerMs.least + Math.random() * (answerMs.most - answerMs.least);
+  function finishAfterDelay(assign: Assign): void {
+    const delayMs = ackDelayMs.least + Math.random() * (ackDelayMs.most - ackDelayMs.least);
     setTimeout(() => {
       // Another assignment may have come meanwhile.
-      if (trying?.assign === assign) settle(assign);
-    }, awayMs);
+      if (trying?.assign === assign) finishAssignment(assign);
+    }, delayMs);
   }
 
-  function settle(assign: Assign): void {
+  function finishAssignment(assign: Assign): void {
     trying = null;
     const at = performance.now();
     if (assign.files.some(({ key }) => key === REFUSED_KEY)) {
       refused = { assign, because: 'unknown key "timeot" in line 12', at };
-      return answer(assign, refusal(refused), Date.now());
+      return sendAck(assign, refusal(refused), Date.now());
     }
     const { content, revision } = assign;
     const proof = running === null ? 'Booted' : 'Delivered';
-    before = running;
+    previous = running;
     running = { content, revision, proof, at };
     refused = null;
-    answer(assign, applied(running), proof === 'Booted' ? null : Date.now());
+    sendAck(assign, applied(running), proof === 'Booted' ? null : Date.now());
   }
 
-  function answer({ epoch, revision, content, attempt }: Assign, outcome: Outcome, firedAt: number | null): void {
+  function sendAck({ epoch, revision, content, attempt }: Assign, outcome: Outcome, firedAt: number | null): void {
     const fields = { epoch, revision, content, attempt, outcome, running: running?.content ?? null };
     const ack: Ack = { type: 'ack', ...fields, firedAt, tookMs: firedAt === null ? null : 5 };
     stream.send(ack);

@@ -1,6 +1,6 @@
 /** The results of a benchmark: Markdown tables, and the statistics in them. */
 
-/** The result of a benchmark. `broken` lists the promises that a count breaks. Times never break a promise. */
+/** The result of a benchmark. `broken` lists the documented limits that a count exceeded. Times vary by machine, so they are not checked. */
 export type Findings = { readonly tables: readonly Table[]; readonly broken: readonly string[] };
 
 /** `description` describes how the values were measured. */
@@ -32,6 +32,6 @@ export function p99(values: readonly number[]): number {
   return quantile(values, 0.99, Math.ceil);
 }
 
-function quantile(values: readonly number[], part: number, round: (index: number) => number): number {
-  return values.toSorted((a, b) => a - b)[round((values.length - 1) * part)] ?? Number.NaN;
+function quantile(values: readonly number[], fraction: number, round: (index: number) => number): number {
+  return values.toSorted((a, b) => a - b)[round((values.length - 1) * fraction)] ?? Number.NaN;
 }

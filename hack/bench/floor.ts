@@ -10,9 +10,9 @@ import { cpuMsOf, memoryOf, waitUntil } from './measure.ts';
 
 const SESSIONS = Number(process.env.FLOOR_SESSIONS ?? 4_000);
 const ROUNDS = 10;
-const AT_ONCE = 50;
+const MAX_CONCURRENT_DIALS = 50;
 
-/** Measures the cost of TLS alone in Node, without WebSocket or our protocol. The link cannot cost less than this. */
+/** Measures the cost of TLS alone in Node, without WebSocket or our protocol. The sidecars' connections cannot cost less than this. */
 export async function floorBench(): Promise<Findings> {
   const authority = await makeAuthority(Date.now());
   const serving = await issue(authority, ['floor'], Date.now());
@@ -33,11 +33,12 @@ export async function floorBench(): Promise<Findings> {
     await once(stream, 'secureConnect');
     streams.push(stream);
   };
-  const dialMany = async (many: number) => {
-    for (let left = many; left > 0; left -= AT_ONCE) await Promise.all(Array.from({ length: Math.min(AT_ONCE, left) }, dial));
+  const dialMany = async (count: number) => {
+    for (let left = count; left > 0; left -= MAX_CONCURRENT_DIALS)
+      await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_DIALS, left) }, dial));
   };
   /** Returns the server's CPU time for each session, in µs. */
-  const cost = async (bytes: number, act: () => void): Promise<number> => {
+  const cpuUsPerSession = async (bytes: number, act: () => void): Promise<number> => {
     received = 0;
     const before = cpuMsOf(pid);
     act();
@@ -50,21 +51,21 @@ export async function floorBench(): Promise<Findings> {
     await dialMany(SESSIONS / 4);
     const before = { mb: memoryOf(pid).rssMb, cpuMs: cpuMsOf(pid), sessions: streams.length };
     await dialMany(SESSIONS - streams.length);
-    const more = streams.length - before.sessions;
-    const memoryKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / more;
-    const handshake = ((cpuMsOf(pid) - before.cpuMs) * 1000) / more;
+    const measuredSessions = streams.length - before.sessions;
+    const memoryKb = ((memoryOf(pid).rssMb - before.mb) * 1000) / measuredSessions;
+    const handshakeUs = ((cpuMsOf(pid) - before.cpuMs) * 1000) / measuredSessions;
     const pings: number[] = [];
     const sends: number[] = [];
     for (let round = 0; round < ROUNDS; round++) {
-      pings.push(await cost(PING.length, () => streams.forEach((stream) => stream.write(PING))));
-      sends.push(await cost(KILOBYTE.length, () => send({ kind: 'send' })));
+      pings.push(await cpuUsPerSession(PING.length, () => streams.forEach((stream) => stream.write(PING))));
+      sends.push(await cpuUsPerSession(KILOBYTE.length, () => send({ kind: 'send' })));
     }
-    const [ping, sendUs] = [median(pings), median(sends)];
+    const [pingUs, sendUs] = [median(pings), median(sends)];
     const rows = [
       ['memory a session, KB', memoryKb.toFixed(1), '60'],
-      ['a handshake, µs of CPU', handshake.toFixed(0), ''],
-      ['a ping and its answer, µs of CPU', ping.toFixed(0), ''],
-      ['… of 10,000 each 30 s, % of a core', (ping / 30).toFixed(1), '2.5'],
+      ['a handshake, µs of CPU', handshakeUs.toFixed(0), ''],
+      ['a ping and its answer, µs of CPU', pingUs.toFixed(0), ''],
+      ['… of 10,000 each 30 s, % of a core', (pingUs / 30).toFixed(1), '2.5'],
       ['1 KiB out and an answer in, µs of CPU', sendUs.toFixed(0), ''],
       ['… of 10,000, s', (sendUs / 100).toFixed(2), '0.8'],
     ];

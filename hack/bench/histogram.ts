@@ -33,11 +33,11 @@ export function meanMs({ count, sum }: Histogram): number {
   return (sum * 1000) / count;
 }
 
-/** Returns the bucket that contains the quantile `part`, in ms, such as `≤ 5`. */
-export function boundMs({ within, count }: Histogram, part: number): string {
-  const at = within.findIndex(([, many]) => many >= count * part);
-  const [bound = Number.NaN] = within[at] ?? [];
-  return bound === Number.POSITIVE_INFINITY ? `> ${(within[at - 1]?.[0] ?? 0) * 1000}` : `≤ ${bound * 1000}`;
+/** Returns the bucket that contains the quantile `quantile`, in ms, such as `≤ 5`. */
+export function boundMs({ within, count }: Histogram, quantile: number): string {
+  const index = within.findIndex(([, cumulativeCount]) => cumulativeCount >= count * quantile);
+  const [bound = Number.NaN] = within[index] ?? [];
+  return bound === Number.POSITIVE_INFINITY ? `> ${(within[index - 1]?.[0] ?? 0) * 1000}` : `≤ ${bound * 1000}`;
 }
 
 function combine(a: Histogram, b: Histogram, sign: 1 | -1): Histogram {

@@ -14,11 +14,11 @@ export function injectBench(): Findings {
   const pods: Readonly<Record<string, PodManifest>> = {
     'a large pod, of the last policy': largePod(`app-${POLICIES - 1}`),
     'the same, injected before': injected(largePod(`app-${POLICIES - 1}`), policies),
-    'the same, refused by its last container': refused(largePod(`app-${POLICIES - 1}`)),
+    'the same, refused by its last container': withRefusedContainer(largePod(`app-${POLICIES - 1}`)),
     'a pod that no policy selects': largePod('nobody'),
   };
   const rows = Object.entries(pods).map(([name, pod]) => {
-    const times = timesOf(() => inject(pod, policies, OPTIONS));
+    const times = measureMs(() => inject(pod, policies, OPTIONS));
     return [name, times.length, inject(pod, policies, OPTIONS).kind, median(times).toFixed(2), p99(times).toFixed(2)];
   });
   const bytes = JSON.stringify(largePod('app-1')).length;
@@ -29,7 +29,7 @@ export function injectBench(): Findings {
   };
 }
 
-function timesOf(run: () => unknown): readonly number[] {
+function measureMs(run: () => unknown): readonly number[] {
   for (let i = 0; i < 100; i++) run();
   return Array.from({ length: ROUNDS }, () => {
     const start = performance.now();
@@ -63,7 +63,8 @@ function injected(pod: PodManifest, policies: readonly ReloadPolicy[]): PodManif
   return injection.pod;
 }
 
-function refused({ spec, ...pod }: PodManifest): PodManifest {
+/** Adds a container that takes variables from a source, so that injection refuses the pod. */
+function withRefusedContainer({ spec, ...pod }: PodManifest): PodManifest {
   const last = { name: 'last', envFrom: [{ configMapRef: { name: 'config-15' } }] };
   return { ...pod, spec: { ...spec, containers: [...spec.containers, last] } };
 }

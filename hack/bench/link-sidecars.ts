@@ -14,18 +14,18 @@ export type Count = {
   readonly connected: number;
   readonly assigned: number;
   readonly acked: number;
-  /** The number of acks for which a real sidecar would have fired its handle. */
+  /** The number of acks for which a real sidecar would have told its app to reload. */
   readonly fired: number;
   /** Times are in ms on the monotonic clock, which all processes share. */
   readonly firstAssignedAt: number;
   readonly lastAckedAt: number;
 };
 
-const PODS_A_NODE = 100;
-const NOTHING: Count = { connected: 0, assigned: 0, acked: 0, fired: 0, firstAssignedAt: Number.POSITIVE_INFINITY, lastAckedAt: 0 };
+const PODS_PER_NODE = 100;
+const ZERO_COUNT: Count = { connected: 0, assigned: 0, acked: 0, fired: 0, firstAssignedAt: Number.POSITIVE_INFINITY, lastAckedAt: 0 };
 
 const sessions: Session[] = [];
-let count: { -readonly [field in keyof Count]: Count[field] } = { ...NOTHING };
+let count: { -readonly [field in keyof Count]: Count[field] } = { ...ZERO_COUNT };
 
 process.on('message', (command: CrowdCommand) => {
   switch (command.kind) {
@@ -34,33 +34,33 @@ process.on('message', (command: CrowdCommand) => {
     case 'count':
       return void process.send?.(count);
     case 'begin anew':
-      count = { ...NOTHING, connected: count.connected };
+      count = { ...ZERO_COUNT, connected: count.connected };
   }
 });
 process.on('disconnect', () => {
   for (const session of sessions) session.close();
 });
-comeFromNodes();
+spreadSourceAddresses();
 
 async function dialAll(dials: readonly Dial[], betweenMs: number): Promise<void> {
   for (const dial of dials) {
-    sessions.push(counted(dial));
+    sessions.push(startCountedSidecar(dial));
     await new Promise((resolve) => setTimeout(resolve, betweenMs));
   }
 }
 
 /** The sidecar acks at once, because the time of the app is not measured here. */
-function counted(dial: Dial): Session {
+function startCountedSidecar(dial: Dial): Session {
   let isConnected = false;
-  const turn = (now: boolean) => {
-    if (now !== isConnected) count.connected += now ? 1 : -1;
-    isConnected = now;
+  const setConnected = (isConnectedNow: boolean) => {
+    if (isConnectedNow !== isConnected) count.connected += isConnectedNow ? 1 : -1;
+    isConnected = isConnectedNow;
   };
   return startFakeSidecar(
     dial,
     {
-      connected: () => turn(true),
-      lost: () => turn(false),
+      connected: () => setConnected(true),
+      lost: () => setConnected(false),
       assigned: () => {
         count.assigned += 1;
         count.firstAssignedAt = Math.min(count.firstAssignedAt, monotonicMs());
@@ -80,11 +80,11 @@ function monotonicMs(): number {
 }
 
 /** The operator limits dials from one address. So the sidecars use one loopback address for each simulated node. */
-function comeFromNodes(): void {
+function spreadSourceAddresses(): void {
   const dial: (options: object) => tls.TLSSocket = tls.connect;
   let dialled = process.pid;
   const address = () => {
-    const node = Math.floor(dialled++ / PODS_A_NODE);
+    const node = Math.floor(dialled++ / PODS_PER_NODE);
     return `127.${1 + (process.pid % 250)}.${1 + (Math.floor(node / 250) % 250)}.${1 + (node % 250)}`;
   };
   // ws calls `tls.connect` with one options object.

@@ -1,3 +1,5 @@
+// Benchmarks the link: the TLS streams between the real operator and thousands of fake sidecars.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kube } from '../../lib/kube/client.ts';
 import { createCluster } from '../../test/support/cluster.ts';
@@ -24,7 +26,7 @@ export async function linkBench(): Promise<Findings> {
   let operator = await startOperator(kube);
   const measured: Measured[] = [];
   try {
-    await makePolicy(kube);
+    await createPolicy(kube);
     for (const [i, size] of SIZES.entries()) {
       const before = SIZES[i - 1] ?? 0;
       await fleet.grow(size);
@@ -38,16 +40,16 @@ export async function linkBench(): Promise<Findings> {
       const forward: Broadcast[] = [];
       const back: Broadcast[] = [];
       for (let round = 1; round <= ROUNDS; round++) {
-        forward.push(await broadcast(kube, fleet, size, operator, contentOf(`${size} ${round}`), idleCpuMs));
-        back.push(await broadcast(kube, fleet, size, operator, contentOf('first'), idleCpuMs));
+        forward.push(await measureBroadcast(kube, fleet, size, operator, contentOf(`${size} ${round}`), idleCpuMs));
+        back.push(await measureBroadcast(kube, fleet, size, operator, contentOf('first'), idleCpuMs));
       }
-      const comebacks: Comeback[] = [];
+      const comebacks: Reconnection[] = [];
       for (let round = 1; round <= ROUNDS; round++) {
         const stoppedAt = performance.now();
         await operator.stop();
         fleet.resetCounts();
         operator = await startOperator(kube, operator.ports);
-        comebacks.push(await comeback(fleet, size, operator, stoppedAt));
+        comebacks.push(await measureReconnection(fleet, size, operator, stoppedAt));
       }
       measured.push({ size, memory, idleCpuMs, forward, back, comebacks });
     }
@@ -59,13 +61,14 @@ export async function linkBench(): Promise<Findings> {
   return findings(measured);
 }
 
+/** `forward` are rollouts of new content, and `back` of content that the pods had before. `comebacks` are restarts of the operator. */
 type Measured = {
   readonly size: number;
   readonly memory: readonly Memory[];
   readonly idleCpuMs: number;
   readonly forward: readonly Broadcast[];
   readonly back: readonly Broadcast[];
-  readonly comebacks: readonly Comeback[];
+  readonly comebacks: readonly Reconnection[];
 };
 
 type Memory = { readonly sessions: number; readonly mb: number };
@@ -89,7 +92,7 @@ type Broadcast = {
   readonly cpuMs: number;
 };
 
-async function broadcast(
+async function measureBroadcast(
   kube: Kube,
   fleet: LinkFleet,
   size: number,
@@ -107,15 +110,16 @@ async function broadcast(
   return { ms: lastAckedAt - firstAssignedAt, cpuMs: cpuMsOf(pid) - cpuBefore - atRestMs };
 }
 
-type Comeback = {
+type Reconnection = {
   /** The time until all sidecars have reconnected: from the stop of the old process, and from the readiness of the new one. */
   readonly fromStopMs: number;
   readonly fromReadyMs: number;
   readonly cpuMs: number;
+  /** The number of apps that were told to reload. A restart of the operator must cause none. */
   readonly fired: number;
 };
 
-async function comeback(fleet: LinkFleet, size: number, { pid }: Operator, stoppedAt: number): Promise<Comeback> {
+async function measureReconnection(fleet: LinkFleet, size: number, { pid }: Operator, stoppedAt: number): Promise<Reconnection> {
   const readyAt = performance.now();
   await waitUntil(`all ${size} are back`, async () => (await fleet.count()).connected === size);
   const now = performance.now();
@@ -124,19 +128,23 @@ async function comeback(fleet: LinkFleet, size: number, { pid }: Operator, stopp
 }
 
 function findings(measured: readonly Measured[]): Findings {
-  const middle = <T>(rounds: readonly T[], of: (round: T) => number) => median(rounds.map(of));
-  const rows: readonly (readonly [string, string, (of: Measured) => string])[] = [
-    ['memory a session, KB', '60', ({ memory }) => slopes(memory).join(', ')],
+  const medianOf = <T>(rounds: readonly T[], pick: (round: T) => number) => median(rounds.map(pick));
+  const rows: readonly (readonly [string, string, (pick: Measured) => string])[] = [
+    ['memory a session, KB', '60', ({ memory }) => kbPerSession(memory).join(', ')],
     ['RSS with none of these, MB', '', ({ memory }) => (memory[0]?.mb ?? 0).toFixed(0)],
     ['RSS with all, MB', '', ({ memory }) => (memory.at(-1)?.mb ?? 0).toFixed(0)],
     ['at rest, % of a core', '2.5', ({ idleCpuMs }) => ((idleCpuMs * 100) / IDLE_MS).toFixed(1)],
-    ['1 KiB to all and all acks, s', '1.5', ({ forward }) => (middle(forward, ({ ms }) => ms) / 1000).toFixed(2)],
-    ['… CPU of the operator, s', '0.8', ({ forward }) => (middle(forward, ({ cpuMs }) => cpuMs) / 1000).toFixed(2)],
-    ['back to files that they have, s', '1.5', ({ back }) => (middle(back, ({ ms }) => ms) / 1000).toFixed(2)],
-    ['… CPU of the operator, s', '0.8', ({ back }) => (middle(back, ({ cpuMs }) => cpuMs) / 1000).toFixed(2)],
-    ['restart: all are back, s after it is ready', '30', ({ comebacks }) => (middle(comebacks, (it) => it.fromReadyMs) / 1000).toFixed(1)],
-    ['… s after the last one was told to end', '', ({ comebacks }) => (middle(comebacks, (it) => it.fromStopMs) / 1000).toFixed(1)],
-    ['… CPU of the operator, s', '', ({ comebacks }) => (middle(comebacks, (it) => it.cpuMs) / 1000).toFixed(1)],
+    ['1 KiB to all and all acks, s', '1.5', ({ forward }) => (medianOf(forward, ({ ms }) => ms) / 1000).toFixed(2)],
+    ['… CPU of the operator, s', '0.8', ({ forward }) => (medianOf(forward, ({ cpuMs }) => cpuMs) / 1000).toFixed(2)],
+    ['back to files that they have, s', '1.5', ({ back }) => (medianOf(back, ({ ms }) => ms) / 1000).toFixed(2)],
+    ['… CPU of the operator, s', '0.8', ({ back }) => (medianOf(back, ({ cpuMs }) => cpuMs) / 1000).toFixed(2)],
+    [
+      'restart: all are back, s after it is ready',
+      '30',
+      ({ comebacks }) => (medianOf(comebacks, (it) => it.fromReadyMs) / 1000).toFixed(1),
+    ],
+    ['… s after the last one was told to end', '', ({ comebacks }) => (medianOf(comebacks, (it) => it.fromStopMs) / 1000).toFixed(1)],
+    ['… CPU of the operator, s', '', ({ comebacks }) => (medianOf(comebacks, (it) => it.cpuMs) / 1000).toFixed(1)],
     ['… signals', '0', ({ comebacks }) => String(comebacks.reduce((all, { fired }) => all + fired, 0))],
   ];
   return {
@@ -145,7 +153,7 @@ function findings(measured: readonly Measured[]): Findings {
         title: 'Link',
         description: `The operator as a process of its own, node flags ${nodeFlags().join(' ')}; made-up pods on a real API server, a session for each over TLS, with its own pod-bound token and TokenReview, from processes of ${'2,500'} on the same machine. Memory is the slope of RSS between the numbers of sessions. Medians of ${ROUNDS}.`,
         columns: ['', 'promised at 10,000', ...measured.map(({ size }) => `${size} sessions`)],
-        rows: rows.map(([what, promised, of]) => [what, promised, ...measured.map(of)]),
+        rows: rows.map(([what, promised, pick]) => [what, promised, ...measured.map(pick)]),
       },
     ],
     broken: measured.flatMap(({ size, comebacks }) =>
@@ -154,14 +162,14 @@ function findings(measured: readonly Measured[]): Findings {
   };
 }
 
-function slopes(memory: readonly Memory[]): readonly string[] {
+function kbPerSession(memory: readonly Memory[]): readonly string[] {
   return memory.slice(1).map(({ sessions, mb }, i) => {
     const before = memory[i];
     return before === undefined ? '' : (((mb - before.mb) * 1000) / (sessions - before.sessions)).toFixed(1);
   });
 }
 
-async function makePolicy(kube: Kube): Promise<void> {
+async function createPolicy(kube: Kube): Promise<void> {
   const source = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'web' }, data: { app: contentOf('first') } };
   await kube.create(`/api/v1/namespaces/${NAMESPACE}/configmaps`, source);
   await kube.create(`/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`, {

@@ -6,7 +6,7 @@
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), LINK_SIZES='200 1000' (`link`), POLICIES=100 EDITS=10 (`tenants`),
  * and NODE_FLAGS='--max-semi-space-size=2' for the operator.
  * `writes`, `memory`, `tenants` and `link` need their own control plane. `rollout`, `failover`, `webhook` and `external` need a whole cluster.
- * hack/make/bench.sh starts both. The exit code is 1 if a count breaks a promise. Times never change the exit code.
+ * hack/make/bench.sh starts both. The exit code is 1 if a count exceeds its promised limit. Times never change the exit code.
  */
 
 import { cpus, release, totalmem } from 'node:os';
@@ -46,8 +46,8 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
 // `process.exit` runs the exit handlers, which kill the child processes.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
 
-const asked = process.argv.slice(2);
-const unknown = asked.find((name) => !(name in BENCHES));
+const requested = process.argv.slice(2);
+const unknown = requested.find((name) => !(name in BENCHES));
 if (unknown !== undefined) {
   console.error(`there is no bench '${unknown}': ${Object.keys(BENCHES).join(' ')}`);
   process.exitCode = 2;
@@ -57,7 +57,7 @@ if (unknown !== undefined) {
   );
   const broken: string[] = [];
   for (const [name, bench] of Object.entries(BENCHES)) {
-    if (asked.length > 0 && !asked.includes(name)) continue;
+    if (requested.length > 0 && !requested.includes(name)) continue;
     const findings = await bench();
     for (const table of findings.tables) console.log(`\n${renderTable(table)}`);
     broken.push(...findings.broken);

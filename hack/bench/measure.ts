@@ -23,10 +23,10 @@ export function cpuMsOf(pid: number): number {
 
 /** Resolves when the process has used less than a tenth of a core for three seconds. */
 export async function untilIdle(pid: number): Promise<void> {
-  for (let quiet = 0; quiet < 3; ) {
+  for (let idleSeconds = 0; idleSeconds < 3; ) {
     const before = cpuMsOf(pid);
     await sleep(1000);
-    quiet = cpuMsOf(pid) - before < 100 ? quiet + 1 : 0;
+    idleSeconds = cpuMsOf(pid) - before < 100 ? idleSeconds + 1 : 0;
   }
 }
 
@@ -49,6 +49,7 @@ export function threadsCpuMs(pid: number): number {
 export function connectionsOf(pid: number): number {
   const lines = ['tcp', 'tcp6'].flatMap((file) => readFileSync(`/proc/${pid}/net/${file}`, 'utf8').split('\n').slice(1));
   const fields = lines.map((line) => line.trim().split(/\s+/));
+  // Column 3 is the state, where 01 means ESTABLISHED. Column 9 is the socket's inode.
   const established = new Set(fields.filter((columns) => columns[3] === '01').map((columns) => `socket:[${columns[9]}]`));
   return readdirSync(`/proc/${pid}/fd`).filter((fd) => established.has(readlinkSync(`/proc/${pid}/fd/${fd}`))).length;
 }
@@ -57,11 +58,11 @@ const POLL_MS = 250;
 /** The timeout is long, because a busy machine may be slow. */
 const TIMEOUT_MS = 900_000;
 
-/** Polls slowly, to leave the CPU to the measured process. Throws after 15 minutes, with `what` in the message. */
-export async function waitUntil(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const end = performance.now() + TIMEOUT_MS;
-  while (!(await holds())) {
-    if (performance.now() > end) throw new Error(`waited ${TIMEOUT_MS} ms in vain until ${what}`);
+/** Polls slowly, to leave the CPU to the measured process. Throws after 15 minutes, with `description` in the message. */
+export async function waitUntil(description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + TIMEOUT_MS;
+  while (!(await condition())) {
+    if (performance.now() > deadline) throw new Error(`waited ${TIMEOUT_MS} ms in vain until ${description}`);
     await sleep(POLL_MS);
   }
 }

@@ -8,10 +8,10 @@ import { nodeFlags, startOperator } from './operator.ts';
 import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
 
 const NAMESPACES = 100;
-const POLICIES_EACH = 10;
+const POLICIES_PER_NAMESPACE = 10;
 const PODS = 10_000;
 /** Every fourth policy has pods, 40 each. */
-const WITH_PODS = 4;
+const POPULATED_POLICY_STEP = 4;
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const IDLE_MS = 30_000;
 const PROMISED_MB = 150;
@@ -22,7 +22,7 @@ type PolicyRef = { readonly namespace: string; readonly name: string };
 export async function memoryBench(): Promise<Findings> {
   const cluster = await createCluster();
   try {
-    const refs = await fill(cluster.kube);
+    const refs = await createObjects(cluster.kube);
     const rounds: Round[] = [];
     for (let round = 1; round <= ROUNDS; round++) rounds.push(await measure(cluster, refs, round));
     return findings(rounds);
@@ -47,9 +47,9 @@ async function measure({ kube, follow }: Cluster, refs: readonly PolicyRef[], ro
   const { pid, syncMs } = operator;
   try {
     const policies = await follow<ReloadPolicy>('/apis/fleetreload.dev/v1alpha1/reloadpolicies');
-    const ours = () => policies.list().filter(({ metadata }) => metadata.namespace?.startsWith('memory-'));
+    const benchPolicies = () => policies.list().filter(({ metadata }) => metadata.namespace?.startsWith('memory-'));
     // The operator adopts a source only after the pods have had time to report.
-    await waitUntil('all sources are adopted', () => ours().every(({ status }) => status?.stableRevision !== undefined));
+    await waitUntil('all sources are adopted', () => benchPolicies().every(({ status }) => status?.stableRevision !== undefined));
     await untilIdle(pid);
     const syncedMb = memoryOf(pid).rssMb;
     const before = cpuMsOf(pid);
@@ -65,7 +65,7 @@ async function measure({ kube, follow }: Cluster, refs: readonly PolicyRef[], ro
     });
     const isSeen = ({ metadata: { namespace, name }, status }: ReloadPolicy) =>
       status?.observedSources?.[0]?.resourceVersion === versions.get(`${namespace}/${name}`);
-    await waitUntil('all edits are seen', () => ours().every(isSeen));
+    await waitUntil('all edits are seen', () => benchPolicies().every(isSeen));
     const editsMs = performance.now() - start;
     await untilIdle(pid);
     const { rssMb: editedMb, peakMb } = memoryOf(pid);
@@ -78,20 +78,20 @@ async function measure({ kube, follow }: Cluster, refs: readonly PolicyRef[], ro
 type Edited = { readonly metadata: { readonly resourceVersion: string } };
 
 function findings(rounds: readonly Round[]): Findings {
-  const row = (what: string, of: (round: Round) => number, digits = 0) => {
-    const values = rounds.map(of);
-    return [what, ...[median(values), Math.min(...values), Math.max(...values)].map((value) => value.toFixed(digits))];
+  const row = (label: string, pick: (round: Round) => number, digits = 0) => {
+    const values = rounds.map(pick);
+    return [label, ...[median(values), Math.min(...values), Math.max(...values)].map((value) => value.toFixed(digits))];
   };
   return {
     tables: [
       {
         title: 'Memory of the operator',
-        description: `${PODS} pods, ${NAMESPACES * POLICIES_EACH} policies, a ConfigMap each; ${ROUNDS} processes one after another, node flags ${nodeFlags().join(' ')}; a first rollout of every policy is under way after the edits. Promised: ${PROMISED_MB} MB.`,
+        description: `${PODS} pods, ${NAMESPACES * POLICIES_PER_NAMESPACE} policies, a ConfigMap each; ${ROUNDS} processes one after another, node flags ${nodeFlags().join(' ')}; a first rollout of every policy is under way after the edits. Promised: ${PROMISED_MB} MB.`,
         columns: ['', 'median', 'least', 'most'],
         rows: [
           row('from start to the first sync, s', ({ syncMs }) => syncMs / 1000, 1),
           row('RSS after sync, MB', ({ syncedMb }) => syncedMb),
-          row(`RSS after ${NAMESPACES * POLICIES_EACH} edits, MB`, ({ editedMb }) => editedMb),
+          row(`RSS after ${NAMESPACES * POLICIES_PER_NAMESPACE} edits, MB`, ({ editedMb }) => editedMb),
           row('highest RSS, MB', ({ peakMb }) => peakMb),
           row('CPU at rest, ms a second', ({ idleCpuMs }) => (idleCpuMs * 1000) / IDLE_MS, 1),
           row('from the first edit until all are recorded, s', ({ editsMs }) => editsMs / 1000, 1),
@@ -103,10 +103,12 @@ function findings(rounds: readonly Round[]): Findings {
 }
 
 /** Creates the namespaces, policies and pods. Objects from an earlier run are kept. */
-async function fill(kube: Kube): Promise<readonly PolicyRef[]> {
+async function createObjects(kube: Kube): Promise<readonly PolicyRef[]> {
   const namespaces = Array.from({ length: NAMESPACES }, (_, i) => `memory-${i}`);
-  const refs = namespaces.flatMap((namespace) => Array.from({ length: POLICIES_EACH }, (_, i) => ({ namespace, name: `app-${i}` })));
-  const populated = refs.filter((_ref, i) => i % WITH_PODS === 0);
+  const refs = namespaces.flatMap((namespace) =>
+    Array.from({ length: POLICIES_PER_NAMESPACE }, (_, i) => ({ namespace, name: `app-${i}` })),
+  );
+  const populated = refs.filter((_ref, i) => i % POPULATED_POLICY_STEP === 0);
   await mapConcurrently(namespaces, (namespace) => makeNamespace(kube, namespace));
   await mapConcurrently(refs, async ({ namespace, name }) => {
     const source = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { app: contentOf(name, 'first') } };

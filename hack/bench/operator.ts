@@ -31,7 +31,7 @@ const OPERATOR_USER = `system:serviceaccount:${NAMESPACE}:${ACCOUNT}`;
 /** The flags of the image's entrypoint. */
 const IMAGE_FLAGS = ['--disable-sigusr1', ...OPERATOR_FLAGS];
 /** Mounts the ServiceAccount's files at their path in a pod, in a private mount namespace. A kubeconfig would cost 50 MB more. */
-const IN_A_POD = [
+const POD_SETUP_SCRIPT = [
   'mount -t tmpfs tmpfs /run',
   'mkdir -p /run/secrets/kubernetes.io',
   `cp -r ${FOLDER}/serviceaccount /run/secrets/kubernetes.io/`,
@@ -61,15 +61,15 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
     ...lease,
   ];
   const startedAt = performance.now();
-  const child = spawn('unshare', ['--mount', 'sh', '-c', IN_A_POD, 'sh', ...program], {
+  const child = spawn('unshare', ['--mount', 'sh', '-c', POD_SETUP_SCRIPT, 'sh', ...program], {
     env: { PATH: process.env.PATH, ...OPERATOR_ENV, ...addressOf(kube) },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   child.stdout.pipe(createWriteStream(`${FOLDER}/operator.log`, { flags: 'a' }));
-  const ended = once(child, 'exit');
+  const exited = once(child, 'exit');
   const stop = async () => {
     child.kill('SIGTERM');
-    await ended;
+    await exited;
   };
   process.once('exit', () => child.kill('SIGKILL'));
   await waitUntil('the operator is ready', () => child.exitCode !== null || isReady(http));
@@ -79,8 +79,8 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
 
 /** Returns Node's flags for the operator. Add flags with NODE_FLAGS='--max-semi-space-size=2'. */
 export function nodeFlags(): readonly string[] {
-  const more = process.env.NODE_FLAGS;
-  return more ? [...IMAGE_FLAGS, ...more.split(' ')] : IMAGE_FLAGS;
+  const extraFlags = process.env.NODE_FLAGS;
+  return extraFlags ? [...IMAGE_FLAGS, ...extraFlags.split(' ')] : IMAGE_FLAGS;
 }
 
 /** Writes a token of the operator's ServiceAccount, so that RBAC applies and the audit log shows that user. */
@@ -126,7 +126,7 @@ export type ApiRequest = {
   readonly status: number;
 };
 
-type Entry = {
+type AuditEntry = {
   readonly stage: string;
   readonly verb: ApiRequest['verb'];
   readonly user: { readonly username: string };
@@ -134,20 +134,20 @@ type Entry = {
   readonly responseStatus?: { readonly code?: number };
 };
 
-const LOG = 'dist/bench/audit.log';
+const AUDIT_LOG = 'dist/bench/audit.log';
 
-const READS: ReadonlySet<string> = new Set(['get', 'list']);
+const READ_VERBS: ReadonlySet<string> = new Set(['get', 'list']);
 
 export function operatorsWrites(): readonly ApiRequest[] {
-  return operatorsRequests().filter(({ verb }) => !READS.has(verb));
+  return operatorsRequests().filter(({ verb }) => !READ_VERBS.has(verb));
 }
 
 /** Returns all requests except watches, including rejected ones. The API server logs a request before it responds. */
 export function operatorsRequests(): readonly ApiRequest[] {
-  return readFileSync(LOG, 'utf8')
+  return readFileSync(AUDIT_LOG, 'utf8')
     .split('\n')
     .filter((line) => line !== '')
-    .map((line) => JSON.parse(line) as Entry)
+    .map((line) => JSON.parse(line) as AuditEntry)
     .filter(({ stage, user }) => stage === 'ResponseComplete' && user.username === OPERATOR_USER)
     .map(({ verb, objectRef, responseStatus }) => ({
       verb,

@@ -10,12 +10,13 @@ const ROUNDS = 60;
 const TIMEOUT_MS = 6_000;
 const PROMISED_MS = 50;
 
+/** The planner's input at one point of a rollout. */
 type Moment = { readonly name: string; readonly situation: Situation };
 
 /** Measures `plan` for 10,000 pods, at each moment of a rollout. */
 export function planBench(): Findings {
   const rows = moments().map(({ name, situation }) => {
-    const times = timesOf(situation);
+    const times = measurePlan(situation);
     const cpu = times.map((it) => it.cpuMs);
     const wall = times.map((it) => it.wallMs);
     return [name, times.length, ...[median(cpu), p99(cpu), median(wall), p99(wall)].map((ms) => ms.toFixed(1))];
@@ -25,12 +26,12 @@ export function planBench(): Findings {
   return { tables: [{ title: 'Planning', description, columns, rows }], broken: [] };
 }
 
-type Took = { readonly cpuMs: number; readonly wallMs: number };
+type Timing = { readonly cpuMs: number; readonly wallMs: number };
 
 /** Measures both wall time and CPU time. Other load on the machine distorts only the wall time. */
-function timesOf(situation: Situation): readonly Took[] {
+function measurePlan(situation: Situation): readonly Timing[] {
   for (let i = 0; i < 5; i++) plan(situation);
-  const times: Took[] = [];
+  const times: Timing[] = [];
   const end = performance.now() + TIMEOUT_MS;
   while (times.length < ROUNDS && performance.now() < end) {
     const [cpu, start] = [process.threadCpuUsage(), performance.now()];
@@ -41,46 +42,47 @@ function timesOf(situation: Situation): readonly Took[] {
   return times;
 }
 
+/** Plays a rollout on simulated pods: two waves pass, the third is refused, and all pods roll back. "Asked" pods have an assignment. */
 function moments(): readonly Moment[] {
   const found: Moment[] = [];
   const fleet = createFleet('100%');
-  const note = (name: string) => void found.push({ name, situation: fleet.situation() });
-  note('at rest');
+  const recordMoment = (name: string) => void found.push({ name, situation: fleet.situation() });
+  recordMoment('at rest');
 
   fleet.source = { kind: 'present', revision: 'r2' };
-  note('an edit is seen');
+  recordMoment('an edit is seen');
   fleet.reconcile();
   fleet.reconcile();
-  note('canary asked');
+  recordMoment('canary asked');
   answerAll(fleet, apply);
-  baked(fleet);
-  note('wave 2: 5,000 to ask');
+  advanceToNextWave(fleet);
+  recordMoment('wave 2: 5,000 to ask');
   fleet.reconcile();
-  note('wave 2: 5,000 asked');
+  recordMoment('wave 2: 5,000 asked');
   for (const pod of askedPods(fleet).slice(0, PODS / 4)) apply(fleet, pod);
-  note('wave 2: half answered');
+  recordMoment('wave 2: half answered');
   answerAll(fleet, apply);
   fleet.reconcile();
-  note('wave 2 bakes');
-  baked(fleet);
-  note('wave 3: 5,000 to ask');
+  recordMoment('wave 2 bakes');
+  advanceToNextWave(fleet);
+  recordMoment('wave 3: 5,000 to ask');
   fleet.reconcile();
-  note('wave 3: 5,000 asked');
+  recordMoment('wave 3: 5,000 asked');
   answerAll(fleet, (it, pod) => refuse(it, pod, `unknown key "timeout" in line ${it.scriptedPods.size}`));
-  note('wave 3: all refused');
+  recordMoment('wave 3: all refused');
   fleet.reconcile();
-  note('way back: 10,000 to ask');
+  recordMoment('way back: 10,000 to ask');
   fleet.reconcile();
-  note('way back: asked');
+  recordMoment('way back: asked');
 
-  const tight = createFleet('25%');
-  tight.source = { kind: 'present', revision: 'r2' };
-  tight.reconcile();
-  tight.reconcile();
-  answerAll(tight, apply);
-  baked(tight);
-  tight.reconcile();
-  found.push({ name: 'wave 2: 2,500 asked, at maxUnavailable', situation: tight.situation() });
+  const limitedFleet = createFleet('25%');
+  limitedFleet.source = { kind: 'present', revision: 'r2' };
+  limitedFleet.reconcile();
+  limitedFleet.reconcile();
+  answerAll(limitedFleet, apply);
+  advanceToNextWave(limitedFleet);
+  limitedFleet.reconcile();
+  found.push({ name: 'wave 2: 2,500 asked, at maxUnavailable', situation: limitedFleet.situation() });
   return found;
 }
 
@@ -103,7 +105,7 @@ function answerAll(fleet: Fleet, answer: (fleet: Fleet, pod: TargetPod) => void)
 }
 
 /** Advances the clock until the next wave opens. No pod of that wave has an assignment yet. */
-function baked(fleet: Fleet): void {
+function advanceToNextWave(fleet: Fleet): void {
   const wave = fleet.progress?.wave ?? 0;
   for (let tries = 0; fleet.progress?.wave === wave; tries++) {
     if (tries === 5) throw new Error(`wave ${wave + 1} does not end: ${sayReasons(fleet.progress.reasons)}`);

@@ -14,8 +14,8 @@ import { connectionsOf, privateMb, threadsCpuMs } from './measure.ts';
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const RELOADS = 1_000;
 /** The first reloads fill caches, so the growth of memory is measured after this number. */
-const SETTLED = 200;
-const EVERY = 100;
+const WARM_UP_RELOADS = 200;
+const RELOADS_PER_SAMPLE = 100;
 const IDLE_MS = 60_000;
 const SETTLE_MS = 10_000;
 const FOLDER = 'dist/bench';
@@ -28,14 +28,14 @@ export async function podBench(): Promise<Findings> {
   writeFileSync(program, await bundle('sidecar/main.ts', 'cjs'));
   const rounds: Round[] = [];
   for (let i = 0; i < ROUNDS; i++) rounds.push(await oneRound(program));
-  const middle = (of: (round: Round) => number) => median(rounds.map(of));
+  const medianOf = (pick: (round: Round) => number) => median(rounds.map(pick));
   const rows: readonly (readonly [string, string, string])[] = [
-    ['private memory when its app has started, MB', '15', middle(({ samples }) => samples[0]?.mb ?? 0).toFixed(1)],
-    [`… right after ${RELOADS} reloads, MB`, '', middle(({ samples }) => samples.at(-1)?.mb ?? 0).toFixed(1)],
-    ['… when it was quiet for a minute, MB', '15', middle(({ quietMb }) => quietMb).toFixed(1)],
-    [`… more for each reload after the first ${SETTLED}, KB`, '0', middle(({ samples }) => slopeKb(samples)).toFixed(2)],
-    ['CPU at rest, with pings, % of a core', '0.02', middle(({ idleCpuMs }) => (idleCpuMs * 100) / IDLE_MS).toFixed(3)],
-    ['CPU of a reload, ms', '', middle(({ reloadCpuMs }) => reloadCpuMs).toFixed(1)],
+    ['private memory when its app has started, MB', '15', medianOf(({ samples }) => samples[0]?.mb ?? 0).toFixed(1)],
+    [`… right after ${RELOADS} reloads, MB`, '', medianOf(({ samples }) => samples.at(-1)?.mb ?? 0).toFixed(1)],
+    ['… when it was quiet for a minute, MB', '15', medianOf(({ quietMb }) => quietMb).toFixed(1)],
+    [`… more for each reload after the first ${WARM_UP_RELOADS}, KB`, '0', medianOf(({ samples }) => slopeKb(samples)).toFixed(2)],
+    ['CPU at rest, with pings, % of a core', '0.02', medianOf(({ idleCpuMs }) => (idleCpuMs * 100) / IDLE_MS).toFixed(3)],
+    ['CPU of a reload, ms', '', medianOf(({ reloadCpuMs }) => reloadCpuMs).toFixed(1)],
     ['connections at rest', '1', String(Math.max(...rounds.map(({ connections }) => connections)))],
   ];
   const description = `The sidecar as a process of its own, as its image starts it, beside a real app that is told by HTTP and answers with what it runs: ${RELOADS.toLocaleString('en')} reloads of 1 KiB, one after the other. Private memory is what nobody else has a share of: node's own program is one for all pods of a node. Medians of ${ROUNDS}.`;
@@ -67,7 +67,7 @@ async function oneRound(program: string): Promise<Round> {
       const before = threadsCpuMs(pid);
       for (let n = 1; n <= RELOADS; n++) {
         await reload(pod, n, handle);
-        if (n % EVERY === 0) samples.push({ reloads: n, mb: privateMb(pid) });
+        if (n % RELOADS_PER_SAMPLE === 0) samples.push({ reloads: n, mb: privateMb(pid) });
       }
       const reloadCpuMs = (threadsCpuMs(pid) - before) / RELOADS;
       // The sidecar frees memory after a quiet period.
@@ -85,7 +85,7 @@ async function oneRound(program: string): Promise<Round> {
   }
 }
 
-/** Throws if the sidecar refuses the revision. */
+/** Assigns version `n` and waits for the ack. `app` is the app's handle, or only a port. Throws if the sidecar refuses the revision. */
 async function reload({ operator }: Pod, n: number, app: Handle | number): Promise<void> {
   const bytes: Bytes = { 'configmaps/web': { 'app.conf': `version: ${n}\n`.padEnd(1024, 'key: value\n') } };
   const handle = typeof app === 'number' ? handleOf(app) : app;
@@ -107,11 +107,11 @@ async function startApp(root: string): Promise<{ readonly handle: Handle; readon
   return { handle: handleOf(Number(port.toString())), end: () => child.kill('SIGKILL') };
 }
 
-/** Returns the growth of memory for each reload, by least squares. Samples before SETTLED are ignored. */
+/** Returns the growth of memory for each reload, by least squares. Samples before WARM_UP_RELOADS are ignored. */
 function slopeKb(samples: readonly Sample[]): number {
-  const late = samples.filter(({ reloads }) => reloads >= SETTLED);
-  const mean = (of: (sample: Sample) => number) => late.reduce((sum, sample) => sum + of(sample), 0) / late.length;
-  const [x, y] = [mean(({ reloads }) => reloads), mean(({ mb }) => mb)];
-  const along = late.reduce((sum, { reloads, mb }) => sum + (reloads - x) * (mb - y), 0);
-  return (1000 * along) / late.reduce((sum, { reloads }) => sum + (reloads - x) ** 2, 0);
+  const afterWarmUp = samples.filter(({ reloads }) => reloads >= WARM_UP_RELOADS);
+  const mean = (pick: (sample: Sample) => number) => afterWarmUp.reduce((sum, sample) => sum + pick(sample), 0) / afterWarmUp.length;
+  const [meanReloads, meanMb] = [mean(({ reloads }) => reloads), mean(({ mb }) => mb)];
+  const covariance = afterWarmUp.reduce((sum, { reloads, mb }) => sum + (reloads - meanReloads) * (mb - meanMb), 0);
+  return (1000 * covariance) / afterWarmUp.reduce((sum, { reloads }) => sum + (reloads - meanReloads) ** 2, 0);
 }

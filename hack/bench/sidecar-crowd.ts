@@ -15,7 +15,7 @@ export type Crowd = {
 };
 
 /** A session takes about 60 KB in Node, and a process may have at most 20,000 open files. */
-const SESSIONS_A_PROCESS = 2_500;
+const SESSIONS_PER_PROCESS = 2_500;
 /** Each process pauses between dials, to stay below the operator's rate limit. */
 const BETWEEN_DIALS_MS = 20;
 
@@ -27,10 +27,10 @@ export function createCrowd(): Crowd {
 
   return {
     connect: async (dials) => {
-      for (let from = 0; from < dials.length; from += SESSIONS_A_PROCESS) {
+      for (let from = 0; from < dials.length; from += SESSIONS_PER_PROCESS) {
         const child = fork(`${import.meta.dirname}/link-sidecars.ts`);
         processes.push(child);
-        send(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_A_PROCESS), betweenMs: BETWEEN_DIALS_MS });
+        send(child, { kind: 'dial', dials: dials.slice(from, from + SESSIONS_PER_PROCESS), betweenMs: BETWEEN_DIALS_MS });
       }
       dialled += dials.length;
       await waitUntil(`${dialled} sidecars are connected`, async () => (await count()).connected === dialled);
@@ -52,12 +52,12 @@ async function countOf(child: ChildProcess): Promise<Count> {
 }
 
 function sum(counts: readonly Count[]): Count {
-  const all = (field: 'connected' | 'assigned' | 'acked' | 'fired') => counts.reduce((total, count) => total + count[field], 0);
+  const sumOf = (field: 'connected' | 'assigned' | 'acked' | 'fired') => counts.reduce((total, count) => total + count[field], 0);
   return {
-    connected: all('connected'),
-    assigned: all('assigned'),
-    acked: all('acked'),
-    fired: all('fired'),
+    connected: sumOf('connected'),
+    assigned: sumOf('assigned'),
+    acked: sumOf('acked'),
+    fired: sumOf('fired'),
     firstAssignedAt: Math.min(...counts.map(({ firstAssignedAt }) => firstAssignedAt)),
     lastAckedAt: Math.max(...counts.map(({ lastAckedAt }) => lastAckedAt)),
   };

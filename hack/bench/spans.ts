@@ -24,7 +24,7 @@ export type Collector = {
 };
 
 /** The bytes before each gRPC message: a compression flag and the length. */
-const PREFIX = 5;
+const GRPC_PREFIX_BYTES = 5;
 
 /** Receives OTLP over gRPC at `unix://SOCKET`, and keeps the spans that `isWanted` accepts. */
 export async function collectSpans(socket: string, isWanted: (span: Span) => boolean): Promise<Collector> {
@@ -35,7 +35,7 @@ export async function collectSpans(socket: string, isWanted: (span: Span) => boo
       spans.push(...spansIn(message).filter(isWanted));
       stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
-      stream.end(Buffer.alloc(PREFIX)); // An empty response accepts all spans.
+      stream.end(Buffer.alloc(GRPC_PREFIX_BYTES)); // An empty response accepts all spans.
     });
   });
   rmSync(socket, { force: true }); // A killed run leaves its socket behind.
@@ -46,7 +46,7 @@ export async function collectSpans(socket: string, isWanted: (span: Span) => boo
 async function messageOf(stream: ServerHttp2Stream): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of stream as AsyncIterable<Buffer>) chunks.push(chunk);
-  return Buffer.concat(chunks).subarray(PREFIX);
+  return Buffer.concat(chunks).subarray(GRPC_PREFIX_BYTES);
 }
 
 /** An OpenTelemetry span. Times are in ms since 1970, with a precision of 0.25 µs. */
@@ -62,9 +62,9 @@ export type Span = {
 
 /** Decodes an ExportTraceServiceRequest. It reads a few fields by their protobuf numbers and skips the rest, so it needs no schema. */
 export function spansIn(request: Buffer): readonly Span[] {
-  const resourceSpans = all(request, 1);
-  const scopeSpans = resourceSpans.flatMap((each) => all(each, 2));
-  return scopeSpans.flatMap((each) => all(each, 2)).map(spanOf);
+  const resourceSpans = fieldValues(request, 1);
+  const scopeSpans = resourceSpans.flatMap((each) => fieldValues(each, 2));
+  return scopeSpans.flatMap((each) => fieldValues(each, 2)).map(spanOf);
 }
 
 function spanOf(span: Buffer): Span {
@@ -72,61 +72,63 @@ function spanOf(span: Buffer): Span {
     name: textOf(span, 5),
     startMs: timeOf(span, 7),
     endMs: timeOf(span, 8),
-    attributes: Object.fromEntries(all(span, 9).map((attribute) => [textOf(attribute, 1), textOf(last(attribute, 2), 1)])),
-    events: Object.fromEntries(all(span, 11).map((event) => [textOf(event, 2), timeOf(event, 1)])),
+    attributes: Object.fromEntries(
+      fieldValues(span, 9).map((attribute) => [textOf(attribute, 1), textOf(lastFieldValue(attribute, 2), 1)]),
+    ),
+    events: Object.fromEntries(fieldValues(span, 11).map((event) => [textOf(event, 2), timeOf(event, 1)])),
   };
 }
 
 function textOf(message: Buffer, field: number): string {
-  return last(message, field).toString('utf8');
+  return lastFieldValue(message, field).toString('utf8');
 }
 
 function timeOf(message: Buffer, field: number): number {
-  return Number(last(message, field).readBigUInt64LE()) / 1e6;
+  return Number(lastFieldValue(message, field).readBigUInt64LE()) / 1e6;
 }
 
 /** In protobuf, the last value of a field wins, and an empty field may be left out. */
-function last(message: Buffer, field: number): Buffer {
-  return all(message, field).at(-1) ?? Buffer.alloc(0);
+function lastFieldValue(message: Buffer, field: number): Buffer {
+  return fieldValues(message, field).at(-1) ?? Buffer.alloc(0);
 }
 
-function all(message: Buffer, field: number): readonly Buffer[] {
+function fieldValues(message: Buffer, field: number): readonly Buffer[] {
   const values: Buffer[] = [];
-  for (let at = 0; at < message.length; ) {
-    const [tag, afterTag] = varint(message, at);
-    const [from, to] = extent(message, afterTag, tag & 7);
+  for (let offset = 0; offset < message.length; ) {
+    const [tag, afterTag] = varint(message, offset);
+    const [from, to] = valueOffsets(message, afterTag, tag & 7);
     if (to > message.length) throw new Error('a protobuf message breaks off');
     if (tag >>> 3 === field) values.push(message.subarray(from, to));
-    at = to;
+    offset = to;
   }
   return values;
 }
 
 /** Returns the offsets of a value, which depend on its wire type. */
-function extent(message: Buffer, at: number, wireType: number): [from: number, to: number] {
+function valueOffsets(message: Buffer, offset: number, wireType: number): [from: number, to: number] {
   switch (wireType) {
     case 0:
-      return [at, varint(message, at)[1]];
+      return [offset, varint(message, offset)[1]];
     case 1:
-      return [at, at + 8];
+      return [offset, offset + 8];
     case 2: {
-      const [length, from] = varint(message, at);
+      const [length, from] = varint(message, offset);
       return [from, from + length];
     }
     case 5:
-      return [at, at + 4];
+      return [offset, offset + 4];
     default:
       throw new Error(`protobuf has no wire type ${wireType}`);
   }
 }
 
 /** Reads a varint: seven bits in each byte, lowest first. The result is exact up to 2^53, which is enough for tags and lengths. */
-function varint(message: Buffer, at: number): [value: number, after: number] {
+function varint(message: Buffer, offset: number): [value: number, after: number] {
   let value = 0;
   for (let scale = 1; ; scale *= 128) {
-    const byte = message[at++];
+    const byte = message[offset++];
     if (byte === undefined) throw new Error('a protobuf message breaks off');
     value += (byte & 127) * scale;
-    if (byte < 128) return [value, at];
+    if (byte < 128) return [value, offset];
   }
 }

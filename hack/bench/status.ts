@@ -31,7 +31,7 @@ export function statusBench(): Findings {
     { name: '… in three-byte characters', ...longest, reason: '語'.repeat(500) },
     { name: '… in characters that JSON escapes', ...longest, reason: '\u0001'.repeat(500) },
   ];
-  const measured = cases.map((given) => ({ given, ...sizesOf(given) }));
+  const measured = cases.map((benchCase) => ({ given: benchCase, ...sizesOf(benchCase) }));
   const description = `${PODS} pods that all refused, 16 sources; the rows with … add to the row above. Promised: under ${PROMISED_BYTES} bytes.`;
   return {
     tables: [
@@ -39,8 +39,8 @@ export function statusBench(): Findings {
         title: 'Status',
         description,
         columns: ['case', 'status bytes', 'offenders listed', 'their bytes', 'quarantined', 'revisions, sources', 'policy bytes'],
-        rows: measured.map(({ given, status, listed, offenders, quarantined, sources, policy }) => [
-          given.name,
+        rows: measured.map(({ given: benchCase, status, listed, offenders, quarantined, sources, policy }) => [
+          benchCase.name,
           status,
           listed,
           offenders,
@@ -52,15 +52,17 @@ export function statusBench(): Findings {
     ],
     broken: measured
       .filter(({ status }) => status >= PROMISED_BYTES)
-      .map(({ given, status }) => `status of ${status} bytes (${given.name}); promised are fewer than ${PROMISED_BYTES}`),
+      .map(({ given: benchCase, status }) => `status of ${status} bytes (${benchCase.name}); promised are fewer than ${PROMISED_BYTES}`),
   };
 }
 
 function sizesOf({ pod, source, reason, full }: Case) {
-  const fleet = refusedBy((i) => `${i}`.padStart(pod, 'p'), reason);
+  const fleet = fleetThatRefused((i) => `${i}`.padStart(pod, 'p'), reason);
   const names = Array.from({ length: 16 }, (_, i) => `${i}`.padStart(source, 's'));
-  const shown = factsOf(fleet, plan(fleet.situation()), names);
-  const facts = full ? { ...shown, ...fullOf(shown.progress, reason) } : { ...shown, progress: { ...shown.progress, message: reason } };
+  const baseFacts = factsOf(fleet, plan(fleet.situation()), names);
+  const facts = full
+    ? { ...baseFacts, ...maximalFields(baseFacts.progress, reason) }
+    : { ...baseFacts, progress: { ...baseFacts.progress, message: reason } };
   const status = ReloadPolicyStatus.parse(buildStatus(facts, undefined));
   if (status.pods?.refused !== PODS) throw new Error('the pods did not all refuse');
   const spec = { sources: names.map((name) => ({ configMap: { name } })), ...fleet.policy };
@@ -75,7 +77,7 @@ function sizesOf({ pod, source, reason, full }: Case) {
 }
 
 /** `maxFailures` is 100%, so the rollout is not rolled back and the status counts every refusal. */
-function refusedBy(nameOf: (index: number) => string, reason: string): Fleet {
+function fleetThatRefused(nameOf: (index: number) => string, reason: string): Fleet {
   const fleet = aFleet(0, aPolicy({ maxFailures: '100%', waves: [{ upTo: '100%', bakeMs: 30_000, approval: false, spread: null }] }));
   fleet.source = { kind: 'present', revision: STABLE };
   fleet.reconcile();
@@ -88,7 +90,7 @@ function refusedBy(nameOf: (index: number) => string, reason: string): Fleet {
 }
 
 type Facts = Parameters<typeof buildStatus>[0];
-const AT = 1_790_000_000_000;
+const FIXED_TIME_MS = 1_790_000_000_000;
 
 function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
   const sources = names.map((name) => ({ kind: 'ConfigMap' as const, name, digest: '3f2a9c01d2e4b6a8' }));
@@ -99,26 +101,32 @@ function factsOf(fleet: Fleet, planned: Plan, names: readonly string[]): Facts {
     generation: 1000,
     epoch: 1000,
     digestKey: '01234567',
-    wakeAt: AT,
+    wakeAt: FIXED_TIME_MS,
     revisions: [STABLE, CANDIDATE].map((name) => ({ name, sources })),
     observed: names.map((name) => ({ kind: 'ConfigMap', name, resourceVersion: '123456789012' })),
     pods,
-    now: AT,
+    now: FIXED_TIME_MS,
   };
 }
 
 /** Fills every list and message to its maximum length. */
-function fullOf(progress: Progress, reason: string): Pick<Facts, 'progress' | 'gates'> {
+function maximalFields(progress: Progress, reason: string): Pick<Facts, 'progress' | 'gates'> {
   const waves = Array.from({ length: 16 }, (_, i): WaveRecord => {
-    return { upTo: `${i + 10}%`, openedAt: AT, passedAt: AT, pods: PODS, approvedBy: 'u'.repeat(BY_MAX) };
+    return { upTo: `${i + 10}%`, openedAt: FIXED_TIME_MS, passedAt: FIXED_TIME_MS, pods: PODS, approvedBy: 'u'.repeat(BY_MAX) };
   });
   const quarantined = Array.from({ length: QUARANTINED_MAX }, (_, i) => {
-    return { revision: i.toString(16).padStart(16, '0'), at: AT, reason: 'MemberRefused' as const, message: reason, rollout: 1000 + i };
+    return {
+      revision: i.toString(16).padStart(16, '0'),
+      at: FIXED_TIME_MS,
+      reason: 'MemberRefused' as const,
+      message: reason,
+      rollout: 1000 + i,
+    };
   });
   const heard = (['abort', 'pause', 'promote', 'approve'] as const).map((verb): Acknowledged => {
-    return { verb, by: 'u'.repeat(BY_MAX), reason: reason.slice(0, LISTED_MESSAGE_MAX), wave: 2, at: AT, refused: reason };
+    return { verb, by: 'u'.repeat(BY_MAX), reason: reason.slice(0, LISTED_MESSAGE_MAX), wave: 2, at: FIXED_TIME_MS, refused: reason };
   });
-  const times = { startedAt: AT, bakeStartedAt: AT, progressedAt: AT };
+  const times = { startedAt: FIXED_TIME_MS, bakeStartedAt: FIXED_TIME_MS, progressedAt: FIXED_TIME_MS };
   const failed = { reason: 'MemberRefused' as const, message: reason };
   const reasons = [{ reason: failed.reason, revision: 'b'.repeat(16), text: reason }];
   return {

@@ -9,17 +9,17 @@ import { startOperator } from './operator.ts';
 import { memoryOf, waitUntil } from './measure.ts';
 import { startFakeSidecar } from './fake-sidecar.ts';
 
-const QUIET = 'tenants-quiet';
-const NOISY = 'tenants-noisy';
+const QUIET_NAMESPACE = 'tenants-quiet';
+const NOISY_NAMESPACE = 'tenants-noisy';
 const POLICIES = Number(process.env.POLICIES ?? 1_000);
-const EDITS_A_SECOND = Number(process.env.EDITS ?? 100);
+const EDITS_PER_SECOND = Number(process.env.EDITS ?? 100);
 /** Request options for a busy API server. */
 const LONG_TIMEOUT = { timeoutMs: 120_000 };
 /** Every 50th source has the maximum size of an object. */
 const LARGE_EVERY = 50;
 const LARGE_BYTES = 1024 * 1024;
 const ROLLOUTS = Number(process.env.ROUNDS ?? 20);
-const PROMISED = 1.5;
+const PROMISED_SLOWDOWN = 1.5;
 
 /** Measures the time until a rollout reaches its first pod, while another namespace causes heavy load. */
 export async function tenantsBench(): Promise<Findings> {
@@ -35,28 +35,29 @@ export async function tenantsBench(): Promise<Findings> {
       phases.push({ beside, times, editsASecond, rssMb: memoryOf(operator.pid).rssMb });
     };
     await measure('nothing');
-    await makeNamespace(kube, NOISY);
+    await makeNamespace(kube, NOISY_NAMESPACE);
     const names = Array.from({ length: POLICIES }, (_, i) => `app-${i}`);
-    await mapConcurrently(names, (name, i) => ignoreAlreadyExists(kube.create(SOURCES, sourceOf(name, i % LARGE_EVERY === 0))));
+    await mapConcurrently(names, (name, i) => ignoreAlreadyExists(kube.create(NOISY_SOURCES_PATH, sourceOf(name, i % LARGE_EVERY === 0))));
     // The API server, etcd and this benchmark share the cores. This phase measures their load without the operator's work.
-    await beside(kube, names, (rate) => measure('edits that no policy sees', rate));
-    await mapConcurrently(names, (name) => ignoreAlreadyExists(kube.create(POLICIES_THERE, policyOf(name))));
-    await waitUntil('the policies have been looked at', async () => (await unseen(kube)) === 0);
-    await beside(kube, names, (rate) => measure(`the same edits, and ${POLICIES.toLocaleString('en')} policies`, rate));
+    await whileEditing(kube, names, (rate) => measure('edits that no policy sees', rate));
+    await mapConcurrently(names, (name) => ignoreAlreadyExists(kube.create(NOISY_POLICIES_PATH, policyOf(name))));
+    await waitUntil('the policies have been looked at', async () => (await countUnreconciled(kube)) === 0);
+    await whileEditing(kube, names, (rate) => measure(`the same edits, and ${POLICIES.toLocaleString('en')} policies`, rate));
     quiet.close();
     return findings(phases);
   } finally {
-    for (const name of [QUIET, NOISY]) await kube.remove(`/api/v1/namespaces/${name}`);
+    for (const name of [QUIET_NAMESPACE, NOISY_NAMESPACE]) await kube.remove(`/api/v1/namespaces/${name}`);
     await operator.stop();
     await cluster.close();
   }
 }
 
+/** `beside` describes the load in the other namespace. `times` are in ms. */
 type Phase = { readonly beside: string; readonly times: readonly number[]; readonly editsASecond: number; readonly rssMb: number };
 
 function findings(phases: readonly Phase[]): Findings {
-  const [alone, edited] = phases.map(({ times }) => median(times));
-  const times = (ms: number, of = Number.NaN) => `${(ms / of).toFixed(2)} ×`;
+  const [aloneMs, withEditsMs] = phases.map(({ times }) => median(times));
+  const ratio = (ms: number, baselineMs = Number.NaN) => `${(ms / baselineMs).toFixed(2)} ×`;
   const rows = phases.map(({ beside: what, times: samples, editsASecond, rssMb }) => {
     const ms = median(samples);
     return [
@@ -64,8 +65,8 @@ function findings(phases: readonly Phase[]): Findings {
       editsASecond.toFixed(0),
       ms.toFixed(0),
       Math.max(...samples).toFixed(0),
-      times(ms, alone),
-      times(ms, edited),
+      ratio(ms, aloneMs),
+      ratio(ms, withEditsMs),
       rssMb.toFixed(0),
     ];
   });
@@ -73,7 +74,7 @@ function findings(phases: readonly Phase[]): Findings {
     tables: [
       {
         title: 'A quiet tenant beside a noisy one',
-        description: `From the edit of a source until the first of three pods is told, median of ${ROLLOUTS} rollouts. In another namespace ${EDITS_A_SECOND} edits a second are tried, every ${LARGE_EVERY}th of a source of 1 MiB. Promised: ${PROMISED} × at most.`,
+        description: `From the edit of a source until the first of three pods is told, median of ${ROLLOUTS} rollouts. In another namespace ${EDITS_PER_SECOND} edits a second are tried, every ${LARGE_EVERY}th of a source of 1 MiB. Promised: ${PROMISED_SLOWDOWN} × at most.`,
         columns: ['beside', 'edits a second', 'median ms', 'most ms', 'of nothing', 'of edits alone', 'RSS, MB'],
         rows,
       },
@@ -82,11 +83,11 @@ function findings(phases: readonly Phase[]): Findings {
   };
 }
 
-const SOURCES = `/api/v1/namespaces/${NOISY}/configmaps`;
-const POLICIES_THERE = `/apis/fleetreload.dev/v1alpha1/namespaces/${NOISY}/reloadpolicies`;
+const NOISY_SOURCES_PATH = `/api/v1/namespaces/${NOISY_NAMESPACE}/configmaps`;
+const NOISY_POLICIES_PATH = `/apis/fleetreload.dev/v1alpha1/namespaces/${NOISY_NAMESPACE}/reloadpolicies`;
 
 /** Keeps editing the sources while `work` runs. `work` gets the rate of edits that was reached during the warm-up. */
-async function beside(kube: Kube, names: readonly string[], work: (editsASecond: number) => Promise<void>): Promise<void> {
+async function whileEditing(kube: Kube, names: readonly string[], work: (editsASecond: number) => Promise<void>): Promise<void> {
   let isOver = false;
   let [next, edits] = [0, 0];
   const worker = async () => {
@@ -94,12 +95,12 @@ async function beside(kube: Kube, names: readonly string[], work: (editsASecond:
       const startedAt = performance.now();
       const name = names[next++ % names.length] ?? '';
       // A failed edit is ignored, because a slow API server is part of the load.
-      const isEdited = await kube.patch(`${SOURCES}/${name}`, { data: { app: `edit ${next}` } }, 'merge').then(
+      const isEdited = await kube.patch(`${NOISY_SOURCES_PATH}/${name}`, { data: { app: `edit ${next}` } }, 'merge').then(
         () => true,
         () => false,
       );
       if (isEdited) edits++;
-      await sleep(Math.max(0, (WORKERS * 1000) / EDITS_A_SECOND - (performance.now() - startedAt)));
+      await sleep(Math.max(0, (WORKERS * 1000) / EDITS_PER_SECOND - (performance.now() - startedAt)));
     }
   };
   const workers = Array.from({ length: WORKERS }, worker);
@@ -112,28 +113,28 @@ async function beside(kube: Kube, names: readonly string[], work: (editsASecond:
 const WORKERS = 20;
 const WARM_UP_MS = 10_000;
 
-async function unseen(kube: Kube): Promise<number> {
-  const { items } = await kube.list<ReloadPolicy>(POLICIES_THERE);
+async function countUnreconciled(kube: Kube): Promise<number> {
+  const { items } = await kube.list<ReloadPolicy>(NOISY_POLICIES_PATH);
   return items.filter(({ status }) => status?.phase === undefined).length;
 }
 
 async function createQuietTenant({ kube, follow }: Cluster, link: string) {
-  await makeNamespace(kube, QUIET);
-  const sources = `/api/v1/namespaces/${QUIET}/configmaps`;
-  const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${QUIET}/reloadpolicies`;
+  await makeNamespace(kube, QUIET_NAMESPACE);
+  const sources = `/api/v1/namespaces/${QUIET_NAMESPACE}/configmaps`;
+  const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${QUIET_NAMESPACE}/reloadpolicies`;
   await kube.create(sources, sourceOf('web', false));
   await kube.create(policies, policyOf('web'));
   const store = await follow<ReloadPolicy>(policies);
-  const status = () => store.get(`${QUIET}/web`)?.status ?? {};
+  const status = () => store.get(`${QUIET_NAMESPACE}/web`)?.status ?? {};
   await waitUntil('the source is adopted', () => status().stableRevision !== undefined);
-  const pods = await mapConcurrently(['web-0', 'web-1', 'web-2'], (name) => makePod(kube, QUIET, name, { app: 'web' }));
+  const pods = await mapConcurrently(['web-0', 'web-1', 'web-2'], (name) => makePod(kube, QUIET_NAMESPACE, name, { app: 'web' }));
   let ca = '';
   await waitUntil('the CA is there', async () => {
     ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${sources}/fleetreload-ca`))?.data['ca.crt'] ?? '';
     return ca !== '';
   });
-  let reached = Promise.withResolvers<void>();
-  const watch = { connected() {}, lost() {}, acked() {}, assigned: () => reached.resolve() };
+  let firstAssignment = Promise.withResolvers<void>();
+  const watch = { connected() {}, lost() {}, acked() {}, assigned: () => firstAssignment.resolve() };
   const sessions: Session[] = [];
   for (const pod of pods)
     sessions.push(startFakeSidecar({ operator: link, token: await tokenOf(kube, pod), ca }, watch, { least: 5, most: 20 }));
@@ -143,10 +144,10 @@ async function createQuietTenant({ kube, follow }: Cluster, link: string) {
     /** Edits the source, and returns the ms until the first pod has its assignment. */
     reach: async (): Promise<number> => {
       const rollout = (status().rollout ?? 0) + 1;
-      reached = Promise.withResolvers();
+      firstAssignment = Promise.withResolvers();
       const startedAt = performance.now();
       await kube.patch(`${sources}/web`, { data: { app: `quiet ${++edits}` } }, 'merge', LONG_TIMEOUT);
-      await reached.promise;
+      await firstAssignment.promise;
       const ms = performance.now() - startedAt;
       await waitUntil(`rollout ${rollout} ends`, () => status().rollout === rollout && status().outcome !== undefined);
       return ms;

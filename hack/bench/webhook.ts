@@ -16,15 +16,15 @@ const CREATES = Number(process.env.CREATES ?? 1000);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const WARM_UP = 300;
 const PROMISED_MS = 10;
-const INJECT = { 'fleetreload.dev/inject': 'true' };
+const INJECT_LABELS = { 'fleetreload.dev/inject': 'true' };
 /** hack/make/bench.sh makes the API server send its spans to this socket, every 5 s. */
-const SPANS = 'dist/bench/spans.sock';
-const SENT_MS = 6_000;
+const SPANS_SOCKET = 'dist/bench/spans.sock';
+const SPAN_FLUSH_MS = 6_000;
 
-type Sized = { readonly name: string; readonly pod: PodManifest; readonly creates: number };
+type PodCase = { readonly name: string; readonly pod: PodManifest; readonly creates: number };
 
 const APP = { name: 'app-0', image: 'localhost/none:1', volumeMounts: [{ name: 'conf', mountPath: '/etc/app' }] };
-const SMALL: Sized = {
+const SMALL: PodCase = {
   name: 'small',
   creates: CREATES,
   pod: {
@@ -37,25 +37,25 @@ const SMALL: Sized = {
   },
 };
 /** The pod has about 330 kB, so the API server itself is slow with it. */
-const LARGE: Sized = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod('large') };
+const LARGE: PodCase = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod('large') };
 
 /** Measures the time that the webhook adds to the creation of a pod, and compares it with pods that skip the webhook. */
 export async function webhookBench(): Promise<Findings> {
   const cluster = await createCluster();
   const traced = await connectTraced();
-  const collector = await collectSpans(SPANS, isCall);
+  const collector = await collectSpans(SPANS_SOCKET, isWebhookCall);
   try {
     const operator = await installOperator(cluster);
     await makePolicies(cluster);
     const rounds: Round[] = [];
-    for (const sized of [SMALL, LARGE]) {
-      await waitUntil(`a ${sized.name} pod is injected, and the API server sends its spans`, async () => {
-        return (await create(traced, sized.pod, INJECT)).isInjected && collector.spans.length > 0;
+    for (const podCase of [SMALL, LARGE]) {
+      await waitUntil(`a ${podCase.name} pod is injected, and the API server sends its spans`, async () => {
+        return (await create(traced, podCase.pod, INJECT_LABELS)).isInjected && collector.spans.length > 0;
       });
-      await inTurn(traced, sized.pod, Math.min(WARM_UP, sized.creates));
-      for (let round = 1; round <= ROUNDS; round++) rounds.push(await measure(traced, operator, sized));
+      await createAlternately(traced, podCase.pod, Math.min(WARM_UP, podCase.creates));
+      for (let round = 1; round <= ROUNDS; round++) rounds.push(await measure(traced, operator, podCase));
     }
-    await sleep(SENT_MS);
+    await sleep(SPAN_FLUSH_MS);
     return findings(rounds, collector.spans);
   } finally {
     collector.close();
@@ -66,6 +66,7 @@ export async function webhookBench(): Promise<Findings> {
 }
 
 type Created = { readonly isInjected: boolean; readonly ms: number };
+/** `asking` are the pods with the inject label, and `others` those without it. `byWebhook` is the webhook's own measurement. */
 type Round = {
   readonly name: string;
   readonly startMs: number;
@@ -75,40 +76,45 @@ type Round = {
   readonly byWebhook: Histogram;
 };
 
-async function measure(kube: Kube, operator: Operator, { name, pod, creates }: Sized): Promise<Round> {
-  const before = await byWebhook(operator);
+async function measure(kube: Kube, operator: Operator, { name, pod, creates }: PodCase): Promise<Round> {
+  const before = await readWebhookHistogram(operator);
   const startMs = Date.now();
-  const { asking, others } = await inTurn(kube, pod, creates);
-  return { name, startMs, endMs: Date.now(), asking, others, byWebhook: since(before, await byWebhook(operator)) };
+  const { asking, others } = await createAlternately(kube, pod, creates);
+  return { name, startMs, endMs: Date.now(), asking, others, byWebhook: since(before, await readWebhookHistogram(operator)) };
 }
 
 /** Alternates between the two kinds of pods, so that both see the same load on the machine. */
-async function inTurn(kube: Kube, pod: PodManifest, times: number): Promise<Pick<Round, 'asking' | 'others'>> {
+async function createAlternately(kube: Kube, pod: PodManifest, times: number): Promise<Pick<Round, 'asking' | 'others'>> {
   const asking: Created[] = [];
   const others: Created[] = [];
   for (let i = 0; i < times; i++) {
-    asking.push(await create(kube, pod, INJECT));
+    asking.push(await create(kube, pod, INJECT_LABELS));
     others.push(await create(kube, pod, {}));
   }
   return { asking, others };
 }
 
 /** Creates the pod as a dry run, which goes through admission and needs no node. */
-async function create(kube: Kube, { metadata, spec }: PodManifest, more: Readonly<Record<string, string>>): Promise<Created> {
-  const body = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'tried-', labels: { ...metadata?.labels, ...more } }, spec };
+async function create(kube: Kube, { metadata, spec }: PodManifest, extraLabels: Readonly<Record<string, string>>): Promise<Created> {
+  const body = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { generateName: 'tried-', labels: { ...metadata?.labels, ...extraLabels } },
+    spec,
+  };
   const start = performance.now();
-  const made = await kube.create<PodManifest>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, { query: { dryRun: 'All' } });
+  const created = await kube.create<PodManifest>(`/api/v1/namespaces/${NAMESPACE}/pods`, body, { query: { dryRun: 'All' } });
   const ms = performance.now() - start;
-  return { isInjected: made.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER, ms };
+  return { isInjected: created.spec.initContainers?.[0]?.name === SIDECAR_CONTAINER, ms };
 }
 
 /** Matches the API server's span for a call of our webhook. The span has the events `Request completed` and `Patch applied`. */
-function isCall({ name, attributes }: Span): boolean {
+function isWebhookCall({ name, attributes }: Span): boolean {
   return name === 'Call mutating webhook' && attributes['webhook'] === 'inject.fleetreload.dev';
 }
 
 /** Adds up the histograms of both replicas, because the API server may call either one. */
-async function byWebhook({ webhooks }: Operator): Promise<Histogram> {
+async function readWebhookHistogram({ webhooks }: Operator): Promise<Histogram> {
   const pages = webhooks().map(async ({ status }) => await (await fetch(`http://${status?.podIP}:9090/metrics`)).text());
   return sumHistograms((await Promise.all(pages)).map((page) => parseHistogram(page, 'injection_duration_seconds')));
 }
@@ -116,7 +122,8 @@ async function byWebhook({ webhooks }: Operator): Promise<Histogram> {
 function findings(all: readonly Round[], spans: readonly Span[]): Findings {
   const rounds = all.map((round) => ({ ...round, calls: callsOf(round, spans) }));
   const ms = (value: number) => value.toFixed(1);
-  const clock = (created: readonly Created[], of: (values: readonly number[]) => number) => ms(of(created.map((each) => each.ms)));
+  const formatStatistic = (created: readonly Created[], statistic: (values: readonly number[]) => number) =>
+    ms(statistic(created.map((each) => each.ms)));
   return {
     tables: [
       {
@@ -150,10 +157,10 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
             ms(p99(patched)),
             meanMs(byWebhook).toFixed(2),
             boundMs(byWebhook, 0.99),
-            clock(asking, median),
-            clock(asking, p99),
-            clock(others, median),
-            clock(others, p99),
+            formatStatistic(asking, median),
+            formatStatistic(asking, p99),
+            formatStatistic(others, median),
+            formatStatistic(others, p99),
           ];
         }),
       },

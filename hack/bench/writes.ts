@@ -11,7 +11,7 @@ import { waitUntil } from './measure.ts';
 const SIZES = (process.env.SIZES ?? '10 100 1000').split(' ').map(Number);
 const WAVES = ['1', '50%', '100%'];
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-const SESSIONS_A_PROCESS = 400;
+const SESSIONS_PER_PROCESS = 400;
 /** The operator refreshes pod counts at least 10 s after a rollout's last write. That write counts as part of the rollout. */
 const QUIET_MS = 13_000;
 
@@ -22,7 +22,7 @@ export async function writesBench(): Promise<Findings> {
   const fleets = [];
   try {
     for (const size of SIZES) fleets.push(await createFleet(size, operator.link, cluster));
-    const counted: Counted[] = [];
+    const counted: RolloutWrites[] = [];
     for (let round = 1; round <= ROUNDS; round++) {
       counted.push(...(await rollOut(fleets, 'good', round)), ...(await rollOut(fleets, 'refused', round)));
     }
@@ -46,7 +46,7 @@ type Fleet = {
 };
 
 /** The measurements of one rollout. */
-type Counted = {
+type RolloutWrites = {
   readonly size: number;
   readonly kind: Kind;
   readonly waves: number;
@@ -55,7 +55,7 @@ type Counted = {
 };
 
 /** Rolls out to all fleets at the same time. Each fleet has its own namespace, which identifies its writes in the log. */
-async function rollOut(fleets: readonly Fleet[], kind: Kind, round: number): Promise<readonly Counted[]> {
+async function rollOut(fleets: readonly Fleet[], kind: Kind, round: number): Promise<readonly RolloutWrites[]> {
   const before = operatorsWrites().length;
   const rollouts = await Promise.all(
     fleets.map(async (fleet) => {
@@ -67,7 +67,7 @@ async function rollOut(fleets: readonly Fleet[], kind: Kind, round: number): Pro
       return { fleet, ms: performance.now() - start, reload: fleet.reload(rollout) };
     }),
   );
-  await quiet();
+  await waitUntilNoWrites();
   const writes = operatorsWrites().slice(before);
   return rollouts.map(({ fleet: { size, namespace }, ms, reload }) => {
     const outcome = reload?.status?.outcome;
@@ -77,22 +77,22 @@ async function rollOut(fleets: readonly Fleet[], kind: Kind, round: number): Pro
   });
 }
 
-async function quiet(): Promise<void> {
+async function waitUntilNoWrites(): Promise<void> {
   let count = 0;
-  let since = performance.now();
+  let lastWriteAt = performance.now();
   const isQuiet = () => {
-    const now = operatorsWrites().filter(({ resource }) => resource !== 'leases').length;
-    if (now !== count) [count, since] = [now, performance.now()];
-    return performance.now() - since > QUIET_MS;
+    const currentCount = operatorsWrites().filter(({ resource }) => resource !== 'leases').length;
+    if (currentCount !== count) [count, lastWriteAt] = [currentCount, performance.now()];
+    return performance.now() - lastWriteAt > QUIET_MS;
   };
   await waitUntil('the operator writes nothing any more', isQuiet);
 }
 
-function findings(counted: readonly Counted[]): Findings {
+function findings(counted: readonly RolloutWrites[]): Findings {
   const groups = Map.groupBy(counted, ({ size, kind }) => `${size} ${kind}`);
   const rows = [...groups.values()].map((rounds) => {
     const [first] = rounds;
-    const max = (of: (write: ApiRequest) => boolean) => Math.max(...rounds.map(({ writes }) => writes.filter(of).length));
+    const max = (isMatch: (write: ApiRequest) => boolean) => Math.max(...rounds.map(({ writes }) => writes.filter(isMatch).length));
     const isPolicy = ({ resource }: ApiRequest) => resource === 'reloadpolicies';
     const isReload = ({ resource }: ApiRequest) => resource === 'reloads';
     const isEvent = ({ resource }: ApiRequest) => resource === 'events';
@@ -172,7 +172,7 @@ async function createFleet(size: number, link: string, { kube, follow }: Cluster
   const pods = await mapConcurrently(names, (name) => makePod(kube, namespace, name, { app: 'web' }));
   const ca = (await kube.get<{ readonly data: Readonly<Record<string, string>> }>(`${source}/fleetreload-ca`))?.data['ca.crt'] ?? '';
   const dials = await mapConcurrently(pods, async (pod) => ({ operator: link, token: await tokenOf(kube, pod), ca }));
-  const processes = sidecarsOf(dials);
+  const processes = startSidecarProcesses(dials);
   await waitUntil(`${size} sidecars are connected, and counted`, () => status().pods?.applied === size);
   return {
     size,
@@ -187,8 +187,8 @@ async function createFleet(size: number, link: string, { kube, follow }: Cluster
   };
 }
 
-function sidecarsOf(dials: readonly Dial[]): readonly ChildProcess[] {
-  const count = Math.ceil(dials.length / SESSIONS_A_PROCESS);
+function startSidecarProcesses(dials: readonly Dial[]): readonly ChildProcess[] {
+  const count = Math.ceil(dials.length / SESSIONS_PER_PROCESS);
   return Array.from({ length: count }, (_, i) => {
     const child = fork(`${import.meta.dirname}/sidecars.ts`);
     child.send(dials.filter((_dial, k) => k % count === i));

@@ -34,36 +34,37 @@ export type Facts = {
   readonly answers: readonly LoggedAck[];
   /** The number of reloads in all pods after the edit, for any revision. */
   readonly fired: number;
-  /** The number of pods that got the edit's files, or ever served its version. */
+  /** `reached` counts the pods that got the edit's files. `servedBy` counts those that ever served its version. */
   readonly reached: number;
   readonly servedBy: number;
+  /** The number of pods that serve each version now. */
   readonly serving: ReadonlyMap<string, number>;
   readonly requests: number;
   readonly failed: number;
 };
 
-const LONGEST_S = 90;
+const ACT_TIMEOUT_S = 90;
 
-export async function perform(act: Act, observer: Observer, load: Load, live: (text: string) => void): Promise<Facts> {
+export async function perform(act: Act, observer: Observer, load: Load, showProgress: (text: string) => void): Promise<Facts> {
   const before = {
     rollout: observer.status().rollout ?? 0,
     requests: load.requests(),
     failed: load.failed(),
   };
-  if (act.checker) await check(act.checker);
+  if (act.checker) await setPreflightCommand(act.checker);
   const applied = await apply(act.edit);
   const hasSeen = () =>
     (observer.status().observedSources ?? []).some(({ resourceVersion }) => resourceVersion === applied.resourceVersion);
   await until(() => {
     const { rollout = 0, outcome, phase, message = '', reasons = [] } = observer.status();
-    const isChecked = reasons.every(({ reason }) => reason !== 'PreflightRunning');
-    live(rollout > before.rollout ? message : 'the edit is in the cluster');
+    const isPreflightOver = reasons.every(({ reason }) => reason !== 'PreflightRunning');
+    showProgress(rollout > before.rollout ? message : 'the edit is in the cluster');
     // The act is over when its rollout has ended, or when the operator has seen the edit and started no rollout.
-    return (rollout > before.rollout ? outcome !== undefined : hasSeen() && isChecked && phase !== 'Progressing') || null;
-  }, LONGEST_S);
+    return (rollout > before.rollout ? outcome !== undefined : hasSeen() && isPreflightOver && phase !== 'Progressing') || null;
+  }, ACT_TIMEOUT_S);
   const rollout = observer.status().rollout ?? 0;
-  const reload = rollout > before.rollout ? await ended(rollout, observer) : null;
-  const answers = reload ? answersTo(reload.spec.revision, observer) : [];
+  const reload = rollout > before.rollout ? await waitForFinishedReload(rollout, observer) : null;
+  const answers = reload ? acksFor(reload.spec.revision, observer) : [];
   const servedBy = load.servedBy(act.version).size;
   return {
     applied,
@@ -81,13 +82,13 @@ export async function perform(act: Act, observer: Observer, load: Load, live: (t
   };
 }
 
-async function check(command: readonly string[]): Promise<void> {
+async function setPreflightCommand(command: readonly string[]): Promise<void> {
   const spec = { preflight: { command: { command } } };
   await kubectl('patch', 'reloadpolicy', 'web', '-n', 'shop', '--type=merge', '-p', JSON.stringify({ spec }));
 }
 
 /** Waits for the Reload to finish. The operator writes it after the policy's status. */
-async function ended(rollout: number, observer: Observer): Promise<Reload> {
+async function waitForFinishedReload(rollout: number, observer: Observer): Promise<Reload> {
   const done = await until(async () => {
     const reload = await observer.reload(rollout);
     return reload.status?.finishedAt ? reload : null;
@@ -95,7 +96,7 @@ async function ended(rollout: number, observer: Observer): Promise<Reload> {
   return done ?? (await observer.reload(rollout));
 }
 
-function answersTo(revision: string, observer: Observer): readonly LoggedAck[] {
+function acksFor(revision: string, observer: Observer): readonly LoggedAck[] {
   return observer
     .answers()
     .filter((answer) => answer.revision === revision && answer.firedAt !== null)
@@ -107,80 +108,80 @@ const PODS = 10;
 const FIRST_BAKE_MS = 8000;
 
 export const ACTS: readonly Act[] = [
-  { title: 'A good edit', edit: 'hack/demo/edits/1-good.yaml', version: 'v2', promises: (facts) => goesThrough(facts, 'v2') },
+  { title: 'A good edit', edit: 'hack/demo/edits/1-good.yaml', version: 'v2', promises: (facts) => promisesOfSuccess(facts, 'v2') },
   {
     title: 'A bad edit, which nginx refuses',
     edit: 'hack/demo/edits/2-bad.yaml',
     version: 'v3',
-    promises: (facts) => [...stopsAtTheCanary(facts, 'v2'), kept('no pod ever served it', facts.servedBy === 0)],
+    promises: (facts) => [...promisesOfRollback(facts, 'v2'), promise('no pod ever served it', facts.servedBy === 0)],
   },
-  { title: 'Git applies the bad edit again', edit: 'hack/demo/edits/3-bad-again.yaml', version: 'v3', promises: isRefusedByQuarantine },
+  { title: 'Git applies the bad edit again', edit: 'hack/demo/edits/3-bad-again.yaml', version: 'v3', promises: promisesOfQuarantine },
   {
     title: 'A slow poison, which nginx takes',
     edit: 'hack/demo/edits/4-poison.yaml',
     version: 'v4',
-    promises: (facts) => [...stopsAtTheCanary(facts, 'v2'), kept('the canary alone served it', facts.servedBy === 1)],
+    promises: (facts) => [...promisesOfRollback(facts, 'v2'), promise('the canary alone served it', facts.servedBy === 1)],
   },
-  { title: 'The fix', edit: 'hack/demo/edits/5-fix.yaml', version: 'v5', promises: (facts) => goesThrough(facts, 'v5') },
+  { title: 'The fix', edit: 'hack/demo/edits/5-fix.yaml', version: 'v5', promises: (facts) => promisesOfSuccess(facts, 'v5') },
   {
     title: 'A bad edit, and nginx -t is asked before any pod',
     edit: 'hack/demo/edits/6-bad-before-any-pod.yaml',
     version: 'v6',
     checker: ['/usr/sbin/nginx', '-t'],
-    promises: reachesNobody,
+    promises: promisesOfPreflight,
   },
 ];
 
-function goesThrough(facts: Facts, version: string): readonly Promised[] {
-  const reach = facts.reload?.status?.waves?.map(({ pods }) => pods).join(', ');
+function promisesOfSuccess(facts: Facts, version: string): readonly Promised[] {
+  const podsPerWave = facts.reload?.status?.waves?.map(({ pods }) => pods).join(', ');
   const [first, second] = facts.answers.map(({ firedAt }) => firedAt);
   return [
-    kept('it succeeded', facts.reload?.status?.outcome === 'Succeeded'),
-    kept('in waves of 1, 3, 10', reach === '1, 3, 10'),
-    kept('the canary ran it alone through its bake', Boolean(first && second && second - first >= FIRST_BAKE_MS)),
-    ...always(facts, version),
+    promise('it succeeded', facts.reload?.status?.outcome === 'Succeeded'),
+    promise('in waves of 1, 3, 10', podsPerWave === '1, 3, 10'),
+    promise('the canary ran it alone through its bake', Boolean(first && second && second - first >= FIRST_BAKE_MS)),
+    ...commonPromises(facts, version),
   ];
 }
 
-function stopsAtTheCanary(facts: Facts, stable: string): readonly Promised[] {
+function promisesOfRollback(facts: Facts, stable: string): readonly Promised[] {
   return [
-    kept('it was rolled back', facts.reload?.status?.outcome === 'RolledBack'),
-    kept('one pod was asked', facts.reached === 1),
-    kept(
+    promise('it was rolled back', facts.reload?.status?.outcome === 'RolledBack'),
+    promise('one pod was asked', facts.reached === 1),
+    promise(
       'it is in quarantine',
       facts.quarantined.some(({ revision }) => revision === facts.reload?.spec.revision),
     ),
-    ...always(facts, stable),
+    ...commonPromises(facts, stable),
   ];
 }
 
-function isRefusedByQuarantine(facts: Facts): readonly Promised[] {
+function promisesOfQuarantine(facts: Facts): readonly Promised[] {
   return [
-    kept('the operator saw it', facts.seen),
-    kept('no rollout began', facts.reload === null),
-    kept('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
-    kept(
+    promise('the operator saw it', facts.seen),
+    promise('no rollout began', facts.reload === null),
+    promise('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
+    promise(
       'the status says why',
       // The quarantine keeps only the beginning of a long message.
       facts.quarantined.some(({ message }) => facts.message.includes(message.replace(/…$/, ''))),
     ),
-    ...always(facts, 'v2'),
+    ...commonPromises(facts, 'v2'),
   ];
 }
 
-function reachesNobody(facts: Facts): readonly Promised[] {
+function promisesOfPreflight(facts: Facts): readonly Promised[] {
   return [
-    kept('no rollout began', facts.reload === null),
-    kept('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
-    kept("the status has nginx's own words", facts.message.includes('unknown directive')),
-    ...always(facts, 'v5'),
+    promise('no rollout began', facts.reload === null),
+    promise('no pod was asked', facts.fired === 0 && facts.servedBy === 0),
+    promise("the status has nginx's own words", facts.message.includes('unknown directive')),
+    ...commonPromises(facts, 'v5'),
   ];
 }
 
-function always(facts: Facts, version: string): readonly Promised[] {
-  return [kept(`all ten serve ${version}`, facts.serving.get(version) === PODS), kept('no request failed', facts.failed === 0)];
+function commonPromises(facts: Facts, version: string): readonly Promised[] {
+  return [promise(`all ten serve ${version}`, facts.serving.get(version) === PODS), promise('no request failed', facts.failed === 0)];
 }
 
-function kept(says: string, kept: boolean): Promised {
+function promise(says: string, kept: boolean): Promised {
   return { says, kept };
 }

@@ -11,7 +11,7 @@ import { helm, kubectl } from './kubectl.ts';
 import { until } from './until.ts';
 
 const { DEMO_REGISTRY: registry = 'localhost', DEMO_PROXY: proxy } = process.env;
-const NAMESPACE = `${proxy}/api/v1/namespaces/shop`;
+const PROXIED_NAMESPACE_URL = `${proxy}/api/v1/namespaces/shop`;
 
 /** With a proxy, each request goes through the user's API server, so the rate is lower. */
 export const REQUESTS_A_SECOND = proxy === undefined ? 100 : 20;
@@ -35,7 +35,7 @@ async function applyFiles(...files: readonly string[]): Promise<void> {
 }
 
 export async function serviceUrl(): Promise<string> {
-  if (proxy !== undefined) return `${NAMESPACE}/services/web:http/proxy/`;
+  if (proxy !== undefined) return `${PROXIED_NAMESPACE_URL}/services/web:http/proxy/`;
   return `http://${await kubectl('get', 'service', 'web', '-n', 'shop', '-o', 'jsonpath={.spec.clusterIP}')}/`;
 }
 
@@ -46,25 +46,25 @@ export async function podUrls(app: string): Promise<readonly string[]> {
   };
   return items.flatMap(({ metadata, status: { podIP } }) => {
     if (podIP === undefined) return [];
-    return proxy === undefined ? `http://${podIP}:8080/` : `${NAMESPACE}/pods/${metadata.name}:8080/proxy/`;
+    return proxy === undefined ? `http://${podIP}:8080/` : `${PROXIED_NAMESPACE_URL}/pods/${metadata.name}:8080/proxy/`;
   });
 }
 
 /** Installs the operator, the nginx pods and the plain pods. Throws if they do not become ready. */
-export async function install(live: (text: string) => void): Promise<void> {
+export async function install(showProgress: (text: string) => void): Promise<void> {
   const rolledOut = (namespace: string, name: string) =>
     kubectl('rollout', 'status', `deployment/${name}`, '-n', namespace, '--timeout=120s');
-  live('the operator');
+  showProgress('the operator');
   const values = ['--set', 'jobGate=true', '--set', 'crds.keep=false', ...IMAGE_VALUES]; // nginx -t runs in a Job
   const options = ['-n', 'fleet-reload-system', '--create-namespace', '--wait', '--timeout=2m'];
   await helm('install', 'fleet-reload', 'charts/fleet-reload', ...values, ...options);
   await applyFiles(...manifests('1-namespace', '2-config', '3-policy'));
   // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet retries only after a minute or more.
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');
-  live('ten nginx pods with the sidecar, and five plain pods');
+  showProgress('ten nginx pods with the sidecar, and five plain pods');
   await applyFiles(...manifests('4-web'), 'hack/demo/plain.yaml');
   await Promise.all([rolledOut('shop', 'web'), rolledOut('shop', 'plain')]);
-  live('the operator adopts the pods');
+  showProgress('the operator adopts the pods');
   if (!(await until(isAdopted, 60)))
     throw new Error(`the policy is not Healthy:\n${await kubectl('get', 'reloadpolicy', 'web', '-n', 'shop', '-o', 'yaml')}`);
 }

@@ -14,11 +14,11 @@ export type Load = {
 
 const TIMEOUT_MS = 2000;
 /** The load stops after this time, even if the demo hangs. */
-const LONGEST_MS = 15 * 60_000;
+const MAX_DURATION_MS = 15 * 60_000;
 
-/** Pods answer `VERSION POD`. */
+/** Sends requests until the signal aborts. Each response has the version and the pod's name, such as `v2 web-abc`. */
 export function load(url: string, perSecond: number, signal: AbortSignal): Load {
-  const seen = new Map<string, Set<string>>();
+  const podsByVersion = new Map<string, Set<string>>();
   let requests = 0;
   let failed = 0;
   let lastFailure: string | null = null;
@@ -26,19 +26,19 @@ export function load(url: string, perSecond: number, signal: AbortSignal): Load 
     failed += 1;
     lastFailure = message;
   };
-  const served = (body: string) => {
+  const recordResponse = (body: string) => {
     const [version = '', pod = ''] = body.trim().split(' ');
-    seen.set(version, (seen.get(version) ?? new Set()).add(pod));
+    podsByVersion.set(version, (podsByVersion.get(version) ?? new Set()).add(pod));
   };
-  void steadily(perSecond, AbortSignal.any([signal, AbortSignal.timeout(LONGEST_MS)]), () => {
+  void callAtFixedRate(perSecond, AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]), () => {
     requests += 1;
-    fetchOnce(url).then(served, (error: Error) => fail(error.message));
+    fetchOnce(url).then(recordResponse, (error: Error) => fail(error.message));
   });
   return {
     requests: () => requests,
     failed: () => failed,
     lastFailure: () => lastFailure,
-    servedBy: (version) => seen.get(version) ?? new Set(),
+    servedBy: (version) => podsByVersion.get(version) ?? new Set(),
   };
 }
 
@@ -56,12 +56,12 @@ export function fetchOnce(url: string): Promise<string> {
   });
 }
 
-/** Calls `once` at a fixed rate. Calls that a busy machine delayed are dropped, so there is no burst. */
-async function steadily(perSecond: number, signal: AbortSignal, once: () => void): Promise<void> {
+/** Calls `call` at a fixed rate. Calls that a busy machine delayed are dropped, so there is no burst. */
+async function callAtFixedRate(perSecond: number, signal: AbortSignal, call: () => void): Promise<void> {
   const stepMs = 1000 / perSecond;
   for (let next = Date.now(); !signal.aborted; next = Math.max(next + stepMs, Date.now() - 50)) {
     const wait = next - Date.now();
     if (wait > 0) await sleep(wait);
-    if (!signal.aborted) once();
+    if (!signal.aborted) call();
   }
 }

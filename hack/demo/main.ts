@@ -12,31 +12,31 @@ import { screen } from './screen.ts';
 import { until } from './until.ts';
 
 process.chdir(`${import.meta.dirname}/../..`);
-const end = new AbortController();
+const stop = new AbortController();
 const view = screen(process.stdout);
 try {
-  process.exitCode = (await runDemo(end.signal)) ? 0 : 1;
+  process.exitCode = (await runDemo(stop.signal)) ? 0 : 1;
 } catch (error) {
   view.say(view.paint('red', `The demo could not go on: ${(error as Error).message}`));
   process.exitCode = 1;
 } finally {
-  end.abort();
+  stop.abort();
 }
 
 /** Returns true if every promise was kept. */
 async function runDemo(signal: AbortSignal): Promise<boolean> {
   const { say, line, live, paint } = view;
-  const began = Date.now();
+  const startedAt = Date.now();
   await install(live);
   const requests = load(await serviceUrl(), REQUESTS_A_SECOND, signal);
   const observer = createObserver(signal);
   if (!(await until(() => observer.status().phase, 20))) throw new Error("the policy's status cannot be watched");
   say(paint('bold', 'Fleet Reload: ten nginx pods, six edits of the ConfigMap that they read'));
-  say(`   Ready after ${seconds(Date.now() - began)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`);
-  const plain = await contrast('hack/demo/plain-edit.yaml', signal);
+  say(`   Ready after ${seconds(Date.now() - startedAt)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`);
+  const plainPods = await contrast('hack/demo/plain-edit.yaml', signal);
 
   const broken: Promised[] = [];
-  const firsts: number[] = [];
+  const firstPodTimesMs: number[] = [];
   for (const [index, act] of ACTS.entries()) {
     say();
     say(paint('bold', `${index + 1}  ${act.title}`) + paint('grey', `   kubectl apply -f ${act.edit}`));
@@ -45,16 +45,19 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
     report(act, facts, promises, view);
     broken.push(...promises.filter(({ kept }) => !kept));
     const first = firstMs(facts);
-    if (facts.reload?.status?.outcome === 'Succeeded' && first !== null) firsts.push(first);
+    if (facts.reload?.status?.outcome === 'Succeeded' && first !== null) firstPodTimesMs.push(first);
   }
 
   say();
-  await compare(plain, view);
-  line('in all', `${requests.requests()} requests, ${requests.failed()} failed; good edits' first pod +${median(firsts)} ms (median)`);
+  await compare(plainPods, view);
+  line(
+    'in all',
+    `${requests.requests()} requests, ${requests.failed()} failed; good edits' first pod +${median(firstPodTimesMs)} ms (median)`,
+  );
   if (requests.failed() > 0) line('', `the last failure: ${requests.lastFailure()}`);
-  const good = broken.length === 0 && requests.failed() === 0;
-  say(good ? paint('green', 'Every promise was kept.') : paint('red', `Broken: ${sentences(broken) || 'no request fails'}.`));
-  return good;
+  const allKept = broken.length === 0 && requests.failed() === 0;
+  say(allKept ? paint('green', 'Every promise was kept.') : paint('red', `Broken: ${sentences(broken) || 'no request fails'}.`));
+  return allKept;
 }
 
 function median(values: readonly number[]): string {

@@ -20,7 +20,7 @@ export type LoggedAck = {
   readonly pod: string;
   readonly revision: string;
   readonly attempt: string;
-  /** When the sidecar fired the handle, in ms since 1970. Null if it fired none. */
+  /** When the sidecar told the app to reload, in ms since 1970. Null if it did not. */
   readonly firedAt: number | null;
   /** The time from `firedAt` until the reload was verified. */
   readonly tookMs: number | null;
@@ -39,7 +39,7 @@ export function createObserver(signal: AbortSignal): Observer {
   follow(
     ['logs', '-n', 'fleet-reload-system', '-l', 'app.kubernetes.io/name=fleet-reload', '--tail=-1', '--follow', '--max-log-requests=10'],
     (line) => {
-      const answer = answerIn(line);
+      const answer = parseAck(line);
       if (answer) answers.set(`${answer.msg} ${answer.pod} ${answer.revision} ${answer.attempt}`, answer);
     },
     signal,
@@ -47,7 +47,7 @@ export function createObserver(signal: AbortSignal): Observer {
   return { status: () => status, answers: () => [...answers.values()], reload, serving };
 }
 
-function answerIn(line: string): LoggedAck | null {
+function parseAck(line: string): LoggedAck | null {
   if (!/"pod (applied|refused)"/.test(line)) return null;
   return JSON.parse(line) as LoggedAck;
 }

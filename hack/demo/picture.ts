@@ -7,7 +7,7 @@ const PAGE = 'docs/quickstart.md';
 const PICTURE = 'docs/pictures/bad-edit.svg';
 const MISTAKE = 'keepalive_timeot';
 const COLUMNS = 100;
-const [CHARACTER, LINE, MARGIN] = [7.83, 19, 18];
+const [CHARACTER_WIDTH, LINE_HEIGHT, MARGIN] = [7.83, 19, 18];
 
 type Line = { readonly kind: 'typed' | 'printed' | 'mistake'; readonly text: string };
 
@@ -42,9 +42,9 @@ function wrapLine(text: string): readonly string[] {
 }
 
 function drawSvg(lines: readonly Line[]): string {
-  const [width, height] = [Math.ceil(COLUMNS * CHARACTER + 2 * MARGIN), lines.length * LINE + 2 * MARGIN];
+  const [width, height] = [Math.ceil(COLUMNS * CHARACTER_WIDTH + 2 * MARGIN), lines.length * LINE_HEIGHT + 2 * MARGIN];
   const rows = lines.map(
-    ({ kind, text }, i) => `  <text class="${kind}" x="${MARGIN}" y="${MARGIN + 14 + i * LINE}">${escapeXml(text)}</text>\n`,
+    ({ kind, text }, i) => `  <text class="${kind}" x="${MARGIN}" y="${MARGIN + 14 + i * LINE_HEIGHT}">${escapeXml(text)}</text>\n`,
   );
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="ui-monospace, Menlo, Consolas, 'DejaVu Sans Mono', monospace" font-size="13" xml:space="preserve">
   <style>text { white-space: pre } .typed { fill: #f0f6fc } .printed { fill: #7ee787 } .mistake { fill: #ff7b72 }</style>

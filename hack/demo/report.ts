@@ -65,6 +65,7 @@ export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
+/** The pods without Fleet Reload. `rewritten` counts those whose file the kubelet has updated. */
 export type Contrast = {
   readonly pods: number;
   readonly rewritten: () => number;
@@ -76,18 +77,18 @@ export type Contrast = {
 export async function contrast(editFile: string, signal: AbortSignal): Promise<Contrast> {
   const urls = await podUrls('plain');
   const { answeredAt } = await apply(editFile);
-  const after: number[] = [];
+  const delaysSeconds: number[] = [];
   const waitFor = async (url: string) => {
     while (!signal.aborted) {
       const version = await fetchOnce(`${url}version`).catch(() => '');
-      if (version === 'v2') return void after.push((Date.now() - answeredAt) / 1000);
+      if (version === 'v2') return void delaysSeconds.push((Date.now() - answeredAt) / 1000);
       await sleep(500, undefined, { signal }).catch(() => {});
     }
   };
   for (const url of urls) void waitFor(url);
   return {
     pods: urls.length,
-    rewritten: () => after.length,
-    seconds: () => (after.length === urls.length ? { first: Math.min(...after), last: Math.max(...after) } : null),
+    rewritten: () => delaysSeconds.length,
+    seconds: () => (delaysSeconds.length === urls.length ? { first: Math.min(...delaysSeconds), last: Math.max(...delaysSeconds) } : null),
   };
 }

@@ -7,9 +7,9 @@ import { trace } from '../../test/fleet/trace.ts';
 
 const PICTURE = 'docs/pictures/trace.svg';
 /** The second at which wave 2 is approved. */
-const APPROVED = 15;
+const APPROVAL_SECOND = 15;
 const REFUSAL = 'unknown key "timeot"';
-const [WIDTH, NAMES, ROW, MARGIN] = [820, 250, 24, 16];
+const [WIDTH, NAME_COLUMN_WIDTH, ROW_HEIGHT, MARGIN] = [820, 250, 24, 16];
 
 export function tracePicture(): string {
   return drawSvg(rowsOf(spansOfRollout(), null, 0));
@@ -29,12 +29,12 @@ function spansOfRollout(): readonly Span[] {
   fleet.source = { kind: 'present', revision: 'r2' };
   return trace(fleet, 40, {
     answer: ({ name, asked }, second) => {
-      const isRefusal = name === 'pod-3' && second >= APPROVED && asked?.revision === 'r2';
+      const isRefusal = name === 'pod-3' && second >= APPROVAL_SECOND && asked?.revision === 'r2';
       const stepsMs = { assign: 40, swap: 5, fire: 30, verify: 125 + 90 * Number(name.at(-1)), ...(isRefusal && { back: 150 }) };
       return { tookMs: Object.values(stepsMs).reduce((sum, ms) => sum + ms), stepsMs, ...(isRefusal && { refusal: REFUSAL }) };
     },
     happen: (second) => {
-      const approve = second < APPROVED ? null : { by: 'alice', reason: null, wave: 2 };
+      const approve = second < APPROVAL_SECOND ? null : { by: 'alice', reason: null, wave: 2 };
       fleet.actions = { abort: null, pause: null, promote: null, approve };
     },
   });
@@ -43,9 +43,9 @@ function spansOfRollout(): readonly Span[] {
 type Row = { readonly span: Span; readonly depth: number };
 
 /** Only two reloads show their steps: the canary's, and the one that was refused. */
-function rowsOf(spans: readonly Span[], above: string | null, depth: number): readonly Row[] {
+function rowsOf(spans: readonly Span[], parentSpanId: string | null, depth: number): readonly Row[] {
   return spans
-    .filter(({ parentId }) => parentId === above)
+    .filter(({ parentId }) => parentId === parentSpanId)
     .toSorted((a, b) => a.start - b.start || b.end - a.end)
     .flatMap((span) => {
       const isFolded = span.name === 'reload' && span.error === null && span !== spans.find(({ name }) => name === 'reload');
@@ -57,21 +57,25 @@ function drawSvg(rows: readonly Row[]): string {
   const [root] = rows;
   if (root === undefined) throw new Error('there is no trace');
   const { start, end } = root.span;
-  const scale = (WIDTH - NAMES - 2 * MARGIN - 70) / (end - start);
-  const height = rows.length * ROW + 2 * MARGIN;
+  const scale = (WIDTH - NAME_COLUMN_WIDTH - 2 * MARGIN - 70) / (end - start);
+  const height = rows.length * ROW_HEIGHT + 2 * MARGIN;
   const lines = rows.map(({ span, depth }, i) => {
-    const [x, y, width] = [NAMES + MARGIN + (span.start - start) * scale, MARGIN + i * ROW, Math.max(2, (span.end - span.start) * scale)];
+    const [x, y, width] = [
+      NAME_COLUMN_WIDTH + MARGIN + (span.start - start) * scale,
+      MARGIN + i * ROW_HEIGHT,
+      Math.max(2, (span.end - span.start) * scale),
+    ];
     const kind = span.error === null ? 'good' : 'bad';
     const pod = span.fields['k8s.pod.name'];
-    const says = [
+    const label = [
       formatDuration(span.end - span.start),
       ...(pod === undefined ? [] : [pod, ...(span.error === null ? [] : [span.error])]),
     ].join(', ');
     // If the label does not fit after the bar, it goes before the bar.
-    const [at, anchor] = x + width > WIDTH - 200 && x > NAMES + 200 ? [x - 6, 'end'] : [x + width + 6, 'start'];
+    const [at, anchor] = x + width > WIDTH - 200 && x > NAME_COLUMN_WIDTH + 200 ? [x - 6, 'end'] : [x + width + 6, 'start'];
     return `  <text class="text" x="${MARGIN + depth * 16}" y="${y + 16}">${span.name}</text>
   <rect class="${kind}" x="${round(x)}" y="${y + 5}" width="${round(width)}" height="14" rx="2"/>
-  <text class="soft" x="${round(at)}" y="${y + 16}" text-anchor="${anchor}" font-size="12">${escapeXml(says)}</text>
+  <text class="soft" x="${round(at)}" y="${y + 16}" text-anchor="${anchor}" font-size="12">${escapeXml(label)}</text>
 `;
   });
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" role="img" aria-labelledby="title" font-family="system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif" font-size="13">

@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from 'yaml';
 
-/** One value of the chart. `says` is the comment above it, or null if only its parent has a comment. */
+/** One value of the chart. `fallback` is its default, as JSON. `says` is the comment above it, or null if only its parent has a comment. */
 export type Value = { readonly path: string; readonly fallback: string; readonly says: string | null };
 
 export const README = new URL('../../charts/fleet-reload/README.md', import.meta.url);
@@ -11,23 +11,24 @@ const HEADING = '## Values\n';
 
 /** Returns the whole README. The text above the heading is written by hand, and is kept. */
 export function readme(): string {
-  const [byHand] = readFileSync(README, 'utf8').split(HEADING);
+  const [handWritten] = readFileSync(README, 'utf8').split(HEADING);
   const rows = values().map(({ path, fallback, says }) => `| \`${path}\` | \`${fallback}\` | ${says ?? ''} |`);
-  return `${byHand}${HEADING}\n| value | default | |\n|---|---|---|\n${rows.join('\n')}\n`;
+  return `${handWritten}${HEADING}\n| value | default | |\n|---|---|---|\n${rows.join('\n')}\n`;
 }
 
 /** Returns the values in the order of the file. A map counts as one value, unless its entries have comments. */
 export function values(): readonly Value[] {
   const document = parseDocument(readFileSync(new URL('../../charts/fleet-reload/values.yaml', import.meta.url), 'utf8'));
-  return below(document.contents as YAMLMap, '');
+  return valuesOfMap(document.contents as YAMLMap, '');
 }
 
-function below({ items, commentBefore }: YAMLMap, above: string): readonly Value[] {
+function valuesOfMap({ items, commentBefore }: YAMLMap, pathPrefix: string): readonly Value[] {
   return items.flatMap((pair, i) => {
-    const says = commentOf(pair) ?? (i === 0 && above !== '' && commentBefore ? flat(commentBefore) : null);
-    const path = `${above}${keyOf(pair)}`;
+    // The yaml package attaches the comment above a nested map's first key to the map itself.
+    const says = commentOf(pair) ?? (i === 0 && pathPrefix !== '' && commentBefore ? toTableCell(commentBefore) : null);
+    const path = `${pathPrefix}${keyOf(pair)}`;
     const { value } = pair;
-    if (isMap(value) && value.items.length > 0 && hasComments(value)) return below(value, `${path}.`);
+    if (isMap(value) && value.items.length > 0 && hasComments(value)) return valuesOfMap(value, `${path}.`);
     return [{ path, fallback: JSON.stringify((value as { toJSON: () => unknown }).toJSON()), says }];
   });
 }
@@ -37,14 +38,14 @@ function hasComments({ items, commentBefore }: YAMLMap): boolean {
 }
 
 function commentOf({ key }: Pair): string | null {
-  return isScalar(key) && key.commentBefore ? flat(key.commentBefore) : null;
+  return isScalar(key) && key.commentBefore ? toTableCell(key.commentBefore) : null;
 }
 
 function keyOf({ key }: Pair): string {
   return isScalar(key) ? String(key.value) : '';
 }
 
-function flat(comment: string): string {
+function toTableCell(comment: string): string {
   return comment.replaceAll(/\n */g, ' ').replaceAll('|', '\\|').trim();
 }
 

@@ -47,8 +47,9 @@ ${listReasons()
 
 type Phase = typeof INITIAL_PROGRESS.phase;
 
-function statusesIn(of: Phase): readonly string[] {
-  const facts = { progress: { ...INITIAL_PROGRESS, phase: of }, pods: [], generation: 1, now: 0 };
+/** The status (True or False) of each condition in this phase. */
+function statusesIn(policyPhase: Phase): readonly string[] {
+  const facts = { progress: { ...INITIAL_PROGRESS, phase: policyPhase }, pods: [], generation: 1, now: 0 };
   return buildConditions(facts, []).map(({ status }) => status);
 }
 

@@ -39,12 +39,12 @@ function guide(): Generated {
   const gates = Object.entries(GATES).map(
     ([name, { docs }]) => `- [\`gates.${name}\`](reference/reloadpolicy.md#spec.gates.${name}): ${docs}`,
   );
-  return { path, text: within(within(readFileSync(path, 'utf8'), 'handles', handles), 'gates', gates) };
+  return { path, text: replaceSection(replaceSection(readFileSync(path, 'utf8'), 'handles', handles), 'gates', gates) };
 }
 
-/** Replaces the text between the comments `<!-- what: … -->` and `<!-- end -->` with `lines`. */
-function within(page: string, what: string, lines: readonly string[]): string {
-  const [start = '', ...rest] = page.split(new RegExp(`(<!-- ${what}: .* -->\\n)`));
+/** Replaces the text between the comments `<!-- SECTION: … -->` and `<!-- end -->` with `lines`. */
+function replaceSection(page: string, section: string, lines: readonly string[]): string {
+  const [start = '', ...rest] = page.split(new RegExp(`(<!-- ${section}: .* -->\\n)`));
   const [comment = '', after = ''] = rest;
   return `${start}${comment}\n${lines.join('\n')}\n\n${after.slice(after.indexOf('<!-- end -->'))}`;
 }

@@ -67,10 +67,10 @@ function blobsOf(image: Image, baseLayer?: Buffer): readonly [Blob, ...Blob[]] {
       rootfs: { type: 'layers', diff_ids: [base.unzipped ?? base.digest, layer.descriptor.digest] },
     }),
   );
-  const below = { mediaType: base.unzipped === undefined ? LAYER : `${LAYER}+gzip`, digest: base.digest, size: base.size };
-  const layers = [below, layer.descriptor];
+  const baseDescriptor = { mediaType: base.unzipped === undefined ? LAYER : `${LAYER}+gzip`, digest: base.digest, size: base.size };
+  const layers = [baseDescriptor, layer.descriptor];
   const manifest = blob(MANIFEST, json({ schemaVersion: 2, mediaType: MANIFEST, config: config.descriptor, layers }));
-  return [manifest, config, layer, ...(baseLayer ? [{ descriptor: below, bytes: baseLayer }] : [])];
+  return [manifest, config, layer, ...(baseLayer ? [{ descriptor: baseDescriptor, bytes: baseLayer }] : [])];
 }
 
 function layout(ref: string, main: Blob, parts: readonly Blob[]): Buffer {

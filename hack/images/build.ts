@@ -16,27 +16,27 @@ import { untar } from './tar.ts';
 type Name = keyof typeof PROGRAMS;
 
 const ROOT = join(import.meta.dirname, '../..');
-const whole = process.argv.includes('--whole');
+const includesBase = process.argv.includes('--whole');
 const { base, layer } = readBase(join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'fleet-reload/images/node.tar'));
 
 const refs = chartRefs();
 for (const name of ['operator', 'sidecar'] as const)
-  await make(name, imageOf(PROGRAMS[name], await bundledFiles(PROGRAMS[name]), refs[name], base));
+  await writeImage(name, imageOf(PROGRAMS[name], await bundledFiles(PROGRAMS[name]), refs[name], base));
 
 /** Returns the image names from the chart's default values. */
 function chartRefs(): Readonly<Record<Name, string>> {
-  type Named = { readonly repository: string; readonly tag: string };
+  type ImageValues = { readonly repository: string; readonly tag: string };
   const { image, sidecar } = parse(readFileSync(join(ROOT, 'charts/fleet-reload/values.yaml'), 'utf8')) as {
-    readonly image: Named;
-    readonly sidecar: { readonly image: Named };
+    readonly image: ImageValues;
+    readonly sidecar: { readonly image: ImageValues };
   };
-  const refOf = ({ repository, tag }: Named) => `${repository}:${tag}`;
+  const refOf = ({ repository, tag }: ImageValues) => `${repository}:${tag}`;
   return { operator: refOf(image), sidecar: refOf(sidecar.image) };
 }
 
-async function make(name: string, image: Image): Promise<void> {
-  const file = join(ROOT, 'dist/images', whole ? 'whole' : '', `${name}.tar`);
-  const bytes = archive(image, whole ? layer : undefined);
+async function writeImage(name: string, image: Image): Promise<void> {
+  const file = join(ROOT, 'dist/images', includesBase ? 'whole' : '', `${name}.tar`);
+  const bytes = archive(image, includesBase ? layer : undefined);
   if (existsSync(file) && readFileSync(file).equals(bytes)) return;
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(`${file}.${process.pid}`, bytes);

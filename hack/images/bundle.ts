@@ -12,8 +12,8 @@ export type Bundle = {
   readonly packages: readonly string[];
 };
 
-export async function bundle(...given: Parameters<typeof buildBundle>): Promise<Buffer> {
-  return (await buildBundle(...given)).bytes;
+export async function bundle(...args: Parameters<typeof buildBundle>): Promise<Buffer> {
+  return (await buildBundle(...args)).bytes;
 }
 
 /** `variables` replace `process.env.NAME` in the code. Throws esbuild's error, with file and line, if the build fails. */

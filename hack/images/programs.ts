@@ -40,7 +40,7 @@ export const PROGRAMS = {
 
 /** Builds the files that the image adds to its base. */
 export async function bundledFiles({ files }: Program): Promise<readonly (Bundle & { readonly path: string })[]> {
-  return await Promise.all(Object.entries(files).map(async ([path, made]) => ({ path, ...(await made()) })));
+  return await Promise.all(Object.entries(files).map(async ([path, build]) => ({ path, ...(await build()) })));
 }
 
 export function imageOf({ path, flags, env }: Program, files: Image['files'], ref: string, base: Base): Image {

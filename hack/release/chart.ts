@@ -15,12 +15,12 @@ export function packagedChart(digests: { readonly operator: string; readonly sid
     .toSorted((a, b) => Number(b.endsWith('/Chart.yaml')) - Number(a.endsWith('/Chart.yaml')))
     .map((path): Entry => {
       const bytes = readFileSync(join(CHARTS, path));
-      return { path, bytes: path === 'fleet-reload/values.yaml' ? Buffer.from(released(bytes.toString(), digests)) : bytes };
+      return { path, bytes: path === 'fleet-reload/values.yaml' ? Buffer.from(withImageDigests(bytes.toString(), digests)) : bytes };
     });
   return gzipSync(tar(entries));
 }
 
-function released(values: string, { operator, sidecar }: Parameters<typeof packagedChart>[0]): string {
+function withImageDigests(values: string, { operator, sidecar }: Parameters<typeof packagedChart>[0]): string {
   const document = parseDocument(values);
   for (const [path, digest] of [[['image'], operator] as const, [['sidecar', 'image'], sidecar] as const]) {
     document.setIn([...path, 'tag'], '');

@@ -27,15 +27,15 @@ const { version } = JSON.parse(read('package.json')) as { version: string };
 const notes = notesOf(read('CHANGELOG.md'), version);
 if (git('status', '--porcelain') !== '') throw new Error('there are changes that are in no commit: a release is made of one');
 const commit = git('rev-parse', 'HEAD');
-const npm = await npmComponents();
+const lookUpNpmComponents = await npmComponents();
 
 rmSync(OUT, { recursive: true, force: true });
 mkdirSync(OUT, { recursive: true });
-const work = mkdtempSync(join(ROOT, 'dist/.release-'));
+const workFolder = mkdtempSync(join(ROOT, 'dist/.release-'));
 try {
-  const digests = await images();
-  write(`fleet-reload-${version}.tgz`, packagedChart(digests), [], []);
-  await plugins();
+  const digests = await writeImages();
+  writeArtifact(`fleet-reload-${version}.tgz`, packagedChart(digests), [], []);
+  await writePlugins();
   writeFileSync(join(OUT, 'NOTES.md'), notes);
   writeFileSync(
     join(OUT, 'SHA256SUMS'),
@@ -45,21 +45,21 @@ try {
       .join(''),
   );
 } finally {
-  rmSync(work, { recursive: true, force: true });
+  rmSync(workFolder, { recursive: true, force: true });
 }
 
 /** Writes both images, and returns the digests that they will have in a registry. */
-async function images(): Promise<{ readonly operator: string; readonly sidecar: string }> {
+async function writeImages(): Promise<{ readonly operator: string; readonly sidecar: string }> {
   const { packages } = JSON.parse(read('package-lock.json')) as { packages: Record<string, { version: string }> };
   const node = packages['node_modules/node']?.version ?? '';
   const bases: { readonly bytes: Buffer; readonly fetched: readonly Component[]; readonly base: Base }[] = [];
   for (const architecture of ['amd64', 'arm64']) {
-    const folder = join(work, architecture);
-    await step(`the base for ${architecture}`, 'hack/release/base.sh', architecture, node, folder);
+    const folder = join(workFolder, architecture);
+    await runStep(`the base for ${architecture}`, 'hack/release/base.sh', architecture, node, folder);
     const layer = readFileSync(join(folder, 'layer.tar'));
     const bytes = await gzip(layer);
     const env = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'NODE_ENV=production'];
-    const fetched = rows(folder).map(([name = '', packageVersion = '', sha256 = '']) =>
+    const fetched = readPackageRows(folder).map(([name = '', packageVersion = '', sha256 = '']) =>
       fetchedComponent(name, packageVersion, sha256, architecture),
     );
     bases.push({ bytes, fetched, base: { digest: digestOf(bytes), unzipped: digestOf(layer), size: bytes.length, architecture, env } });
@@ -68,37 +68,37 @@ async function images(): Promise<{ readonly operator: string; readonly sidecar: 
   const image = async (name: keyof typeof PROGRAMS) => {
     const files = await bundledFiles(PROGRAMS[name]);
     const ref = `fleet-reload-${name}:${version}`;
-    const made = archiveOfAll(bases.map(({ base, bytes }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]));
-    const inside = npm(files.flatMap((file) => file.packages));
-    write(`fleet-reload-${name}-${version}.oci.tar`, made.bytes, [...fetched, ...inside], fetched, made.digest);
-    return made.digest;
+    const builtImage = archiveOfAll(bases.map(({ base, bytes }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]));
+    const bundled = lookUpNpmComponents(files.flatMap((file) => file.packages));
+    writeArtifact(`fleet-reload-${name}-${version}.oci.tar`, builtImage.bytes, [...fetched, ...bundled], fetched, builtImage.digest);
+    return builtImage.digest;
   };
   return { operator: await image('operator'), sidecar: await image('sidecar') };
 }
 
-async function plugins(): Promise<void> {
+async function writePlugins(): Promise<void> {
   const { bytes: source, packages } = await wholePlugin();
-  const file = join(work, 'plugin.mjs');
+  const file = join(workFolder, 'plugin.mjs');
   writeFileSync(file, source);
-  const folder = join(work, 'plugin');
-  await step('the plugin', 'hack/release/plugin.sh', file, folder);
+  const folder = join(workFolder, 'plugin');
+  await runStep('the plugin', 'hack/release/plugin.sh', file, folder);
   const platforms = [];
-  for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of rows(folder)) {
+  for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of readPackageRows(folder)) {
     const program = { path: 'kubectl-reload', bytes: readFileSync(join(folder, platform)), runs: true };
     const bytes = await gzip(tar([program, { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), runs: true }]));
     const fetched = [fetchedComponent(name, packageVersion, sha256, platform)];
     const archive = `kubectl-reload-${version}-${platform}.tar.gz`;
-    platforms.push({ platform, archive, sha256: write(archive, bytes, [...fetched, ...npm(packages)], fetched) });
+    platforms.push({ platform, archive, sha256: writeArtifact(archive, bytes, [...fetched, ...lookUpNpmComponents(packages)], fetched) });
   }
   writeFileSync(join(OUT, 'reload.yaml'), krewManifest(version, platforms));
 }
 
 /** Writes a file with its SBOM and provenance, and returns its SHA-256. For an image, both documents name `digest` instead. */
-function write(name: string, bytes: Buffer, inside: readonly Component[], fetched: readonly Component[], digest?: string): string {
+function writeArtifact(name: string, bytes: Buffer, bundled: readonly Component[], fetched: readonly Component[], digest?: string): string {
   const sha256 = sha256Of(bytes);
   const subject = { name: digest === undefined ? name : name.replace(/-[^-]*$/, ''), sha256: digest?.replace('sha256:', '') ?? sha256 };
   writeFileSync(join(OUT, name), bytes);
-  writeFileSync(join(OUT, `${name}.sbom.json`), `${JSON.stringify(sbom(subject, version, inside), null, 2)}\n`);
+  writeFileSync(join(OUT, `${name}.sbom.json`), `${JSON.stringify(sbom(subject, version, bundled), null, 2)}\n`);
   writeFileSync(join(OUT, `${name}.provenance.json`), `${JSON.stringify(provenance(subject, version, commit, fetched), null, 2)}\n`);
   console.log(name);
   return sha256;
@@ -116,21 +116,20 @@ async function npmComponents(): Promise<(packages: readonly string[]) => readonl
   });
   const { components } = JSON.parse(stdout) as { components: readonly Component[] };
   const known = new Map(components.map((component) => [component['bom-ref'], component]));
-  return (packages) =>
-    packages.map((name) => known.get(name) ?? failed(`${name} is in a bundle, and no dependency of package.json has it`));
+  return (packages) => packages.map((name) => known.get(name) ?? fail(`${name} is in a bundle, and no dependency of package.json has it`));
 }
 
 /** Prints `what` as progress, then runs the script. */
-async function step(what: string, program: string, ...args: readonly string[]): Promise<void> {
+async function runStep(what: string, program: string, ...args: readonly string[]): Promise<void> {
   console.log(what);
   await run(join(ROOT, program), args, { cwd: ROOT });
 }
 
-function rows(folder: string): readonly (readonly string[])[] {
+function readPackageRows(folder: string): readonly (readonly string[])[] {
   const lines = readFileSync(join(folder, 'packages.tsv'), 'utf8').trim().split('\n');
   return lines.map((line) => line.split('\t'));
 }
 
-function failed(message: string): never {
+function fail(message: string): never {
   throw new Error(message);
 }

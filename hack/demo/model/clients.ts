@@ -15,14 +15,14 @@ const CLIENTS = 2;
 /** The timeout is long, because five servers may start at once on a busy machine. */
 const TIMEOUT_MS = 30_000;
 
-export function clients(at: string, signal: AbortSignal): Clients {
+export function clients(baseUrl: string, signal: AbortSignal): Clients {
   const failures: string[] = [];
   const outputs = new Set<number>();
   let count = 0;
   const client = async () => {
     while (!signal.aborted) {
       count += 1;
-      await askOnce(at).then(
+      await askOnce(baseUrl).then(
         (answer) => void outputs.add(answer),
         (error: Error) => void failures.push(error.message),
       );
@@ -32,10 +32,10 @@ export function clients(at: string, signal: AbortSignal): Clients {
   return { count: () => count, failures: () => failures, outputs: () => [...outputs] };
 }
 
-/** Sends one request to the model `fraud` at the base URL `at`, and returns its output. */
-export function askOnce(at: string): Promise<number> {
+/** Sends one request to the model `fraud` at the base URL `baseUrl`, and returns its output. */
+export function askOnce(baseUrl: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    const sent = request(`${at}/v2/models/fraud/infer`, { method: 'POST', agent: false, timeout: TIMEOUT_MS }, (response) => {
+    const sent = request(`${baseUrl}/v2/models/fraud/infer`, { method: 'POST', agent: false, timeout: TIMEOUT_MS }, (response) => {
       text(response).then((body) => {
         if (response.statusCode !== 200) return reject(new Error(`status ${response.statusCode}: ${body.slice(0, 200)}`));
         const [output] = (JSON.parse(body) as { readonly outputs: readonly { readonly data: readonly number[] }[] }).outputs;

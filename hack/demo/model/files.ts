@@ -35,10 +35,10 @@ export async function startHost(address: string, signal: AbortSignal): Promise<H
   signal.addEventListener('abort', () => server.close());
   const { port } = server.address() as { readonly port: number };
   const pointer = (version: string) => {
-    const own = [...files].filter(([at]) => at.startsWith(`/${version}/`));
-    const listed = own.map(([at, text]) => ({
-      path: at.slice(version.length + 2),
-      uri: `https://${address}:${port}${at}`,
+    const versionFiles = [...files].filter(([urlPath]) => urlPath.startsWith(`/${version}/`));
+    const listed = versionFiles.map(([urlPath, text]) => ({
+      path: urlPath.slice(version.length + 2),
+      uri: `https://${address}:${port}${urlPath}`,
       sha256: createHash('sha256').update(text).digest('hex'),
     }));
     return JSON.stringify({ name: 'fraud', version, files: listed });

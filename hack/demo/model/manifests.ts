@@ -45,23 +45,23 @@ export function policyFor(address: string, { ca }: Host): readonly object[] {
   ];
 }
 
-/** `installed`: the folder that test/models/install.sh prints. Its server needs this machine's Python and libraries. */
-export function servers(installed: string, replicas: number): readonly object[] {
-  const [python = ''] = readdirSync(join(installed, 'lib'));
+/** `tritonFolder`: the folder that test/models/install.sh prints. Its server needs this machine's Python and libraries. */
+export function servers(tritonFolder: string, replicas: number): readonly object[] {
+  const [python = ''] = readdirSync(join(tritonFolder, 'lib'));
   const server = `/triton/lib/${python}/site-packages/pytriton/tritonserver`;
   // The virtual environment may use another Python than the system's.
-  const [, home = '/usr/bin'] = /^home = (.*)$/m.exec(readFileSync(join(installed, 'pyvenv.cfg'), 'utf8')) ?? [];
-  const base = dirname(home);
-  const host = {
+  const [, home = '/usr/bin'] = /^home = (.*)$/m.exec(readFileSync(join(tritonFolder, 'pyvenv.cfg'), 'utf8')) ?? [];
+  const pythonPrefix = dirname(home);
+  const hostMounts = {
     usr: ['/usr', '/usr'],
     lib: ['/usr/lib', '/lib'],
     lib64: ['/usr/lib64', '/lib64'],
-    triton: [installed, '/triton'],
-    ...(base !== '/usr' && { python: [base, base] as const }),
+    triton: [tritonFolder, '/triton'],
+    ...(pythonPrefix !== '/usr' && { python: [pythonPrefix, pythonPrefix] as const }),
   } as const;
   const [mounts, volumes] = [
-    Object.entries(host).map(([name, [, mountPath]]) => ({ name, mountPath, readOnly: true })),
-    Object.entries(host).map(([name, [path]]) => ({ name, hostPath: { path } })),
+    Object.entries(hostMounts).map(([name, [, mountPath]]) => ({ name, mountPath, readOnly: true })),
+    Object.entries(hostMounts).map(([name, [path]]) => ({ name, hostPath: { path } })),
   ];
   const options = [
     '--model-repository /models',
@@ -76,7 +76,7 @@ export function servers(installed: string, replicas: number): readonly object[] 
     command: ['sh', '-c', `exec ${server}/bin/tritonserver ${options.join(' ')}`],
     env: [
       { name: 'PATH', value: '/triton/bin:/usr/bin:/bin' },
-      { name: 'LD_LIBRARY_PATH', value: `${base}/lib:/usr/lib/x86_64-linux-gnu` },
+      { name: 'LD_LIBRARY_PATH', value: `${pythonPrefix}/lib:/usr/lib/x86_64-linux-gnu` },
     ],
     // A pod gets traffic only after its server has loaded the model.
     readinessProbe: { httpGet: { path: '/v2/models/fraud/ready', port: PORT }, periodSeconds: 1, failureThreshold: 2 },
@@ -87,14 +87,19 @@ export function servers(installed: string, replicas: number): readonly object[] 
       { name: 'tmp', mountPath: '/tmp' },
     ],
   };
-  const own = [
+  const podVolumes = [
     { name: 'pointer', configMap: { name: 'fraud-model' } },
     { name: 'models', emptyDir: {} },
     { name: 'tmp', emptyDir: {} },
   ];
   const template = {
     metadata: { labels: { ...LABELS, 'fleetreload.dev/inject': 'true' } },
-    spec: { automountServiceAccountToken: false, terminationGracePeriodSeconds: 5, containers: [container], volumes: [...volumes, ...own] },
+    spec: {
+      automountServiceAccountToken: false,
+      terminationGracePeriodSeconds: 5,
+      containers: [container],
+      volumes: [...volumes, ...podVolumes],
+    },
   };
   return [
     {
