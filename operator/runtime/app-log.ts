@@ -14,17 +14,17 @@ import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Watches } from './watches/watches.ts';
 
 /** The most pods whose log is read in one reconcile. The other pods usually logged the same error. */
-const MAX_READ = 3;
+const MAX_LOGS_PER_RECONCILE = 3;
 const MAX_BYTES = 64 * 1024;
 const MAX_LINE_LENGTH = 200;
 const TIMEOUT_MS = 2000;
 const ERROR_WORDS = /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
 /** Lines of an access log are skipped, because a request's path may contain such a word. */
-const REQUEST = /"[A-Z]+ \S+ HTTP\//;
+const ACCESS_LOG_LINE = /"[A-Z]+ \S+ HTTP\//;
 /** `stripVTControlCharacters` is not used: it takes seconds for 64 KiB of escapes that never end. */
 const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}[A-Za-z]`, 'g');
 /** A timestamp at the start of a line, such as `2026/12/19 18:04:11 `. */
-const TIME = /^[-\d/:.,+TZ ]+ /;
+const LEADING_TIMESTAMP = /^[-\d/:.,+TZ ]+ /;
 
 /**
  * Adds a line of the app's log to the message of each pod that refused an edit.
@@ -34,33 +34,35 @@ const TIME = /^[-\d/:.,+TZ ]+ /;
 export async function withAppLogs(observed: Observed, context: Pick<Context, 'kube' | 'policies' | 'cache' | 'now'>): Promise<Observed> {
   const { policy, situation } = observed;
   const { uid } = policy.metadata;
-  const refusing = handleKindIn(policy.spec.handle)?.kind.answers ? [] : situation.pods.filter(({ refused }) => refused !== null);
-  if (refusing.length === 0) {
+  // Some kinds of handle, such as an HTTP call, get an answer from the app. Their refusals need no log.
+  const refusingPods = handleKindIn(policy.spec.handle)?.kind.answers ? [] : situation.pods.filter(({ refused }) => refused !== null);
+  if (refusingPods.length === 0) {
     context.cache.appLogs.delete(uid);
     return observed;
   }
-  const before = context.cache.appLogs.get(uid);
-  let mayRead = MAX_READ;
+  const cachedHints = context.cache.appLogs.get(uid);
+  let readsLeft = MAX_LOGS_PER_RECONCILE;
   const hints = await Promise.all(
-    refusing.map(async (pod) => {
-      const key = keyOf(pod);
-      return [key, before?.get(key) ?? (await logHintFor(pod, observed, mayRead-- > 0, context))] as const;
+    refusingPods.map(async (pod) => {
+      const key = attemptKeyOf(pod);
+      return [key, cachedHints?.get(key) ?? (await logHintFor(pod, observed, readsLeft-- > 0, context))] as const;
     }),
   );
-  const known = new Map(hints);
+  const hintsByAttempt = new Map(hints);
   // The log is read once for each attempt, so that the message stays the same between reconciles.
-  context.cache.appLogs.set(uid, known);
+  context.cache.appLogs.set(uid, hintsByAttempt);
   const pods = situation.pods.map((pod) => {
-    const more = pod.refused && known.get(keyOf(pod));
-    return more ? { ...pod, refused: { ...pod.refused, message: `${pod.refused.message}; ${more}` } } : pod;
+    const hint = pod.refused && hintsByAttempt.get(attemptKeyOf(pod));
+    return hint ? { ...pod, refused: { ...pod.refused, message: `${pod.refused.message}; ${hint}` } } : pod;
   });
   return { ...observed, situation: { ...situation, pods } };
 }
 
-function keyOf({ uid, refused }: TargetPod): string {
+function attemptKeyOf({ uid, refused }: TargetPod): string {
   return `${uid} ${refused?.revision} ${refused?.attempt}`;
 }
 
+/** The text to add to the pod's refusal: an error line of its log, or else the kubectl command that shows the log. */
 async function logHintFor(
   { uid, name, refused }: TargetPod,
   { policy, pods }: Observed,
@@ -71,13 +73,14 @@ async function logHintFor(
   const container = signalTarget(policy.spec.handle)?.container ?? pod?.containers[0]?.name ?? '';
   const askedAt = refused?.askedAt;
   const path = `/api/v1/namespaces/${policy.metadata.namespace}/pods/${name}/log`;
-  const mayRepeat = () =>
+  // The line goes into the policy's status. So the log is quoted only if the app can know no Secret.
+  const mayQuoteLog = () =>
     pod !== undefined && !hasSecret(pod) && policies.list(policy.metadata.namespace).every((entry) => givesNoSecret(entry, pod.labels));
-  const line = mayRead && askedAt !== undefined && mayRepeat() ? await findErrorLine(kube, path, container, now() - askedAt) : null;
+  const line = mayRead && askedAt !== undefined && mayQuoteLog() ? await findErrorLine(kube, path, container, now() - askedAt) : null;
   return line === null ? `kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} may say why` : `its log says: ${line}`;
 }
 
-/** An app may log a Secret that it has. A policy can also give it one, over the network or through the sidecar. */
+/** Whether the policy gives no Secret to a pod with these labels. False if this version cannot parse the policy. */
 function givesNoSecret(entry: PolicyEntry, labels: Pod['labels']): boolean {
   if (entry.kind === 'unreadable') return false;
   const { targets, handle } = entry.policy.spec;
@@ -91,8 +94,8 @@ async function findErrorLine(kube: Pick<Kube, 'watch'>, path: string, container:
   for (const previous of [false, true]) {
     // The log line is optional, so a missing right, a missing container or a timeout is ignored.
     const text = await readLog(kube, path, { ...query, previous }).catch(() => '');
-    const line = text.split('\n').find((it) => ERROR_WORDS.test(it) && !REQUEST.test(it));
-    if (line !== undefined) return firstLine(line.replace(TIME, ''), MAX_LINE_LENGTH);
+    const line = text.split('\n').find((it) => ERROR_WORDS.test(it) && !ACCESS_LOG_LINE.test(it));
+    if (line !== undefined) return firstLine(line.replace(LEADING_TIMESTAMP, ''), MAX_LINE_LENGTH);
   }
   return null;
 }
@@ -104,7 +107,7 @@ async function readLog(kube: Pick<Kube, 'watch'>, path: string, query: Query): P
 }
 
 /** The rate at which refusals of one namespace may be compared with policies. 100,000 comparisons take up to 0.3 s. */
-const COMPARED = { perSecond: 20_000, burst: 100_000 };
+const COMPARISON_RATE = { perSecond: 20_000, burst: 100_000 };
 
 /**
  * Returns a function that removes the app's own words from a refusal's message, if they could contain a Secret.
@@ -114,14 +117,14 @@ export function createRedactor(
   { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,
   clock: Pick<Clock, 'now'>,
 ): (address: string, message: string) => string {
-  const mayCompare = createBuckets(COMPARED, clock);
-  const isQuoted = (pod: Pod) => {
+  const mayCompare = createBuckets(COMPARISON_RATE, clock);
+  const mayQuoteApp = (pod: Pod) => {
     if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length)) return false;
     const selecting = policiesOf(pod).map((key) => policies.get(key));
     return selecting.length > 0 && selecting.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy));
   };
   return (address, message) => {
     const pod = podAt(address);
-    return pod !== undefined && isQuoted(pod) ? message : withoutQuotes(message);
+    return pod !== undefined && mayQuoteApp(pod) ? message : withoutQuotes(message);
   };
 }

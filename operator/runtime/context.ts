@@ -31,11 +31,14 @@ export type Context = {
   readonly kube: Kube;
   /** The operator's own namespace. A freeze on it applies to the whole cluster. */
   readonly namespace: string;
+  /** The namespaces that the operator is configured to watch, and those in which it may read Secrets. */
   readonly rights: Rights;
+  /** What the watches can really read. RBAC may allow less than `rights`. */
   readonly sees: Sees;
   readonly policies: Pick<Store<PolicyEntry>, 'get' | 'list'>;
   readonly reloads: Pick<Store<Reload>, 'get' | 'list'>;
   readonly pods: Pick<Store<Pod>, 'get' | 'list'>;
+  /** By namespace: the reason for its freeze, or null. A freeze is an annotation that holds all rollouts. */
   readonly freezes: Pick<Store<string | null>, 'get'>;
   readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get'>;
   readonly budgets: Pick<Store<DisruptionBudget>, 'list'>;
@@ -54,9 +57,12 @@ export type Context = {
   readonly isLabelled: (namespace: string) => boolean;
   readonly gates: Pick<Gates, 'keep' | 'measured'>;
   readonly webhookPods: Pick<WebhookPods, 'areDown'>;
+  /** The preflight checks, which test an edit before any pod gets it. */
   readonly checks: Pick<Checks, 'verdictOn'>;
+  /** The connections to the sidecars. */
   readonly link: Pick<Link, 'report' | 'assign' | 'withdraw'>;
   readonly sources: Pick<SourceReader, 'read'>;
+  /** Stores immutable copies of sources, and the `<source>-stable` objects. */
   readonly revisions: Revisions & Stables;
   readonly cache: LeaderCache;
   /** The names of the receivers of rollout messages, such as a Slack channel. */
@@ -71,7 +77,7 @@ export type Context = {
   readonly createYielder: () => () => Promise<void>;
   /** The current leadership. */
   readonly lead: {
-    /** The Lease's transitions, which are the first number of the epoch. */
+    /** The Lease's `leaseTransitions`. It is the first number of the epoch, by which sidecars recognize and refuse an old leader. */
     readonly transitions: () => number;
     readonly since: Millis;
     /** Whether the pod watch has delivered every change that the previous leader made. */

@@ -15,6 +15,7 @@ import type { Stage } from '../report/traces/rollout-spans.ts';
  * The maps are keyed by the policy's uid, unless their comment says otherwise.
  */
 export type LeaderCache = {
+  /** The files of one revision of a policy. */
   readonly content: (policyUid: string, revision: string) => RevisionContent | undefined;
   readonly contentsOf: (policyUid: string) => readonly RevisionContent[];
   /** The contents of all policies. */
@@ -23,9 +24,10 @@ export type LeaderCache = {
   readonly keep: (policyUid: string, contents: readonly RevisionContent[]) => void;
   /** The newer of the watched policy and the one that this leader wrote last. The watch may lag behind a write. */
   readonly newest: (watched: ReloadPolicy) => ReloadPolicy;
+  /** Remembers the policy as this leader has just written it, and the time of the write. */
   readonly wrote: (policy: ReloadPolicy, at: Millis) => void;
   readonly wroteAt: (policyUid: string) => Millis | null;
-  /** The revision that this leader has written to the `<source>-stable` objects. */
+  /** The revision that this leader has written to the `<source>-stable` objects. Pods start on those objects while no operator answers. */
   readonly bootable: (policyUid: string) => string | undefined;
   readonly madeBootable: (policyUid: string, revision: string) => void;
   /** Writes to Reloads that the watch may not show yet. */
@@ -44,7 +46,7 @@ export type LeaderCache = {
   readonly unreplaced: Map<string, ReadonlyMap<string, string>>;
   /** For each reason why a pod has no sidecar: the time of the last Event. */
   readonly leftOutEvents: Map<string, ReadonlyMap<string, Millis>>;
-  /** The pods that had the candidate when the last rollout ended or began to roll back. */
+  /** The pods that had the candidate when the last rollout ended or began to roll back, for the rollout's history. */
   readonly turnedPods: Map<string, TurnedPods>;
   /** The current stage of the rollout, for its trace. */
   readonly stages: Map<string, Stage | null>;
@@ -69,9 +71,9 @@ type ReloadsCache = {
 
 export function createLeaderCache(): LeaderCache {
   const contents = new Map<string, ReadonlyMap<string, RevisionContent>>();
-  const written = new Map<string, ReloadPolicy>();
-  const times = new Map<string, Millis>();
-  const boots = new Map<string, string>();
+  const writtenPolicies = new Map<string, ReloadPolicy>();
+  const writeTimes = new Map<string, Millis>();
+  const bootableRevisions = new Map<string, string>();
   const byPolicy = {
     bursts: new Map<string, Burst>(),
     changes: new Map<string, Changes>(),
@@ -91,26 +93,27 @@ export function createLeaderCache(): LeaderCache {
     contents: () => [...contents.values()].flatMap((ofPolicy) => [...ofPolicy.values()]),
     keep: (uid, revisions) => contents.set(uid, new Map(revisions.map((revision) => [revision.name, revision]))),
     newest: (watched) => {
-      const own = written.get(watched.metadata.uid);
-      if (own === undefined) return watched;
+      const lastWritten = writtenPolicies.get(watched.metadata.uid);
+      if (lastWritten === undefined) return watched;
       // Since Kubernetes 1.35, the resourceVersions of one kind can be compared as numbers.
       // The spec comes from the watch: the written spec may contain discovered sources, which each reconcile must find again.
-      if (BigInt(watched.metadata.resourceVersion) < BigInt(own.metadata.resourceVersion)) return { ...own, spec: watched.spec };
-      written.delete(watched.metadata.uid);
+      if (BigInt(watched.metadata.resourceVersion) < BigInt(lastWritten.metadata.resourceVersion))
+        return { ...lastWritten, spec: watched.spec };
+      writtenPolicies.delete(watched.metadata.uid);
       return watched;
     },
     wrote: (policy, at) => {
-      written.set(policy.metadata.uid, policy);
-      times.set(policy.metadata.uid, at);
+      writtenPolicies.set(policy.metadata.uid, policy);
+      writeTimes.set(policy.metadata.uid, at);
     },
-    wroteAt: (uid) => times.get(uid) ?? null,
-    bootable: (uid) => boots.get(uid),
-    madeBootable: (uid, revision) => void boots.set(uid, revision),
+    wroteAt: (uid) => writeTimes.get(uid) ?? null,
+    bootable: (uid) => bootableRevisions.get(uid),
+    madeBootable: (uid, revision) => void bootableRevisions.set(uid, revision),
     reloads: { made: createRecentlyCreated(), written: new Map() },
     ...byPolicy,
     turns: new Map(),
     forget: (uid) => {
-      for (const kept of [contents, written, times, boots, ...Object.values(byPolicy)]) kept.delete(uid);
+      for (const map of [contents, writtenPolicies, writeTimes, bootableRevisions, ...Object.values(byPolicy)]) map.delete(uid);
     },
   };
 }

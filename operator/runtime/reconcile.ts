@@ -25,32 +25,39 @@ import { noteReplaced } from '../report/traces/pod-spans.ts';
 import { rolloutSpans, stageOf } from '../report/traces/rollout-spans.ts';
 import type { Context } from './context.ts';
 
-/** Kept objects stay while a terminating pod refers to them. Their deletion is tried again after this time. */
-const FORGET_AGAIN_MS: Millis = 2_000;
+/** A stored copy of a source cannot be deleted while a terminating pod refers to it. The deletion is tried again after this time. */
+const CLEANUP_RETRY_MS: Millis = 2_000;
 
 /**
- * Reconciles the policy `namespace/name`: observe, plan, record, publish.
+ * Reconciles the policy `namespace/name`:
+ * 1. Observe its sources and pods.
+ * 2. Plan the next step of the rollout.
+ * 3. Record the plan in the policy's status.
+ * 4. Act: send revisions to sidecars, or replace pods.
+ * 5. Report: metrics, traces, Events and history.
+ *
  * Returns the time of the next reconcile in ms since 1970, or null if only a change needs one. The queue retries after an error.
  */
 export async function reconcile(key: string, context: Context): Promise<Millis | null> {
-  const seen = await observe(key, context);
-  if (seen === null) return null;
-  const observed = await withAppLogs(seen, context);
-  const planned = withCpuCost(observed, await planAndKeep(observed, context), context);
-  const hasLeft = isLeft(planned);
-  const exempting = context.cache.cpuCosts.count(observed.policy.metadata.uid, () => planExemptions(observed, planned, context));
+  const observedWithoutLogs = await observe(key, context);
+  if (observedWithoutLogs === null) return null;
+  const observed = await withAppLogs(observedWithoutLogs, context);
+  const planned = withCpuCost(observed, await planAndStoreRevisions(observed, context), context);
+  const hasLeft = hasPolicyLeft(planned);
+  // An exemption lets a workload create pods without the sidecar or the pinned revision, if its pods fail to start with them.
+  const exemptionPlan = context.cache.cpuCosts.count(observed.policy.metadata.uid, () => planExemptions(observed, planned, context));
 
   // This process may have been frozen since the reconcile began, and another replica may lead by now.
   if (!context.lead.isLeading()) return null;
-  const isNews = !isLeft(observed.situation);
-  if (hasLeft && isNews && !(await forgetKept(observed.policy, context))) return observed.situation.now + FORGET_AGAIN_MS;
+  const wasActiveBefore = !hasPolicyLeft(observed.situation);
+  if (hasLeft && wasActiveBefore && !(await forgetKept(observed.policy, context))) return observed.situation.now + CLEANUP_RETRY_MS;
   // The CA comes before the status: once the status is written, new pods get their sidecar, and the sidecar needs the CA.
   const isObserving = observed.situation.isObserving === true;
   if (!hasLeft && !isObserving) await context.publishCa(observed.policy.metadata.namespace);
-  // Record comes before publish: a crash between them repeats an assignment, and never forgets a wave.
-  const { policy, requeueAt } = await record(observed, planned, exempting.exemptions, context);
+  // The status is written before pods get anything: a crash between them repeats an assignment, and never forgets a wave.
+  const { policy, requeueAt } = await record(observed, planned, exemptionPlan.exemptions, context);
   if (!context.lead.isLeading()) return null;
-  // Holds come before slots, because the webhook waits for both answers.
+  // The webhook waits for two answers about a new pod: whether it must wait (`holdPods`), and which revision it gets (`assign`).
   const holdAgainAt = await holdPods(observed, planned.holding, context);
   const tryAgainAt = isObserving ? null : await assign(observed, planned, context);
   if (!context.lead.isLeading()) return null;
@@ -63,11 +70,11 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   // After a policy has left, nothing is kept for it.
   if (hasLeft) return null;
 
-  await removeFailed(observed, exempting, context);
+  await removeFailed(observed, exemptionPlan, context);
   await keepHistory(observed, policy, planned, context);
-  if (!isObserving) await makeBootable(observed, planned.progress, context);
+  if (!isObserving) await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);
-  return earliest([planned.wakeAt, requeueAt, holdAgainAt, tryAgainAt, exempting.wakeAt]);
+  return earliest([planned.wakeAt, requeueAt, holdAgainAt, tryAgainAt, exemptionPlan.wakeAt]);
 }
 
 function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, cache }: Context): void {
@@ -84,14 +91,17 @@ function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, c
 async function assign(observed: Observed, planned: Plan, context: Context): Promise<Millis | null> {
   const { policy, situation } = observed;
   const { progress, restarts } = planned;
+  // Without `restartOn`, a policy either replaces pods or reloads them. With it, that depends on the edit.
   if (policy.spec.handle.restartOn === undefined || situation.isLeaving === true) {
     if (restarts !== null) return await restart(observed, planned, restarts, context);
     await publish(observed, planned, context);
     return null;
   }
-  // Whether an edit replaces pods is known only for revisions that this reconcile has observed. The next reconcile, which comes at once, knows the new one.
+  // Whether an edit replaces pods is known only for revisions that this reconcile has observed. A new revision waits for the next
+  // reconcile, which comes at once.
   const { stable = null, candidate = null } = situation.progress ?? {};
   if (progress.stable !== stable || progress.candidate !== candidate) return null;
+  // This edit is reloaded, so the webhook gets no slots for starting new pods on the candidate.
   if (restarts === null) offer(observed, planned, 0, context);
   const tryAgainAt = restarts === null ? null : await restart(observed, planned, restarts, context);
   await publish(
@@ -102,7 +112,8 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   return tryAgainAt;
 }
 
-function isLeft({ progress }: { readonly progress: Progress | null }): boolean {
+/** Whether `spec.leave` is complete: no pod has a sidecar or a pinned revision of the policy any more. */
+function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): boolean {
   return progress?.reasons.some(({ reason }) => reason === 'Left') ?? false;
 }
 
@@ -110,9 +121,9 @@ function isLeft({ progress }: { readonly progress: Progress | null }): boolean {
  * Plans, and stores stable and the candidate as objects before any pod runs them. An edit that cannot be stored is held.
  * In a burst of edits, only the edit that starts a rollout is stored.
  */
-async function planAndKeep({ policy, contents, situation }: Observed, { revisions, cache }: Context): Promise<Plan> {
+async function planAndStoreRevisions({ policy, contents, situation }: Observed, { revisions, cache }: Context): Promise<Plan> {
   const planned = cache.cpuCosts.count(policy.metadata.uid, () => plan(situation));
-  if (isLeft(planned)) return planned;
+  if (hasPolicyLeft(planned)) return planned;
   const { stable, candidate } = planned.progress;
   for (const content of contents) {
     if (content.name !== stable && content.name !== candidate) continue;
@@ -125,10 +136,10 @@ async function planAndKeep({ policy, contents, situation }: Observed, { revision
 /** Adds the reason PolicyTooCostly while the policy's reconciles are delayed for their CPU time, and removes it afterwards. */
 function withCpuCost({ policy }: Observed, planned: Plan, { cache }: Context): Plan {
   const { progress } = planned;
-  const isSetAside = cache.cpuCosts.settle(policy.metadata.uid, progress);
-  const others = progress.reasons.filter(({ reason }) => reason !== 'PolicyTooCostly');
-  if (!isSetAside && others.length === progress.reasons.length) return planned;
-  return { ...planned, progress: { ...progress, reasons: isSetAside ? [...others, { reason: 'PolicyTooCostly' }] : others } };
+  const isDelayed = cache.cpuCosts.settle(policy.metadata.uid, progress);
+  const otherReasons = progress.reasons.filter(({ reason }) => reason !== 'PolicyTooCostly');
+  if (!isDelayed && otherReasons.length === progress.reasons.length) return planned;
+  return { ...planned, progress: { ...progress, reasons: isDelayed ? [...otherReasons, { reason: 'PolicyTooCostly' }] : otherReasons } };
 }
 
 /** Called right after the record: the next reconcile does not see this change any more, and so would not count it. */
@@ -163,11 +174,11 @@ async function reportChange(
 }
 
 /** Writes `<source>-stable`, on which pods start while no operator answers. */
-async function makeBootable({ policy, contents, reading }: Observed, { stable }: Progress, context: Context): Promise<void> {
+async function writeStableCopies({ policy, contents, reading }: Observed, { stable }: Progress, context: Context): Promise<void> {
   const { revisions, cache, log } = context;
   const { uid, namespace, name } = policy.metadata;
   const revision = contents.find((it) => it.name === stable);
-  const content = revision && { ...revision, sources: [...revision.sources, ...gainedSince(revision, policy, reading)] };
+  const content = revision && { ...revision, sources: [...revision.sources, ...sourcesAddedSince(revision, policy, reading)] };
   const owner = ownerOf(policy, context);
   if (content === undefined || (cache.bootable(uid) === content.name && revisions.isStableWritten(owner, content))) return;
   const message = await revisions.writeStable(owner, content);
@@ -179,7 +190,7 @@ async function makeBootable({ policy, contents, reading }: Observed, { stable }:
 }
 
 /** Sources that the policy names and the revision lacks. Each gets an empty `<source>-stable`, so that nobody else can take the name. */
-function gainedSince({ sources }: RevisionContent, policy: ReloadPolicy, { renewed = [] }: Reading): readonly SourceContent[] {
+function sourcesAddedSince({ sources }: RevisionContent, policy: ReloadPolicy, { renewed = [] }: Reading): readonly SourceContent[] {
   const isNew = ({ kind, name }: Source) =>
     !sources.some((it) => it.kind === kind && it.name === name) && !renewed.some(({ source }) => source === `${kind}/${name}`);
   return sourcesOfPolicy(policy)

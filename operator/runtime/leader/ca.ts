@@ -1,3 +1,8 @@
+/**
+ * The operator's own certificate authority (CA). Sidecars verify the operator's certificate with the "bundle": the PEMs of all CAs that
+ * are trusted now. The bundle has more than one CA during a rotation. Pods mount it from a ConfigMap in their namespace.
+ */
+
 import { KubeError } from '../../../lib/kube/errors.ts';
 import {
   keepAuthority,
@@ -14,11 +19,13 @@ import type { Log } from '../../../lib/process/process.ts';
 type Ca = Pick<Renewal, 'serving' | 'stop'> & {
   /** The CAs that pods trust now. */
   readonly bundle: string;
+  /** Call this when this replica becomes the leader. From then on it may rotate the CA. */
   readonly lead: () => void;
+  /** Call this when this replica stops leading. */
   readonly follow: () => void;
-  /** The CA and its bundle, read at least once in this leadership. */
+  /** The signing CA and the bundle. The first call of a leadership reads them from the API server again. */
   readonly trusted: () => Promise<Trusted>;
-  /** Copies the bundle to the namespace. Returns null, or the reason why it was refused. Throws if the API server does not answer. */
+  /** Writes the bundle to the namespace's ConfigMap. Returns null, or an error message. Throws if the API server does not answer. */
   readonly publish: (namespace: string) => Promise<string | null>;
 };
 
@@ -32,28 +39,32 @@ type CaOptions = Omit<RenewOptions, 'authority'> & {
 
 export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOptions): Promise<Ca> {
   const { clock } = options;
-  let ledSince: number | null = null;
+  /** When this replica became the leader. Null while it does not lead. */
+  let leaderSince: number | null = null;
   /** The first read of the CA in this leadership. Another leader may have rotated the CA, and pods must not get the old bundle again. */
   let firstRead: Promise<void> | null = null;
   const renewal = await keepServing({
     ...options,
-    authority: (announcedSince) => {
-      const toldSince = ledSince === null || announcedSince === null ? null : Math.max(announcedSince, ledSince);
-      return keepAuthority(kube, namespace, clock.now(), { publishedSince: toldSince, lifeMs: caLifeMs });
+    authority: (bundleChangedAt) => {
+      // A new CA may sign only after pods have had its bundle for some time. Only the leader publishes the bundle, so that time counts
+      // from the later of the bundle's change and the start of this leadership. With null, the CA is not rotated.
+      const publishedSince = leaderSince === null || bundleChangedAt === null ? null : Math.max(bundleChangedAt, leaderSince);
+      return keepAuthority(kube, namespace, clock.now(), { publishedSince, lifeMs: caLifeMs });
     },
   });
 
-  const readOnce = async () => {
+  const readOncePerLeadership = async () => {
     const pending = (firstRead ??= renewal.refresh());
     try {
       await pending;
     } catch (error) {
+      // The next call reads again.
       if (firstRead === pending) firstRead = null;
       throw error;
     }
   };
   const trusted = async () => {
-    await readOnce();
+    await readOncePerLeadership();
     return renewal.trusted;
   };
   return {
@@ -63,28 +74,31 @@ export async function createCa({ kube, namespace, caLifeMs, ...options }: CaOpti
     },
     stop: renewal.stop,
     lead: () => {
-      ledSince = clock.now();
+      leaderSince = clock.now();
       firstRead = null;
     },
     follow: () => {
-      ledSince = null;
+      leaderSince = null;
     },
     trusted,
-    publish: async (of) => {
+    publish: async (policyNamespace) => {
       try {
         await trusted();
       } catch (error) {
         if (error instanceof KubeError && error.kind === 'outage') throw error;
         return error instanceof Error ? error.message : String(error);
       }
-      return publishCa(kube, of, renewal.trusted.bundle);
+      return publishCa(kube, policyNamespace, renewal.trusted.bundle);
     },
   };
 }
 
 /** Keeps the CA's ConfigMap in the namespaces of policies, where pods mount it. */
 type CaPublisher = {
-  /** Writes only if the ConfigMap has changed since the last call. A refusal is only logged. Throws if the API server does not answer. */
+  /**
+   * Writes the ConfigMap if it is missing, or has changed since the last successful call.
+   * A refused write is only logged. Throws if the API server does not answer.
+   */
   readonly publish: (namespace: string) => Promise<void>;
   /** Call this when the CA has changed. Every namespace is then written again. */
   readonly forget: () => void;
@@ -100,23 +114,23 @@ type CaPublisherOptions = {
 
 export function createCaPublisher({ write, versionOf, log }: CaPublisherOptions): CaPublisher {
   /** The resourceVersion before the last successful write, by namespace. */
-  const published = new Map<string, string | null>();
+  const versionsBeforeWrite = new Map<string, string | null>();
   /** The last refusal, by namespace. Each reconcile tries again, and each reason is logged once. */
-  const refused = new Map<string, string>();
+  const lastRefusals = new Map<string, string>();
 
   return {
     publish: async (namespace) => {
       const version = versionOf(namespace);
-      if (version !== null && published.get(namespace) === version) return;
+      if (version !== null && versionsBeforeWrite.get(namespace) === version) return;
       const message = await write(namespace);
       if (message === null) {
-        published.set(namespace, version);
-        refused.delete(namespace);
-      } else if (refused.get(namespace) !== message) {
-        refused.set(namespace, message);
+        versionsBeforeWrite.set(namespace, version);
+        lastRefusals.delete(namespace);
+      } else if (lastRefusals.get(namespace) !== message) {
+        lastRefusals.set(namespace, message);
         log.warn({ namespace, message }, 'pods do not get the CA');
       }
     },
-    forget: () => published.clear(),
+    forget: () => versionsBeforeWrite.clear(),
   };
 }

@@ -1,28 +1,35 @@
+/**
+ * Every assignment to a sidecar carries an epoch: the pair (leaseTransitions of the leader's Lease, sequence number). A sidecar refuses an
+ * epoch below the highest that it has seen. That locks out old leaders.
+ * If the Lease is deleted or restored from a backup, leaseTransitions falls, and sidecars refuse the current leader too. This file then
+ * raises leaseTransitions.
+ */
+
 import type { Election } from '../../../lib/kube/lease.ts';
 import { createBucket } from '../../../lib/limits/limiters.ts';
 import type { Cancel, Clock, Log } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
 
-/** The first number of this leader's epoch: the Lease's transitions. */
+/** The first number of this leader's epoch: the Lease's `leaseTransitions`. */
 export type Epoch = {
   readonly value: () => number;
   /**
-   * Raises the Lease above an epoch that a sidecar or a status has seen. This is needed after the Lease was deleted or restored.
-   * Throws if `seen` is too high for a Lease.
+   * Raises `leaseTransitions` above a value that a sidecar reports, or that a policy's status has.
+   * Throws if the value is too high for a Lease.
    */
-  readonly raiseAbove: (seen: number) => Promise<void>;
-  /** Checks whether pods have seen a higher epoch. If so, it raises the Lease as soon as the rate limit allows. */
+  readonly raiseAbove: (seenTransitions: number) => Promise<void>;
+  /** Raises `leaseTransitions` if a sidecar reports a higher epoch than ours. Over the rate limit, it tries again in a minute. */
   readonly checkPods: () => void;
-  /** Cancels a postponed raise. The next leadership has its own epoch. */
+  /** Cancels the retry. Call this when the leadership ends. */
   readonly stop: () => void;
 };
 
-/** Kubernetes counts a Lease's transitions in 31 bits. */
+/** `leaseTransitions` is an int32. This limit stays well below its maximum. */
 const MAX_EPOCH = 1_000_000_000;
 
 /**
- * The rate at which claims of pods may raise the Lease, each time by at most 100. A lying pod needs decades to reach the limit.
- * An epoch in a policy's status comes from the operator, so it has no rate limit.
+ * How often reports of sidecars may raise the Lease. A report is ignored if it is more than 100 above our value. So a sidecar that
+ * lies needs decades to reach MAX_EPOCH.
  */
 const RAISE_RATE = { perSecond: 1 / 60, burst: 10 };
 const RETRY_MS = 60_000;
@@ -36,35 +43,39 @@ type EpochOptions = {
 };
 
 export function createEpoch({ transitions, election, link, log, clock }: EpochOptions): Epoch {
-  const mayRaise = createBucket(RAISE_RATE, clock);
-  let epoch = transitions;
-  let raising: Promise<void> | null = null;
+  const takeRateLimitToken = createBucket(RAISE_RATE, clock);
+  let currentTransitions = transitions;
+  let raiseInFlight: Promise<void> | null = null;
   let cancelRetry: Cancel | null = null;
-  let isOver = false;
+  let isStopped = false;
 
-  const raise = async (seen: number): Promise<void> => {
-    epoch = await election.raise(seen + 1);
-    log.warn({ epoch }, 'a higher epoch than ours was seen: the Lease was raised above it');
-    link.lead(epoch);
+  const raiseLease = async (seenTransitions: number): Promise<void> => {
+    currentTransitions = await election.raise(seenTransitions + 1);
+    log.warn({ epoch: currentTransitions }, 'a higher epoch than ours was seen: the Lease was raised above it');
+    link.lead(currentTransitions);
   };
 
-  const raiseAbove = async (seen: number): Promise<void> => {
-    if (seen > MAX_EPOCH)
-      throw new Error(`epoch ${seen} is too high for a Lease: somebody edited the status of a policy by hand. Remove status.epoch`);
-    while (seen >= epoch) {
-      raising ??= raise(seen).finally(() => {
-        raising = null;
+  const raiseAbove = async (seenTransitions: number): Promise<void> => {
+    if (seenTransitions > MAX_EPOCH)
+      throw new Error(
+        `epoch ${seenTransitions} is too high for a Lease: somebody edited the status of a policy by hand. Remove status.epoch`,
+      );
+    while (seenTransitions >= currentTransitions) {
+      raiseInFlight ??= raiseLease(seenTransitions).finally(() => {
+        raiseInFlight = null;
       });
-      await raising;
+      await raiseInFlight;
     }
   };
 
   const checkPods = (): void => {
-    const seen = link.outrankedBy();
-    if (isOver || seen === null || raising !== null || cancelRetry !== null) return;
-    if (mayRaise()) {
-      // An epoch that was too far above ours may be believable after this raise.
-      raiseAbove(seen[0]).then(checkPods, (error: unknown) => log.warn({ message: String(error) }, 'the Lease could not be raised yet'));
+    const highestReportedEpoch = link.outrankedBy();
+    if (isStopped || highestReportedEpoch === null || raiseInFlight !== null || cancelRetry !== null) return;
+    if (takeRateLimitToken()) {
+      // Check again after the raise: a report that was ignored as too high may now be within 100 of our value.
+      raiseAbove(highestReportedEpoch[0]).then(checkPods, (error: unknown) =>
+        log.warn({ message: String(error) }, 'the Lease could not be raised yet'),
+      );
       return;
     }
     cancelRetry = clock.after(RETRY_MS, () => {
@@ -74,9 +85,9 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
   };
 
   const stop = (): void => {
-    isOver = true;
+    isStopped = true;
     cancelRetry?.();
   };
 
-  return { value: () => epoch, raiseAbove, checkPods, stop };
+  return { value: () => currentTransitions, raiseAbove, checkPods, stop };
 }

@@ -1,3 +1,8 @@
+/**
+ * Connects the parts that every replica runs (watches, the sidecars' port) to the Leadership, which exists only while this replica leads.
+ * It also labels the leader's pod, so that the Service routes sidecars to that pod.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
@@ -17,7 +22,7 @@ type LeadOptions = Pick<LeadershipOptions, 'kube' | 'namespace' | 'rights' | 'me
   readonly publishCa: (namespace: string) => Promise<string | null>;
 };
 
-type Begin = Pick<LeadershipOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;
+type BeginOptions = Pick<LeadershipOptions, 'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'>;
 
 /** Forwards events to the current Leadership. While another replica leads, events are dropped: a new Leadership starts from the watches. */
 type Lead = {
@@ -26,7 +31,7 @@ type Lead = {
   readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
   /** The bundle of CAs that pods should trust has changed. */
   readonly caChanged: () => void;
-  readonly begin: (options: Begin) => void;
+  readonly begin: (options: BeginOptions) => void;
   readonly end: () => Promise<void>;
   /** Removes the leader label. Call this after the Lease is released: other replicas check the Lease when our pod changes. */
   readonly resign: () => Promise<void>;
@@ -40,11 +45,11 @@ const LABEL_RETRY_MS = 2_000;
 const LABEL_POLL_MS = 20;
 
 export function createLead({ podName, publishCa, ...options }: LeadOptions): Lead {
-  const { kube, namespace: own, metrics, log } = options;
+  const { kube, namespace: operatorNamespace, metrics, log } = options;
   let leadership: Leadership | null = null;
   let watches: Watches | null = null;
   let hasLed = false;
-  const ca = createCaPublisher({
+  const caPublisher = createCaPublisher({
     write: publishCa,
     versionOf: (namespace) => watches?.versionOf('ConfigMap', namespace, CA_CONFIG_MAP) ?? null,
     log,
@@ -63,34 +68,34 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
       podGone: (pod) => leadership?.forgetPod(pod),
       podUnclaimed: (pod) => leadership?.forgetPod(pod),
       podDetachedOrHeld: (key) => leadership?.podDetachedOrHeld(key),
-      // A freeze of the operator's own namespace is one of the cluster.
-      freezeChanged: (namespace) => leadership?.touchAll(namespace === own ? null : namespace),
+      // A freeze on the operator's own namespace applies to the whole cluster.
+      freezeChanged: (namespace) => leadership?.touchAll(namespace === operatorNamespace ? null : namespace),
     },
     linkChanged: (address) => leadership?.linkChanged(address),
     acked: (pod, ack, askedAt) => leadership?.acked(pod, ack, askedAt),
     caChanged: () => {
-      ca.forget();
+      caPublisher.forget();
       leadership?.touchAll(null);
     },
-    begin: (begun) => {
-      log.info({ epoch: begun.transitions }, 'leading');
+    begin: (beginOptions) => {
+      log.info({ epoch: beginOptions.transitions }, 'leading');
       metrics.leads(true);
       hasLed = true;
-      ({ watches } = begun);
-      leadership = createLeadership({ ...options, ...begun, publishCa: ca.publish });
+      ({ watches } = beginOptions);
+      leadership = createLeadership({ ...options, ...beginOptions, publishCa: caPublisher.publish });
       if (podName !== null) void keepLabelling(leadership, podName);
     },
     end: async () => {
       log.info({}, 'leading no more');
       metrics.leads(false);
-      const last = leadership;
+      const endedLeadership = leadership;
       leadership = null;
-      await last?.end();
+      await endedLeadership?.end();
       metrics.forget();
     },
     resign: async () => {
       if (podName === null || !hasLed) return;
-      await labelPod(kube, own, podName, null).catch((error: unknown) =>
+      await labelPod(kube, operatorNamespace, podName, null).catch((error: unknown) =>
         log.debug({ message: String(error) }, 'the leader label was not taken off'),
       );
     },
@@ -98,12 +103,13 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
   };
 
   /** Retries until the label is set, or the leadership ends. */
-  async function keepLabelling(during: Leadership, name: string): Promise<void> {
-    while (leadership === during) {
+  async function keepLabelling(ownLeadership: Leadership, name: string): Promise<void> {
+    while (leadership === ownLeadership) {
       try {
-        const isNew = !isLabelled(name);
-        await takeLeaderLabel(kube, own, name);
-        if (isNew && options.rights.namespaces === null) await untilLabelled(during, name);
+        const wasUnlabelled = !hasLeaderLabel(name);
+        await takeLeaderLabel(kube, operatorNamespace, name);
+        // The pod watch surely includes our own pod only if it covers all namespaces. A label that was there before proves nothing.
+        if (wasUnlabelled && options.rights.namespaces === null) await waitUntilWatchShowsLabel(ownLeadership, name);
         return;
       } catch (error) {
         log.warn({ message: String(error) }, 'the leader label could not be set: sidecars may not find this pod yet');
@@ -113,13 +119,13 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
   }
 
   /** The pod watch delivers changes in order. So when it shows our label, it has delivered every change by the previous leader. */
-  async function untilLabelled(during: Leadership, name: string): Promise<void> {
-    while (leadership === during && !isLabelled(name)) await sleep(LABEL_POLL_MS);
-    if (leadership === during) during.caughtUp();
+  async function waitUntilWatchShowsLabel(ownLeadership: Leadership, name: string): Promise<void> {
+    while (leadership === ownLeadership && !hasLeaderLabel(name)) await sleep(LABEL_POLL_MS);
+    if (leadership === ownLeadership) ownLeadership.caughtUp();
   }
 
-  function isLabelled(name: string): boolean {
-    return watches?.pods.get(`${own}/${name}`)?.labels[LEADER_LABEL] !== undefined;
+  function hasLeaderLabel(name: string): boolean {
+    return watches?.pods.get(`${operatorNamespace}/${name}`)?.labels[LEADER_LABEL] !== undefined;
   }
 }
 
@@ -134,12 +140,12 @@ const PODS = { apiVersion: 'v1', plural: 'pods' };
 /** Puts the label on our own pod, and takes it off every other one: a leader that was killed could not do that itself. */
 async function takeLeaderLabel(kube: Pick<Kube, 'list' | 'patch'>, namespace: string, podName: string): Promise<void> {
   const query = { labelSelector: LEADER_LABEL };
-  const takeOthersOff = async () => {
+  const unlabelOtherPods = async () => {
     const { items } = await kube.list<{ metadata: { name: string } }>(pathOf(PODS, { namespace }), { query });
     const others = items.filter(({ metadata }) => metadata.name !== podName);
     await Promise.all(others.map(({ metadata }) => labelPod(kube, namespace, metadata.name, null).catch(ignoreGone)));
   };
-  await Promise.all([labelPod(kube, namespace, podName, 'true'), takeOthersOff()]);
+  await Promise.all([labelPod(kube, namespace, podName, 'true'), unlabelOtherPods()]);
 }
 
 async function labelPod(kube: Pick<Kube, 'patch'>, namespace: string, name: string, value: 'true' | null): Promise<void> {

@@ -67,16 +67,20 @@ export type Leadership = {
   readonly forgetPolicy: (key: string, uid: string) => void;
   /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
   readonly forgetPod: (pod: Pod) => void;
-  /** The pod is detached from its ReplicaSet, or waits at a scheduling gate. The operator must end that state later. */
+  /**
+   * The operator has taken the pod `namespace/name` out of its ReplicaSet, or holds it at a scheduling gate. It must end that state later.
+   */
   readonly podDetachedOrHeld: (key: string) => void;
   /** The pod watch has delivered every change that the previous leader made. */
   readonly caughtUp: () => void;
+  /** The state of a sidecar has changed. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
   readonly linkChanged: (address: string) => void;
+  /** A sidecar has applied or refused a revision. This updates metrics and traces. `askedAt` is when the revision was sent. */
   readonly acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) => void;
   readonly end: () => Promise<void>;
 };
 
-/** The pause after a reclaim, for each policy of the namespace. A reconcile of an idle policy takes about a millisecond. */
+/** The pause after pods were matched to policies again, for each policy of the namespace. An idle policy's reconcile takes about 1 ms. */
 const REST_MS_PER_POLICY = 5;
 
 export function createLeadership(options: LeadershipOptions): Leadership {
@@ -141,10 +145,10 @@ export function createLeadership(options: LeadershipOptions): Leadership {
   link.lead(options.transitions);
   const loop = createLoop(context, forgetPolicy);
   const podChanged = createChangedPods((pod) => watches.policiesOf(pod).forEach((key) => touch(key)));
-  const claims = createReclaimQueue();
-  const collector = createCollector(context);
-  const detached = createDetached(context);
-  const held = createHeld(context);
+  const rematchQueue = createRematchQueue();
+  const revisionCollector = createCollector(context);
+  const detachedPods = createDetached(context);
+  const heldPods = createHeld(context);
   const messenger = createMessenger({
     ...context,
     messages: options.messages,
@@ -160,14 +164,14 @@ export function createLeadership(options: LeadershipOptions): Leadership {
       messenger.touch();
     },
     touchAll,
-    reclaim: claims.add,
+    reclaim: rematchQueue.add,
     forgetPolicy,
     forgetPod: (pod) => {
       for (const { address } of sidecarsIn(pod)) link.forget(address);
     },
     podDetachedOrHeld: (key) => {
-      detached.touch(key);
-      held.touch(key);
+      detachedPods.touch(key);
+      heldPods.touch(key);
     },
     caughtUp: () => {
       hasCaughtUp = true;
@@ -190,23 +194,25 @@ export function createLeadership(options: LeadershipOptions): Leadership {
       if (policy === undefined) return;
       const isApplied = outcome.kind === 'applied';
       metrics.reloaded(namespace, policy, isApplied, isApplied ? outcome.proof : 'refused', tookMs);
-      trace(`${namespace}/${policy}`, pod, ack, askedAt);
+      traceReload(`${namespace}/${policy}`, pod, ack, askedAt);
     },
     end: async () => {
       epoch.stop();
       link.follow();
       gates.stop();
       const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
-      await Promise.all([loop, claims, collector, detached, held, checks, webhookPods, messenger].map((part) => part.stop()));
+      await Promise.all(
+        [loop, rematchQueue, revisionCollector, detachedPods, heldPods, checks, webhookPods, messenger].map((part) => part.stop()),
+      );
       // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);
     },
   };
 
   function forgetPolicy(key: string, uid: string): void {
-    for (const memory of [cache, slots, gates, checks]) memory.forget(uid);
+    for (const store of [cache, slots, gates, checks]) store.forget(uid);
     forgetSources(key);
-    collector.touch();
+    revisionCollector.touch();
   }
 
   function forgetSources(key: string): void {
@@ -214,20 +220,20 @@ export function createLeadership(options: LeadershipOptions): Leadership {
     options.revisions.forgetStable(key);
   }
 
-  function trace(key: string, pod: Pod, ack: Ack, askedAt: number | undefined): void {
+  function traceReload(key: string, pod: Pod, ack: Ack, askedAt: number | undefined): void {
     const entry = watches.policies.get(key);
     if (options.traces === null || entry?.kind !== 'policy') return;
     const { metadata, status } = cache.newest(entry.policy);
-    const of = { uid: metadata.uid, waves: status?.waves ?? [], pods: status?.pods?.total ?? 1 };
-    options.traces.add(reloadSpans({ ...of, askedAt, pod, now: Date.now() }, ack));
+    const policyInfo = { uid: metadata.uid, waves: status?.waves ?? [], pods: status?.pods?.total ?? 1 };
+    options.traces.add(reloadSpans({ ...policyInfo, askedAt, pod, now: Date.now() }, ack));
   }
 
   function touchAll(namespace: string | null): void {
     for (const entry of watches.policies.list(namespace ?? undefined)) if (entry.kind === 'policy') touch(keyOf(entry.policy));
   }
 
-  /** The queue of reclaims, by namespace. Edits in a row share one run, because each run compares every pod with every policy. */
-  function createReclaimQueue(): Queue {
+  /** The queue of namespaces whose pods must be matched to policies again. Edits in a row share one run, because a run is expensive. */
+  function createRematchQueue(): Queue {
     return createQueue({
       workers: 1,
       work: async (namespace) => {

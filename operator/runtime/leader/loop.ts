@@ -7,10 +7,11 @@ import type { Pod } from '../../../lib/kube/pods.ts';
 
 /** The pause in ms after a reconcile of a policy with that many pods. `leadershipMs` is how long this replica has led. */
 export function restMs(pods: number, leadershipMs: number): number {
-  return pods * REST_MS_PER_POD * (leadershipMs < RECONNECT_MS ? 2 : 1);
+  return pods * PAUSE_MS_PER_POD * (leadershipMs < RECONNECT_MS ? 2 : 1);
 }
 
 export type Loop = {
+  /** Queues a reconcile of the policy `namespace/name`. */
   readonly touch: (key: string) => void;
   /** Resolves when the running reconciles have ended. */
   readonly stop: () => Promise<void>;
@@ -21,11 +22,11 @@ const WORKERS = 8;
 /** The limit for one namespace, so that endless edits there cannot occupy all workers or the API server. */
 const WORKERS_PER_NAMESPACE = 2;
 /** A namespace may use its workers fully for a burst, and half a worker after that. Each reconcile makes about six requests. */
-const ALLOWANCE = { share: 0.5, burstMs: 60_000 };
+const NAMESPACE_WORKER_BUDGET = { share: 0.5, burstMs: 60_000 };
 /** Changes within this time share one reconcile. */
 const DEBOUNCE_MS = 20;
 /** A reconcile of 10,000 pods takes about 100 ms. Without a pause, their acks would cause one reconcile after another. */
-const REST_MS_PER_POD = 0.1;
+const PAUSE_MS_PER_POD = 0.1;
 /** A new leader pauses twice as long for this time. That leaves CPU for the TLS handshakes of sidecars that reconnect. */
 const RECONNECT_MS = 60_000;
 
@@ -41,7 +42,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
   };
   const queue: Queue = createQueue({
     workers: WORKERS,
-    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: WORKERS_PER_NAMESPACE, allowance: ALLOWANCE },
+    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: WORKERS_PER_NAMESPACE, allowance: NAMESPACE_WORKER_BUDGET },
     onStart: metrics.waited,
     work: async (key) => {
       const startedAt = performance.now();
@@ -64,9 +65,9 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
       const { metadata, status } = entry.policy;
       return Math.max(restMs(status?.pods?.total ?? 0, now() - context.lead.since), context.cache.cpuCosts.awayMs(metadata.uid));
     },
-    onError: (key, error, awayMs) => {
+    onError: (key, error, retryDelayMs) => {
       const [namespace, policy] = key.split('/');
-      const fields = { namespace, policy, retryInMs: Math.round(awayMs) };
+      const fields = { namespace, policy, retryInMs: Math.round(retryDelayMs) };
       // A conflict and a short outage of the API server are normal, so they are not logged as errors.
       if (isKube(error, 'Conflict')) log.debug(fields, 'status was changed meanwhile: looking again');
       else if (isKube(error, 'NamespaceTerminating'))
@@ -87,12 +88,15 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
 const YIELD_AFTER_MS = 10;
 
 /** Returns a function to await in each round of a long loop. It yields to the event loop every 10 ms. */
-export function createYielder(now: () => number = () => performance.now(), next: () => Promise<void> = setImmediate): () => Promise<void> {
-  let since = now();
+export function createYielder(
+  now: () => number = () => performance.now(),
+  yieldToEventLoop: () => Promise<void> = setImmediate,
+): () => Promise<void> {
+  let lastYieldAt = now();
   return async () => {
-    if (now() - since < YIELD_AFTER_MS) return;
-    await next();
-    since = now();
+    if (now() - lastYieldAt < YIELD_AFTER_MS) return;
+    await yieldToEventLoop();
+    lastYieldAt = now();
   };
 }
 
@@ -105,6 +109,7 @@ export function createChangedPods(touchPolicies: (pod: Pod) => void): (pod: Pod)
   const byNamespace = new Map<string, Map<Pod['labels'], Pod>>();
   return (pod) => {
     const pods = byNamespace.get(pod.namespace) ?? new Map<Pod['labels'], Pod>();
+    // The watch gives pods with equal labels the same labels object, so the object can be the key.
     pods.set(pod.labels, pod);
     if (byNamespace.has(pod.namespace)) return;
     byNamespace.set(pod.namespace, pods);

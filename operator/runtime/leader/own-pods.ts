@@ -1,3 +1,8 @@
+/**
+ * The operator observes its own pods for two reasons: to take over at once when the leader's process has ended, and to know whether the
+ * webhook is down.
+ */
+
 import { writeFileSync } from 'node:fs';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { pathOf } from '../../../lib/kube/paths.ts';
@@ -30,9 +35,9 @@ export type EndedProcesses = {
   readonly has: (identity: string) => boolean;
 };
 
-type Ended = { readonly terminated?: { readonly message?: string } };
+type ContainerState = { readonly terminated?: { readonly message?: string } };
 type RawPod = KubeObject & {
-  readonly status?: { readonly containerStatuses?: readonly { readonly state?: Ended; readonly lastState?: Ended }[] };
+  readonly status?: { readonly containerStatuses?: readonly { readonly state?: ContainerState; readonly lastState?: ContainerState }[] };
 };
 
 type EndedProcessesOptions = {
@@ -54,9 +59,10 @@ export function watchEndedProcesses({ namespace, ...options }: EndedProcessesOpt
     query: OPERATOR_PODS,
     strip: endedIn,
   });
-  return { has: (identity) => pods.list().some((ended) => ended.includes(identity)) };
+  return { has: (identity) => pods.list().some((identities) => identities.includes(identity)) };
 }
 
+/** The identities of the pod's ended processes, from the termination messages of its containers. */
 export function endedIn({ status }: RawPod): readonly string[] {
   const states = (status?.containerStatuses ?? []).flatMap(({ state, lastState }) => [state, lastState]);
   return states.flatMap((state) => state?.terminated?.message ?? []);
@@ -74,7 +80,7 @@ type WebhookPodsOptions = {
 };
 
 export type WebhookPods = {
-  /** No pod of the webhook is Ready. New pods then get no sidecar and no pin, and read the live objects. */
+  /** No pod of the webhook is Ready. New pods then get no sidecar, and mount the original ConfigMaps and Secrets. */
   readonly areDown: () => boolean;
   readonly stop: () => Promise<void>;
 };
@@ -90,13 +96,13 @@ export function createWebhookPods({ kube, namespace, onChange, log, time }: Webh
     workers: 1,
     ...(time !== undefined && { time }),
     work: async (key) => {
-      const before = areDown();
+      const wasDown = areDown();
       const { items } = await kube.list<PodConditions>(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {
         query: WEBHOOK_PODS,
       });
       failedPolls = items.some(isReady) ? 0 : failedPolls + 1;
       queue.addAfter(key, POLL_MS);
-      if (areDown() === before) return;
+      if (areDown() === wasDown) return;
       log.info({ namespace }, areDown() ? 'no pod of the webhook is Ready: new pods read the live objects' : 'the webhook is back');
       onChange();
     },

@@ -1,3 +1,7 @@
+/**
+ * The leader sets up TLS for the admission webhook: the webhook's certificate in a Secret, and our CA in the MutatingWebhookConfiguration.
+ */
+
 import { X509Certificate } from 'node:crypto';
 import { CA, type Secret, SECRETS, servingIn, type SecretTexts, decodeSecret, TOKEN } from '../../webhook/keys.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
@@ -21,6 +25,7 @@ export type WebhookKeysOptions = {
   /** The CA that signs now, and those to trust. */
   readonly trusted: () => Promise<Trusted>;
   readonly token: string;
+  /** The lifetime of the webhook's certificate. */
   readonly lifeMs: number;
   /** Checked before each write, so that a process that was frozen does not write old data. */
   readonly isLeading: () => boolean;
@@ -48,15 +53,16 @@ export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
     workers: 1,
     work: async () => {
       const { authority, bundle } = await trusted();
-      const found = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
-      const isGood = found !== null && isCurrent(decodeSecret(found), { authority, bundle, token, now: clock.now() });
-      if (isGood || !isLeading()) return;
+      const secretInCluster = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
+      const isUpToDate =
+        secretInCluster !== null && isCurrent(decodeSecret(secretInCluster), { authority, bundle, token, now: clock.now() });
+      if (isUpToDate || !isLeading()) return;
       const { cert, key } = await issue(authority, dnsNames, clock.now(), lifeMs);
       const secret = secretOf(
         { 'tls.crt': cert, 'tls.key': key, [CA]: bundle, [TOKEN]: token },
-        found?.metadata ?? { name, namespace, labels: LABELS },
+        secretInCluster?.metadata ?? { name, namespace, labels: LABELS },
       );
-      if (found === null) await kube.create(pathIn(SECRETS, namespace), secret);
+      if (secretInCluster === null) await kube.create(pathIn(SECRETS, namespace), secret);
       // The Secret has its resourceVersion, so a concurrent write causes a conflict and a retry.
       else await kube.replace(pathOf(SECRETS, { namespace, name }), secret);
       log.info({ secret: name }, 'the webhook has a new certificate');
@@ -77,15 +83,16 @@ export function keepWebhookKeys(options: WebhookKeysOptions): WebhookKeys {
   return { sync };
 }
 
-type Current = Trusted & { readonly token: string; readonly now: number };
+type Expected = Trusted & { readonly token: string; readonly now: number };
 
 /** Whether the Secret has the current bundle and token, and a certificate from the current CA with a third of its life left. */
-function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Current): boolean {
+function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Expected): boolean {
   const serving = servingIn(texts);
   if (serving === null || texts[CA] !== bundle || texts[TOKEN] !== token) return false;
   const { validFromDate, validToDate, verify } = certificateOf(serving.cert);
-  const [from, until] = [validFromDate.getTime() + EARLY_MS, validToDate.getTime()];
-  return now < from + ((until - from) * 2) / 3 && verify(authority.cert);
+  // A certificate is backdated by EARLY_MS, for clocks that are behind. That time does not count as life.
+  const [issuedAt, expiresAt] = [validFromDate.getTime() + EARLY_MS, validToDate.getTime()];
+  return now < issuedAt + ((expiresAt - issuedAt) * 2) / 3 && verify(authority.cert);
 }
 
 function certificateOf(cert: string) {

@@ -8,17 +8,18 @@ import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { isStableOf } from '../../../lib/sources/revisions.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
 
-type Keys = readonly string[];
+type PolicyKeys = readonly string[];
 
 /** Which policies a change in the cluster concerns, as `namespace/name`. */
 export type ConcernedPolicies = {
   /** Without a namespace, policies of all namespaces are tried. */
-  readonly matching: (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean) => Keys;
-  readonly selecting: (pod: Pod) => Keys;
+  readonly matching: (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean) => PolicyKeys;
+  /** Policies whose selector matches the pod. */
+  readonly selecting: (pod: Pod) => PolicyKeys;
   /** Policies that select at least one of these pods of the namespace. */
   readonly selectingAny: (namespace: string, pods: readonly Pod[]) => Iterable<string>;
-  /** Policies that have the object as a source, or whose pods start on it. `key` is the object's `namespace/name`. */
-  readonly reading: (kind: Source['kind'], key: string) => Keys;
+  /** Policies that have the object as a source, or as the `<source>-stable` copy of a source. `key` is the object's `namespace/name`. */
+  readonly reading: (kind: Source['kind'], key: string) => PolicyKeys;
 };
 
 /** Above this number of pairs of a policy and a pod, all policies of the namespace are reconciled. That costs less than the comparisons. */
@@ -26,35 +27,36 @@ const MAX_PAIRS = 10_000;
 
 /** `policies` is a function, because the watch of policies starts last. */
 export function createConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 'list'>): ConcernedPolicies {
-  const matching = (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean): Keys => {
+  const matching = (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean): PolicyKeys => {
     const keys: string[] = [];
     for (const entry of policies().list(namespace))
       if (entry.kind === 'policy' && isConcerned(entry.policy)) keys.push(keyOf(entry.policy));
     return keys;
   };
-  const selecting = ({ namespace, labels }: Pod): Keys => matching(namespace, ({ spec }) => matches(spec.targets.selector, labels));
+  const selecting = ({ namespace, labels }: Pod): PolicyKeys => matching(namespace, ({ spec }) => matches(spec.targets.selector, labels));
 
   return {
     matching,
     selecting,
     selectingAny: (namespace, pods) => {
       // Pods with the same labels are selected by the same policies.
-      const distinct = [...new Map(pods.map((pod) => [pod.labels, pod])).values()];
-      if (distinct.length * policies().list(namespace).length > MAX_PAIRS) return matching(namespace, () => true);
-      return new Set(distinct.flatMap(selecting));
+      const podsWithDistinctLabels = [...new Map(pods.map((pod) => [pod.labels, pod])).values()];
+      if (podsWithDistinctLabels.length * policies().list(namespace).length > MAX_PAIRS) return matching(namespace, () => true);
+      return new Set(podsWithDistinctLabels.flatMap(selecting));
     },
     reading: (kind, key) => {
-      const [namespace, object = ''] = key.split('/');
+      const [namespace, objectName = ''] = key.split('/');
       // A namespace has one CA ConfigMap, so a reconcile of any one policy repairs it.
-      if (kind === 'ConfigMap' && object === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);
-      const isRead = (source: string | undefined) => source !== undefined && (source === object || isStableOf(source, object));
-      // Each edit in a namespace asks this of all its policies, so nothing is allocated for sources that the spec names.
-      const isReadBy = ({ configMap, secret }: ReloadPolicy['spec']['sources'][number]) =>
-        isRead((kind === 'Secret' ? secret : configMap)?.name);
+      if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP) return matching(namespace, () => true).slice(0, 1);
+      const isObjectOrItsOriginal = (source: string | undefined) =>
+        source !== undefined && (source === objectName || isStableOf(source, objectName));
+      // This runs for all policies of the namespace on each edit. So sources in the spec are compared in place, without a new list.
+      const matchesSpecSource = ({ configMap, secret }: ReloadPolicy['spec']['sources'][number]) =>
+        isObjectOrItsOriginal((kind === 'Secret' ? secret : configMap)?.name);
       return matching(namespace, (policy) =>
         policy.spec.sources.length > 0
-          ? policy.spec.sources.some(isReadBy)
-          : sourcesOfPolicy(policy).some((source) => source.kind === kind && isRead(source.name)),
+          ? policy.spec.sources.some(matchesSpecSource)
+          : sourcesOfPolicy(policy).some((source) => source.kind === kind && isObjectOrItsOriginal(source.name)),
       );
     },
   };

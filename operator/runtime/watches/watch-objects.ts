@@ -42,6 +42,7 @@ import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
 export type Listener = {
+  /** The policy needs a reconcile. */
   readonly policyTouched: (key: string) => void;
   /** The policy is new, or selects other pods than before. */
   readonly policySelects: (key: string) => void;
@@ -49,7 +50,7 @@ export type Listener = {
   /** No policy selects the pod any more. */
   readonly podUnclaimed: (pod: Pod) => void;
   readonly podGone: (pod: Pod) => void;
-  /** The pod is detached from its ReplicaSet, or waits for the first pod of its release. */
+  /** The operator has taken the pod out of its ReplicaSet, or holds it at a scheduling gate. */
   readonly podDetachedOrHeld: (key: string) => void;
   /** A freeze of that Namespace begins, ends, or has another reason. */
   readonly freezeChanged: (namespace: string) => void;
@@ -60,7 +61,7 @@ export type Watching = {
   readonly concerned: ConcernedPolicies;
   readonly listener: Listener;
   readonly rights: Rights;
-  /** Shares equal fields between objects, to save memory. */
+  /** Interns the named fields of an object: equal values share one copy in memory. */
   readonly once: Interner;
   readonly log: Log;
 };
@@ -68,12 +69,12 @@ export type Watching = {
 export type Labels = Readonly<Record<string, string>>;
 type Metadata = KubeObject & { readonly metadata: { readonly annotations?: Labels; readonly labels?: Labels } };
 
-export function watchReloads({ reflectors, listener, rights, once }: Watching): Copy<Reload> {
+export function watchReloads({ reflectors, listener, rights, once: intern }: Watching): Copy<Reload> {
   return reflectors.watch<KubeObject, Reload>({
-    ...listed(RELOADS, watchedNamespaces(rights)),
+    ...watchOptionsFor(RELOADS, watchedNamespaces(rights)),
     strip: (raw) => {
-      const reload = once(stripReload(raw), 'apiVersion');
-      return { ...reload, spec: once(reload.spec, 'sources', 'fromSources', 'changedBy', 'because') };
+      const reload = intern(stripReload(raw), 'apiVersion');
+      return { ...reload, spec: intern(reload.spec, 'sources', 'fromSources', 'changedBy', 'because') };
     },
     onChange: ({ object }) => listener.policyTouched(`${object.metadata.namespace}/${object.spec.policy}`),
   });
@@ -96,13 +97,13 @@ const SHARED_FIELDS = [
 
 /** Watches pods, and keeps the index `byUid` up to date. */
 export function watchPods(
-  { reflectors, concerned, listener, rights, once }: Watching,
+  { reflectors, concerned, listener, rights, once: intern }: Watching,
   byUid: Map<string, Pod>,
   isTraced: boolean,
 ): Copy<Pod> {
   return reflectors.watch<RawPod, Pod>({
-    ...listed({ apiVersion: 'v1', plural: 'pods' }, watchedNamespaces(rights)),
-    strip: (raw, before) => once(isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before), ...SHARED_FIELDS),
+    ...watchOptionsFor({ apiVersion: 'v1', plural: 'pods' }, watchedNamespaces(rights)),
+    strip: (raw, before) => intern(isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before), ...SHARED_FIELDS),
     onChange: (change) => {
       const { kind, object } = change;
       if (kind === 'removed') byUid.delete(object.uid);
@@ -110,30 +111,30 @@ export function watchPods(
       if (kind === 'removed' || object.terminating || object.phase === 'ended') listener.podGone(object);
       if (kind !== 'removed' && (object.isDetached || object.isHeld)) listener.podDetachedOrHeld(change.key);
       // New labels may take a pod out of one policy and into another.
-      const after = concerned.selecting(object);
-      const before =
-        change.kind !== 'changed' ? [] : isSame(change.before.labels, object.labels) ? after : concerned.selecting(change.before);
-      if (before.length > 0 && after.length === 0) listener.podUnclaimed(object);
-      for (const key of new Set([...before, ...after])) listener.policyTouched(key);
+      const policiesAfter = concerned.selecting(object);
+      const policiesBefore =
+        change.kind !== 'changed' ? [] : isSame(change.before.labels, object.labels) ? policiesAfter : concerned.selecting(change.before);
+      if (policiesBefore.length > 0 && policiesAfter.length === 0) listener.podUnclaimed(object);
+      for (const key of new Set([...policiesBefore, ...policiesAfter])) listener.policyTouched(key);
     },
   });
 }
 
 type Namespace = { readonly freeze: string | null; readonly isLabelled: boolean };
-const UNMARKED: Namespace = { freeze: null, isLabelled: false };
+const DEFAULT_NAMESPACE_STATE: Namespace = { freeze: null, isLabelled: false };
 const NAMESPACES = { apiVersion: 'v1', plural: 'namespaces' };
 
-/** `own` is the operator's namespace. It is always watched, because a freeze on it applies to the whole cluster. */
-export function watchNamespaces({ reflectors, listener, rights }: Watching, own: string): Copy<Namespace> {
+/** `operatorNamespace` is the operator's namespace. It is always watched, because a freeze on it applies to the whole cluster. */
+export function watchNamespaces({ reflectors, listener, rights }: Watching, operatorNamespace: string): Copy<Namespace> {
   return reflectors.watch<Metadata, Namespace>({
     name: NAMESPACES.plural,
-    in: rights.namespaces === null ? [null] : [...new Set([own, ...rights.namespaces])],
+    in: rights.namespaces === null ? [null] : [...new Set([operatorNamespace, ...rights.namespaces])],
     at: (name) => ({ path: pathIn(NAMESPACES, null), ...(name !== null && { query: { fieldSelector: `metadata.name=${name}` } }) }),
     ifRefused: 'wait',
     metadataOnly: true,
     strip: ({ metadata }) => ({ freeze: freezeIn(metadata.annotations), isLabelled: metadata.labels?.[INJECT_LABEL] === 'true' }),
     onChange: (change) => {
-      const before = change.kind === 'changed' ? change.before : UNMARKED;
+      const before = change.kind === 'changed' ? change.before : DEFAULT_NAMESPACE_STATE;
       if (!isSame(change.object, before)) listener.freezeChanged(change.key);
     },
   });
@@ -142,11 +143,12 @@ export function watchNamespaces({ reflectors, listener, rights }: Watching, own:
 /** Nodes are cluster-scoped, so an operator that is limited to some namespaces sees none. */
 export function watchNodes({ reflectors, concerned, listener, rights }: Watching): Copy<Labels> {
   return reflectors.watch<Metadata, Labels>({
-    ...listed({ apiVersion: 'v1', plural: 'nodes' }, rights.namespaces === null ? [null] : []),
+    ...watchOptionsFor({ apiVersion: 'v1', plural: 'nodes' }, rights.namespaces === null ? [null] : []),
     metadataOnly: true,
     strip: ({ metadata }) => metadata.labels ?? {},
     onChange: (change) => {
       if (change.kind === 'changed' && isSame(change.before, change.object)) return;
+      // Node labels matter only to policies that spread a wave over nodes or zones.
       const spreading = concerned.matching(undefined, ({ spec }) => spec.waves.some(({ spread }) => spread !== undefined));
       for (const key of spreading) listener.policyTouched(key);
     },
@@ -155,13 +157,13 @@ export function watchNodes({ reflectors, concerned, listener, rights }: Watching
 
 export function watchBudgets({ reflectors, concerned, listener, rights }: Watching, pods: Copy<Pod>): Copy<DisruptionBudget> {
   return reflectors.watch<RawBudget, DisruptionBudget>({
-    ...listed({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' }, watchedNamespaces(rights)),
+    ...watchOptionsFor({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' }, watchedNamespaces(rights)),
     strip: stripBudget,
     onChange: (change) => {
       const { kind, object } = change;
       if (kind === 'changed' && isSame(change.before, object)) return;
-      const states = kind === 'changed' ? [change.before, object] : [object];
-      const covered = pods.list(object.namespace).filter(({ labels }) => states.some((budget) => covers(budget, labels)));
+      const oldAndNewBudget = kind === 'changed' ? [change.before, object] : [object];
+      const covered = pods.list(object.namespace).filter(({ labels }) => oldAndNewBudget.some((budget) => covers(budget, labels)));
       for (const key of concerned.selectingAny(object.namespace, covered)) listener.policyTouched(key);
     },
   });
@@ -170,7 +172,7 @@ export function watchBudgets({ reflectors, concerned, listener, rights }: Watchi
 /** New sidecars must fit the LimitRanges of their namespace, so a change concerns all its policies. */
 export function watchLimitRanges({ reflectors, concerned, listener, rights }: Watching): Copy<LimitRange> {
   return reflectors.watch<RawLimitRange, LimitRange>({
-    ...listed({ apiVersion: 'v1', plural: 'limitranges' }, watchedNamespaces(rights)),
+    ...watchOptionsFor({ apiVersion: 'v1', plural: 'limitranges' }, watchedNamespaces(rights)),
     ifRefused: 'do without',
     strip: stripLimitRange,
     onChange: (change) => {
@@ -186,14 +188,15 @@ export function watchWorkloads({ reflectors, concerned, listener, rights }: Watc
     WORKLOADS.map(({ kind, plural }) => [
       kind as string,
       reflectors.watch<RawWorkload, Workload>({
-        ...listed({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
+        ...watchOptionsFor({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
         ifRefused: 'do without',
         strip: (raw) => stripWorkload(kind, raw),
         onChange: (change) => {
           if (change.kind === 'changed' && isSame(change.before, change.object)) return;
-          // A workload that can make no pods concerns every policy: the sidecar may be the cause.
-          const isStuckAnew = change.object.stuck !== (change.kind === 'changed' ? change.before.stuck : null);
-          const isConcerned = (policy: ReloadPolicy) => isStuckAnew || replacesPods(policy);
+          // A change of `stuck` (why the workload can create no pods) concerns every policy, because the sidecar may be the cause. Other
+          // changes concern only policies that replace pods.
+          const hasStuckChanged = change.object.stuck !== (change.kind === 'changed' ? change.before.stuck : null);
+          const isConcerned = (policy: ReloadPolicy) => hasStuckChanged || replacesPods(policy);
           for (const key of concerned.matching(change.object.namespace, isConcerned)) listener.policyTouched(key);
         },
       }),
@@ -201,12 +204,12 @@ export function watchWorkloads({ reflectors, concerned, listener, rights }: Watc
   );
 }
 
-export function watchTemplates({ reflectors, concerned, listener, rights, once }: Watching): readonly Copy<Template>[] {
+export function watchTemplates({ reflectors, concerned, listener, rights, once: intern }: Watching): readonly Copy<Template>[] {
   return TEMPLATES.map(({ plural }) =>
     reflectors.watch<RawTemplate, Template>({
-      ...listed({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
+      ...watchOptionsFor({ apiVersion: 'apps/v1', plural }, watchedNamespaces(rights)),
       ifRefused: 'do without',
-      strip: (raw, before) => once(stripTemplate(raw, before), 'labels'),
+      strip: (raw, before) => intern(stripTemplate(raw, before), 'labels'),
       onChange: (change) => {
         const { kind, object } = change;
         if (kind === 'removed' || (kind === 'changed' && isSame(change.before, object))) return;
@@ -217,8 +220,8 @@ export function watchTemplates({ reflectors, concerned, listener, rights, once }
   );
 }
 
-/** The prefix of the stored resourceVersion if the object has KEPT_LABEL. */
-const MARK = '+';
+/** The prefix of the stored resourceVersion if the object has KEPT_LABEL. That label is on every object that the operator stores. */
+const KEPT_PREFIX = '+';
 
 export type Versions = {
   readonly copy: Copy<string>;
@@ -231,10 +234,10 @@ export type Versions = {
 /** Watches the metadata of ConfigMaps or Secrets. A cluster has many, so only one string is kept for each. */
 export function watchVersions({ reflectors, concerned, listener, rights }: Watching, kind: Source['kind']): Versions {
   const copy = reflectors.watch<KubeObject, string>({
-    ...listed({ apiVersion: 'v1', plural: kinds[kind].plural }, watchedNamespaces(rights, kind)),
+    ...watchOptionsFor({ apiVersion: 'v1', plural: kinds[kind].plural }, watchedNamespaces(rights, kind)),
     ...(kind === 'Secret' && { ifRefused: 'do without' }),
     metadataOnly: true,
-    strip: ({ metadata }) => (metadata.labels?.[KEPT_LABEL] === undefined ? '' : MARK) + metadata.resourceVersion,
+    strip: ({ metadata }) => (metadata.labels?.[KEPT_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
     onChange: ({ key }) => {
       for (const policy of concerned.reading(kind, key)) listener.policyTouched(policy);
     },
@@ -242,15 +245,15 @@ export function watchVersions({ reflectors, concerned, listener, rights }: Watch
   const find = (namespace: string, name: string) => copy.get(`${namespace}/${name}`);
   return {
     copy,
-    versionOf: (namespace, name) => find(namespace, name)?.replace(MARK, '') ?? null,
-    isMarked: (namespace, name) => find(namespace, name)?.startsWith(MARK) === true,
+    versionOf: (namespace, name) => find(namespace, name)?.replace(KEPT_PREFIX, '') ?? null,
+    isMarked: (namespace, name) => find(namespace, name)?.startsWith(KEPT_PREFIX) === true,
   };
 }
 
 /** This watch starts last, so that a policy's pods are known before the policy is. */
-export function watchPolicies({ reflectors, listener, rights, once, log }: Watching): Copy<PolicyEntry> {
+export function watchPolicies({ reflectors, listener, rights, once: intern, log }: Watching): Copy<PolicyEntry> {
   const policies: Copy<PolicyEntry> = reflectors.watchLast<KubeObject, PolicyEntry & { readonly uid: string }>({
-    ...listed(POLICIES, watchedNamespaces(rights)),
+    ...watchOptionsFor(POLICIES, watchedNamespaces(rights)),
     strip: (raw, before) => {
       const entry = readPolicy(raw, before, policies.list);
       const { namespace, name, uid } = raw.metadata;
@@ -259,8 +262,8 @@ export function watchPolicies({ reflectors, listener, rights, once, log }: Watch
         log.error({ namespace, policy: name, message: entry.message }, 'policy is not understood by this version, and left alone');
         return { ...entry, uid };
       }
-      const policy = once(entry.policy, 'apiVersion');
-      return { ...entry, policy: { ...policy, spec: once(policy.spec, 'handle', 'waves', 'gates', 'trigger') }, uid };
+      const policy = intern(entry.policy, 'apiVersion');
+      return { ...entry, policy: { ...policy, spec: intern(policy.spec, 'handle', 'waves', 'gates', 'trigger') }, uid };
     },
     onChange: (change) => {
       const { kind, key, object } = change;
@@ -272,7 +275,8 @@ export function watchPolicies({ reflectors, listener, rights, once, log }: Watch
   return policies;
 }
 
-function listed(resource: Resource, scopes: readonly Scope[]) {
+/** The options for one watch in each scope. A scope is a namespace, or null for the whole cluster. */
+function watchOptionsFor(resource: Resource, scopes: readonly Scope[]) {
   return { name: resource.plural, in: scopes, at: (scope: Scope) => ({ path: pathIn(resource, scope) }) };
 }
 

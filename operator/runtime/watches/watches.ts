@@ -30,6 +30,7 @@ import {
   watchWorkloads,
 } from './watch-objects.ts';
 
+/** The operator's local view of the cluster. A `Copy` is the cache of one watch, like an informer's store: reading it makes no request. */
 export type Watches = {
   readonly policies: Copy<PolicyEntry>;
   readonly reloads: Copy<Reload>;
@@ -43,7 +44,7 @@ export type Watches = {
   readonly budgets: Copy<DisruptionBudget>;
   readonly limitRanges: Copy<LimitRange>;
   readonly podOf: (uid: string) => Pod | undefined;
-  /** The pod of a sidecar that the link knows by this address. */
+  /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
   readonly podAt: (address: string) => Pod | undefined;
   /** Finds a workload such as `Deployment web`. Undefined if it does not exist, or the operator may not list its kind. */
   readonly workloadOf: (namespace: string, owner: string) => Workload | undefined;
@@ -51,11 +52,13 @@ export type Watches = {
   readonly templatesOf: (namespace: string) => readonly Template[];
   /** The object's resourceVersion, or null if it does not exist. */
   readonly versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null;
-  /** Whether the object exists and has KEPT_LABEL. */
+  /** Whether the object exists and has KEPT_LABEL, which is on every ConfigMap and Secret that the operator stores. */
   readonly isMarked: (kind: Source['kind'], namespace: string, name: string) => boolean;
   /** The policies that select the pod, as `namespace/name`. */
   readonly policiesOf: (pod: Pod) => readonly string[];
+  /** The health of the watches, for metrics. */
   readonly stores: Readonly<Record<string, Pick<Copy<unknown>, 'health'>>>;
+  /** What the watches can really read. RBAC may refuse some of them. */
   readonly sees: Sees;
   /** Resolves when every permitted watch has its first list. */
   readonly known: () => Promise<void>;
@@ -76,15 +79,23 @@ type WatchOptions = {
 };
 
 /** Starts the watches that reconciles read. For ConfigMaps and Secrets only metadata is watched: their content is read by name. */
-export function createWatches({ kube, rights, namespace: own, listener, log, signal, isTraced = false }: WatchOptions): Watches {
+export function createWatches({
+  kube,
+  rights,
+  namespace: operatorNamespace,
+  listener,
+  log,
+  signal,
+  isTraced = false,
+}: WatchOptions): Watches {
   const reflectors = createReflectors({ kube, log, signal });
-  const concerned = createConcernedPolicies(() => policies);
-  const watching: Watching = { reflectors, concerned, listener, rights, once: createInterner(), log };
+  const concernedPolicies = createConcernedPolicies(() => policies);
+  const watching: Watching = { reflectors, concerned: concernedPolicies, listener, rights, once: createInterner(), log };
   const podsByUid = new Map<string, Pod>();
 
   const reloads = watchReloads(watching);
   const pods = watchPods(watching, podsByUid, isTraced);
-  const namespaces = watchNamespaces(watching, own);
+  const namespaces = watchNamespaces(watching, operatorNamespace);
   const nodes = watchNodes(watching);
   const budgets = watchBudgets(watching, pods);
   const limitRanges = watchLimitRanges(watching);
@@ -115,7 +126,7 @@ export function createWatches({ kube, rights, namespace: own, listener, log, sig
     templatesOf: (namespace) => templates.flatMap((copy) => copy.list(namespace)),
     versionOf: (kind, namespace, name) => versions[kind].versionOf(namespace, name),
     isMarked: (kind, namespace, name) => versions[kind].isMarked(namespace, name),
-    policiesOf: concerned.selecting,
+    policiesOf: concernedPolicies.selecting,
     stores: {
       policies,
       reloads,
