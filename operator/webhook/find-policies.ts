@@ -7,7 +7,10 @@ import { policiesSelecting, isReplacing } from '../../lib/inject/claim.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 
-/** Finds the policies of a new pod's namespace. Throws if they cannot be read: then the webhook's failurePolicy decides. */
+/**
+ * Finds the policies of a new pod's namespace. With `isHurried`, it answers at once from the watch.
+ * Throws if the policies cannot be read: then the webhook's failurePolicy decides.
+ */
 export type FindPolicies = (namespace: string, pod: PodManifest, isHurried?: boolean) => Promise<readonly ReloadPolicy[]>;
 
 export type PolicyFinderOptions = {
@@ -19,13 +22,13 @@ export type PolicyFinderOptions = {
 };
 
 /** One rate limit covers the lists of all namespaces, because any client can send reviews. */
-const LISTS = { perSecond: 10, burst: 50 };
+const LIST_RATE = { perSecond: 10, burst: 50 };
 /** The watch almost always brings a new policy within this time. */
 const WATCH_LAG_MS = 300;
 /** The API server waits 5 s for the webhook. After this wait there must be time to ask the leader. */
 const TIMEOUT_MS = 3_000;
 /** A policy counts as new for this long. Its creationTimestamp has only whole seconds. */
-const NEW_MS = 3_000;
+const NEW_POLICY_MS = 3_000;
 
 /**
  * Returns the policies from the watch. If none of them selects the pod, it asks the API server, because the watch may be late.
@@ -35,50 +38,52 @@ const NEW_MS = 3_000;
  * - The policy's first reconcile. It copies the CA into the namespace, and measures the size of the sources.
  * Without the CA, the sidecar could not connect for a minute.
  */
-export function createPolicyFinder({ known, list, clock }: PolicyFinderOptions): FindPolicies {
-  const mayList = createBucket(LISTS, clock);
+export function createPolicyFinder({ known: watchedPolicies, list, clock }: PolicyFinderOptions): FindPolicies {
+  const mayList = createBucket(LIST_RATE, clock);
   const wait = createBoundedWait(clock);
   const waitForWatch = () => new Promise<void>((resolve) => clock.after(WATCH_LAG_MS, resolve));
-  const listed = oneAtATime(async (namespace) => {
+  const listFromApiServer = oneAtATime(async (namespace) => {
     const found = mayList() ? await list(namespace) : null;
     if (found !== null) return found;
     await waitForWatch();
-    return known(namespace);
+    return watchedPolicies(namespace);
   });
-  const isNew = ({ metadata }: ReloadPolicy) => clock.now() - Date.parse(metadata.creationTimestamp ?? '') < NEW_MS;
+  const isNew = ({ metadata }: ReloadPolicy) => clock.now() - Date.parse(metadata.creationTimestamp ?? '') < NEW_POLICY_MS;
   return async (namespace, pod, isHurried = false) => {
-    if (isHurried) return known(namespace);
-    const end = clock.now() + TIMEOUT_MS;
+    if (isHurried) return watchedPolicies(namespace);
+    const deadline = clock.now() + TIMEOUT_MS;
     const selecting = (policies: readonly ReloadPolicy[]) => policiesSelecting(pod.metadata?.labels ?? {}, policies);
-    let policies = known(namespace);
-    if (selecting(policies).length === 0) policies = await listed(namespace);
+    let policies = watchedPolicies(namespace);
+    if (selecting(policies).length === 0) policies = await listFromApiServer(namespace);
+    // The policy may be created in a moment. A pod of a Job needs no reload, so it does not wait.
     if (selecting(policies).length === 0 && !isJob(pod.spec)) {
-      await wait(namespace, namePrefixOf(pod), end, () => selecting(known(namespace)).length > 0);
-      policies = known(namespace);
+      await wait(namespace, namePrefixOf(pod), deadline, () => selecting(watchedPolicies(namespace)).length > 0);
+      policies = watchedPolicies(namespace);
     }
     // A new policy may be the first of several that are created together.
-    while (selecting(policies).some(isNew) && clock.now() < end) {
+    while (selecting(policies).some(isNew) && clock.now() < deadline) {
       await waitForWatch();
-      if (selecting(known(namespace)).length <= selecting(policies).length) break;
-      policies = known(namespace);
+      if (selecting(watchedPolicies(namespace)).length <= selecting(policies).length) break;
+      policies = watchedPolicies(namespace);
     }
+    // A policy that replaces pods adds no sidecar, so it needs no CA. For the other policies, wait for their first reconcile.
     if (selecting(policies).every(isReplacing)) return policies;
-    const unseen = selecting(policies).filter((policy) => !isReplacing(policy) && isUnseen(policy));
-    for (const { metadata } of unseen)
-      await wait(namespace, metadata.uid, end, () =>
-        known(namespace).some((policy) => policy.metadata.uid === metadata.uid && !isUnseen(policy)),
+    const unreconciled = selecting(policies).filter((policy) => !isReplacing(policy) && awaitsFirstReconcile(policy));
+    for (const { metadata } of unreconciled)
+      await wait(namespace, metadata.uid, deadline, () =>
+        watchedPolicies(namespace).some((policy) => policy.metadata.uid === metadata.uid && !awaitsFirstReconcile(policy)),
       );
-    return unseen.length === 0 ? policies : newest(policies, known(namespace));
+    return unreconciled.length === 0 ? policies : withLatestVersions(policies, watchedPolicies(namespace));
   };
 }
 
 /** The operator has not reconciled the policy yet. */
-function isUnseen({ status }: ReloadPolicy): boolean {
+function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
   return status?.observedGeneration === 0;
 }
 
-function newest(policies: readonly ReloadPolicy[], known: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
-  return policies.map((policy) => known.find(({ metadata }) => metadata.uid === policy.metadata.uid) ?? policy);
+function withLatestVersions(policies: readonly ReloadPolicy[], watchedPolicies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
+  return policies.map((policy) => watchedPolicies.find(({ metadata }) => metadata.uid === policy.metadata.uid) ?? policy);
 }
 
 /** The name prefix that all pods of a workload share, such as `web-`, without the template's hash. */
@@ -93,54 +98,58 @@ function namePrefixOf({ metadata: { name, generateName, labels } = {} }: PodMani
  * A thousand pods cost two or three calls.
  */
 function oneAtATime<T>(read: (key: string) => Promise<T>): (key: string) => Promise<T> {
-  const running = new Map<string, Promise<unknown>>();
-  const next = new Map<string, Promise<T>>();
-  const begin = (key: string): Promise<T> => {
+  const runningReads = new Map<string, Promise<unknown>>();
+  const queuedReads = new Map<string, Promise<T>>();
+  const startRead = (key: string): Promise<T> => {
     const result = read(key);
-    const over = result.then(
+    const settled = result.then(
       () => {},
       () => {},
     );
-    running.set(key, over);
-    void over.then(() => running.get(key) === over && running.delete(key));
+    runningReads.set(key, settled);
+    void settled.then(() => runningReads.get(key) === settled && runningReads.delete(key));
     return result;
   };
   return (key) => {
-    const current = running.get(key);
-    if (current === undefined) return begin(key);
+    const current = runningReads.get(key);
+    if (current === undefined) return startRead(key);
     const shared =
-      next.get(key) ??
+      queuedReads.get(key) ??
       current.then(() => {
-        next.delete(key);
-        return begin(key);
+        queuedReads.delete(key);
+        return startRead(key);
       });
-    next.set(key, shared);
+    queuedReads.set(key, shared);
     return shared;
   };
 }
 
-/** Waits until `isDone` is true, or until `end` (ms since 1970). After a timeout, the same `subject` does not wait again for an hour. */
-export type BoundedWait = (namespace: string, subject: string, end: number, isDone: () => boolean) => Promise<void>;
+/**
+ * Waits until `isDone` is true, or until `deadline` (ms since 1970).
+ * After a timeout, the same `subject` does not wait again for an hour.
+ */
+export type BoundedWait = (namespace: string, subject: string, deadline: number, isDone: () => boolean) => Promise<void>;
 
 const POLL_MS = 50;
 /** Each wait blocks one of the API server's connections, and other reviews need some too. */
-const MAX_AT_ONCE = { ofAll: 64, ofNamespace: 32 };
-const TIMED_OUT = { most: 10_000, forMs: 3_600_000 };
+const MAX_CONCURRENT_WAITS = { ofAll: 64, ofNamespace: 32 };
+const TIMEOUT_CACHE = { most: 10_000, forMs: 3_600_000 };
 /** A real namespace and name fit in this length. Only a forged review has longer ones. */
 const MAX_KEY_LENGTH = 512;
 
 export function createBoundedWait(clock: Pick<Clock, 'now' | 'after'>): BoundedWait {
-  const timedOut = createExpiring<true>(TIMED_OUT.most, clock.now);
-  const waiting: string[] = [];
+  const timedOut = createExpiring<true>(TIMEOUT_CACHE.most, clock.now);
+  const waitingNamespaces: string[] = [];
   const isFull = (namespace: string) =>
-    waiting.length >= MAX_AT_ONCE.ofAll || waiting.filter((it) => it === namespace).length >= MAX_AT_ONCE.ofNamespace;
-  return async (namespace, subject, end, isDone) => {
+    waitingNamespaces.length >= MAX_CONCURRENT_WAITS.ofAll ||
+    waitingNamespaces.filter((it) => it === namespace).length >= MAX_CONCURRENT_WAITS.ofNamespace;
+  return async (namespace, subject, deadline, isDone) => {
     const key = `${namespace}/${subject}`;
     if (isDone() || isFull(namespace) || key.length > MAX_KEY_LENGTH || timedOut.get(key)) return;
-    waiting.push(namespace);
-    while (clock.now() < end && !isDone()) await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
-    waiting.splice(waiting.indexOf(namespace), 1);
+    waitingNamespaces.push(namespace);
+    while (clock.now() < deadline && !isDone()) await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
+    waitingNamespaces.splice(waitingNamespaces.indexOf(namespace), 1);
     // `subject` may be a slice of a long string. Without a copy, the whole string would stay in memory.
-    if (!isDone()) timedOut.set(copyOf(key), true, clock.now() + TIMED_OUT.forMs);
+    if (!isDone()) timedOut.set(copyOf(key), true, clock.now() + TIMEOUT_CACHE.forMs);
   };
 }

@@ -1,4 +1,7 @@
-/** With `releases: Canary`, new pods of a release wait for its first pod. They must not wait for long while there is no leader. */
+/**
+ * A release is a new pod template of a Deployment. With `releases: Canary`, its first pod starts alone.
+ * The other pods wait at a scheduling gate until the leader finds that pod healthy. They must not wait for long while there is no leader.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -25,17 +28,18 @@ export function createHolding(
     if (policy === null || template === null || spec.nodeName !== undefined || !isOfDeployment(metadata)) return false;
     const answer = await askHold({ policy: policy.metadata.uid, template, ...(isHurried && { isHurried }) });
     if (answer !== 'away') return answer;
-    return heldIn(policy).some((held) => held.template === template && (held.state === 'Failed' || !nobodyLeads()));
+    return unpassedReleases(policy).some((release) => release.template === template && (release.state === 'Failed' || !nobodyLeads()));
   };
 }
 
+/** Adds our scheduling gate, and the label by which waiting pods are found. */
 export function heldPod(pod: PodManifest): PodManifest {
   const { metadata, spec } = pod;
-  const others = (spec.schedulingGates ?? []).filter(({ name }) => name !== WAVE_GATE);
+  const otherGates = (spec.schedulingGates ?? []).filter(({ name }) => name !== WAVE_GATE);
   return {
     ...pod,
     metadata: { ...metadata, labels: { ...metadata?.labels, [HELD_LABEL]: 'true' } },
-    spec: { ...spec, schedulingGates: [...others, { name: WAVE_GATE }] },
+    spec: { ...spec, schedulingGates: [...otherGates, { name: WAVE_GATE }] },
   };
 }
 
@@ -43,7 +47,8 @@ function isOfDeployment({ ownerReferences = [] }: NonNullable<PodManifest['metad
   return ownerReferences.some(({ kind, controller }) => kind === 'ReplicaSet' && controller === true);
 }
 
-function heldIn({ status }: ReloadPolicy) {
+/** The releases whose first pod has not passed: it is still tested, or has failed. */
+function unpassedReleases({ status }: ReloadPolicy) {
   return (status?.releases ?? []).filter(({ state }) => state !== 'Passed');
 }
 
@@ -55,7 +60,7 @@ type FreeingOptions = {
   readonly log: Pick<Log, 'info' | 'warn'>;
 };
 
-const NOT_FREED = 'pods that wait for a release could not be freed yet';
+const FREE_FAILED_MESSAGE = 'pods that wait for a release could not be freed yet';
 const POLL_MS = 10_000;
 /** A normal leader change takes much less time. */
 const LEADERLESS_MS = 120_000;
@@ -70,10 +75,10 @@ export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: Fr
 } {
   /** Namespaces are remembered, because a policy may be deleted while its pods still wait. */
   const namespaces = new Set<string>();
-  let awaySince: number | null = null;
+  let leaderlessSince: number | null = null;
   let isStopped = false;
   let cancel = clock.after(POLL_MS, poll);
-  const nobodyLeads = () => awaySince !== null && clock.now() >= awaySince + LEADERLESS_MS;
+  const nobodyLeads = () => leaderlessSince !== null && clock.now() >= leaderlessSince + LEADERLESS_MS;
   return {
     nobodyLeads,
     stop: () => {
@@ -84,30 +89,34 @@ export function freeWhileNobodyLeads({ askHold, policies, kube, clock, log }: Fr
 
   function poll(): void {
     void pollOnce()
-      .catch((error: unknown) => log.warn({ message: String(error) }, NOT_FREED))
+      .catch((error: unknown) => log.warn({ message: String(error) }, FREE_FAILED_MESSAGE))
       .then(() => {
         if (!isStopped) cancel = clock.after(POLL_MS, poll);
       });
   }
 
   async function pollOnce(): Promise<void> {
-    const proving = policies().filter(provesReleases);
-    for (const { metadata } of proving) namespaces.add(metadata.namespace);
+    const canaryPolicies = policies().filter(provesReleases);
+    for (const { metadata } of canaryPolicies) namespaces.add(metadata.namespace);
     if (namespaces.size === 0) return;
-    const isLed = (await askHold({ policy: '', template: null })) !== 'away';
-    awaySince = isLed ? null : (awaySince ?? clock.now());
+    // A question without a template only tests whether a leader answers.
+    const hasLeader = (await askHold({ policy: '', template: null })) !== 'away';
+    leaderlessSince = hasLeader ? null : (leaderlessSince ?? clock.now());
     if (!nobodyLeads()) return;
     for (const namespace of namespaces) {
-      const failed = proving
+      const failedReleases = canaryPolicies
         .filter(({ metadata }) => metadata.namespace === namespace)
-        .flatMap(heldIn)
+        .flatMap(unpassedReleases)
         .filter(({ state }) => state === 'Failed');
-      const hashes = failed.map(({ owner, template }) => template.slice(owner.replace('Deployment ', '').length + 1));
-      const labelSelector = [HELD_LABEL, ...(hashes.length > 0 ? [`${TEMPLATE_HASH} notin (${hashes.join(',')})`] : [])].join(',');
+      // The ReplicaSet `web-5d9c7b` of `Deployment web` has the template hash `5d9c7b`.
+      const failedHashes = failedReleases.map(({ owner, template }) => template.slice(owner.replace('Deployment ', '').length + 1));
+      const labelSelector = [HELD_LABEL, ...(failedHashes.length > 0 ? [`${TEMPLATE_HASH} notin (${failedHashes.join(',')})`] : [])].join(
+        ',',
+      );
       // A refusal in one namespace does not stop the others.
       await kube.remove(pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace }), {}, { query: { labelSelector } }).then(
         () => log.info({ namespace }, 'the operator has no leader: new pods no longer wait for the first pod of their release'),
-        (error: unknown) => log.warn({ namespace, message: String(error) }, NOT_FREED),
+        (error: unknown) => log.warn({ namespace, message: String(error) }, FREE_FAILED_MESSAGE),
       );
     }
   }

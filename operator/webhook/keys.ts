@@ -1,3 +1,5 @@
+/** The Secret through which the leader gives the webhook its certificate, our CA, and the token for calls to the leader. */
+
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Kube } from '../../lib/kube/client.ts';
 import { pathIn } from '../../lib/kube/paths.ts';
@@ -16,7 +18,7 @@ export const SECRETS = { apiVersion: 'v1', plural: 'secrets' };
 export const CA = 'ca.crt';
 export const TOKEN = 'token';
 
-/** Derives the webhook's token from the digest key, so that all replicas of the operator get the same token. */
+/** Derives the webhook's token from `digestKey`, a secret key that all replicas of the operator share. So they all get the same token. */
 export function webhookToken(digestKey: Buffer): string {
   return createHmac('sha256', digestKey).update('the webhook asks the leader').digest('base64url');
 }

@@ -1,3 +1,8 @@
+/**
+ * A pinned pod refers to the immutable copies of one revision, in place of the original ConfigMaps and Secrets. So a later edit cannot
+ * reach the pod, and the operator can roll the edit out by replacing pods in waves.
+ */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
@@ -10,7 +15,7 @@ import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts'
 
 export type PinningOptions = {
   readonly askSlot: AskSlot;
-  /** Makes the slot id for a pod that starts on stable because the leader does not answer. */
+  /** Makes a slot id, by which the leader recognizes a pod. It is used only if the leader does not answer with its own id. */
   readonly newSlot: () => string;
 };
 
@@ -24,6 +29,7 @@ export type PinRequest = {
   readonly policy: ReloadPolicy;
   readonly pod: PodManifest;
   readonly dryRun: boolean;
+  /** The leader must answer at once, and not wait for a reconcile. */
   readonly isHurried?: boolean;
 };
 
@@ -31,26 +37,28 @@ export type PinRequest = {
 export function createPinning({ askSlot, newSlot }: PinningOptions): (request: PinRequest) => Promise<Pinning> {
   return async ({ policy, pod, dryRun, isHurried = false }) => {
     const { restartOn } = policy.spec.handle;
-    const isPinned = ({ kind, name, live }: Source) =>
+    // Pods keep reading the original of a `live` source, and of a source that a controller renews, such as a certificate.
+    const isPinnedSource = ({ kind, name, live }: Source) =>
       live !== true && !policy.status?.renewed?.some(({ source }) => source === `${kind}/${name}`);
-    const unkept = restartOn?.variables === false ? null : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinned));
-    // With `restartOn`, an exempted pod gets no sidecar, and therefore no pin.
-    const refused = unkept ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
-    if (refused !== null) return { kind: 'refused', message: refused };
-    const answer = await askSlot(
-      { ...questionFor(policy, pod, dryRun), ...(isHurried && { isHurried }) },
-      policy.status?.candidateRevision !== undefined && !dryRun,
-    );
-    const given = answer === 'away' ? stableOf(policy, newSlot) : answer;
-    if (given === null) return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
+    // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
+    const missingKeyMessage =
+      restartOn?.variables === false ? null : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
+    // The status exempts a workload whose pods failed to start with the pin. With `restartOn` that is not checked here: an exempted pod
+    // gets no sidecar, and only pods with a sidecar are pinned.
+    const refusalMessage = missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
+    if (refusalMessage !== null) return { kind: 'refused', message: refusalMessage };
+    const isInRollout = policy.status?.candidateRevision !== undefined && !dryRun;
+    const answer = await askSlot({ ...questionFor(policy, pod, dryRun), ...(isHurried && { isHurried }) }, isInRollout);
+    const grant = answer === 'away' ? stableOf(policy, newSlot) : answer;
+    if (grant === null) return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
     const sidecar = restartOn && { policy: policy.metadata.name, variables: restartOn.variables };
-    const result = pinPod(pod, { ...given, ...(sidecar && { sidecar }) });
-    return result === null ? { kind: 'none', message: 'the pod reads no source of its policy' } : { kind: 'pinned', pod: result };
+    const pinnedPod = pinPod(pod, { ...grant, ...(sidecar && { sidecar }) });
+    return pinnedPod === null ? { kind: 'none', message: 'the pod reads no source of its policy' } : { kind: 'pinned', pod: pinnedPod };
   };
 }
 
 /** Builds the question for the leader. Names that are too long for Kubernetes are left out: the API server refuses such a pod later. */
-function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isTrial: boolean): SlotQuestion {
+function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isDryRun: boolean): SlotQuestion {
   const { slot, template, refersTo } = SlotQuestion.shape;
   const parsedSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
   const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
@@ -61,7 +69,7 @@ function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isTrial
     slot: parsedSlot.data ?? null,
     template: parsedTemplate.data ?? null,
     refersTo: references.filter((ref) => refersTo.element.safeParse(ref).success).slice(0, MAX_REFERENCES),
-    isTrial,
+    isTrial: isDryRun,
   };
 }
 

@@ -45,11 +45,11 @@ export const WEBHOOK_LIMITS: Limits = {
   unhurriedMs: 500,
 };
 /** The most keep-alive connections, in all and from one address. An API server keeps 25, and reconnects if we close one. */
-const KEPT = { most: 300, fromOne: 100 };
+const KEEP_ALIVE_LIMITS = { most: 300, fromOne: 100 };
 /** The API server keeps an unused connection for 90 s. If we closed it sooner, a review could be lost. */
 const TIMEOUTS = { headersTimeout: 5_000, requestTimeout: 5_000, connectionsCheckingInterval: 1_000, keepAliveTimeout: 120_000 };
 const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: 5_000 } as const;
-/** After this time no node sends connections to a pod that ends. */
+/** This long after a pod begins to terminate, no node routes connections to it any more. */
 const LINGER_MS = 3_000;
 
 /**
@@ -58,12 +58,12 @@ const LINGER_MS = 3_000;
  */
 export async function serveWebhook({ port, serving, clientCa, answer, unready, clock }: ServeOptions): Promise<WebhookServer> {
   const withBody = createBodyReader();
-  let isEnding = false;
+  let isShuttingDown = false;
   const tls = { ...TLS, ...(clientCa !== null && { ca: clientCa, requestCert: true, rejectUnauthorized: false }) };
   const server = createServer({ ...TIMEOUTS, ...tls, ...serving }, (request, response) => {
     if (clientCa !== null && !(request.socket as TLSSocket).authorized) return void request.socket.destroy();
     respond(request).then(
-      (answered) => send(request, response, answered),
+      (reply) => send(request, response, reply),
       // The body was cut off.
       () => response.destroy(),
     );
@@ -71,13 +71,13 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   // The server does not listen itself, and only this event starts its timers.
   server.emit('listening');
-  const keptAlive = createKeepAlive(KEPT);
+  const mayKeepAlive = createKeepAlive(KEEP_ALIVE_LIMITS);
   const listener = await createListener({ port, limits: WEBHOOK_LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
   return {
     port: listener.port,
     serve: (next) => server.setSecureContext({ ...tls, ...next }),
     close: async () => {
-      isEnding = true;
+      isShuttingDown = true;
       await new Promise<void>((resolve) => clock.after(LINGER_MS, resolve));
       server.close();
       await listener.close();
@@ -100,20 +100,20 @@ export async function serveWebhook({ port, serving, clientCa, answer, unready, c
     response: ServerResponse,
     { status, body }: { readonly status: number; readonly body: string },
   ) {
-    const isKept = status === 200 && !isEnding && keptAlive(socket);
-    if (isKept) response.once('finish', () => listener.entered(socket));
-    const close = isKept ? {} : { connection: 'close' };
+    const keepsConnection = status === 200 && !isShuttingDown && mayKeepAlive(socket);
+    if (keepsConnection) response.once('finish', () => listener.entered(socket));
+    const close = keepsConnection ? {} : { connection: 'close' };
     response.writeHead(status, { 'content-type': status === 200 ? 'application/json' : 'text/plain', ...close }).end(body);
   }
 }
 
 /** Returns a function that says whether a connection may stay open, and counts it until it closes. */
-function createKeepAlive({ most, fromOne }: typeof KEPT): (socket: Socket) => boolean {
+function createKeepAlive({ most: maxTotal, fromOne: maxPerAddress }: typeof KEEP_ALIVE_LIMITS): (socket: Socket) => boolean {
   const keptAlive = new Map<Socket, string>();
   return (socket) => {
     if (keptAlive.has(socket)) return true;
     const from = socket.remoteAddress ?? '';
-    if (keptAlive.size >= most || [...keptAlive.values()].filter((other) => other === from).length >= fromOne) return false;
+    if (keptAlive.size >= maxTotal || [...keptAlive.values()].filter((other) => other === from).length >= maxPerAddress) return false;
     keptAlive.set(socket, from);
     socket.once('close', () => keptAlive.delete(socket));
     return true;
@@ -127,26 +127,28 @@ export type Body =
 /** The limit for one body, in bytes of memory as `weighJson` counts. A pod with 3,000 variables needs about 1 MiB. */
 const MAX_BODY_BYTES = 4 << 20;
 /** The limit for all bodies in memory. Any client can send some, and a body stays while its answer waits for the leader. */
-const MAX_HELD_BYTES = 16 << 20;
+const MAX_TOTAL_BYTES = 16 << 20;
 
-type Held = { readonly isRead: boolean; readonly size: number };
+/** A body in memory. `isRead`: its upload is complete. */
+type BufferedBody = { readonly isRead: boolean; readonly size: number };
 
 /**
  * Reads request bodies, and counts each against a memory budget until it is answered.
  * Over the budget, the oldest unfinished upload is cut off. That may be the new request, which then gets 503.
- * Over half of the budget, reviews are hurried: otherwise four large reviews that wait could keep all others out.
+ * Over half of the budget, reviews get `isHurried`, and are answered without waiting.
+ * Otherwise four large reviews that wait could keep all others out.
  */
-export function createBodyReader(max = MAX_BODY_BYTES, maxHeld = MAX_HELD_BYTES) {
+export function createBodyReader(maxBodyBytes = MAX_BODY_BYTES, maxTotalBytes = MAX_TOTAL_BYTES) {
   /** The oldest request comes first. */
-  const held = new Map<IncomingMessage, Held>();
-  const heldBytes = () => [...held.values()].reduce((sum, { size }) => sum + size, 0);
+  const bodies = new Map<IncomingMessage, BufferedBody>();
+  const totalBytes = () => [...bodies.values()].reduce((sum, { size }) => sum + size, 0);
 
   return async <T>(request: IncomingMessage, answer: (body: Body) => Promise<T>): Promise<T> => {
-    held.set(request, { isRead: false, size: 0 });
+    bodies.set(request, { isRead: false, size: 0 });
     try {
       return await answer(await read(request));
     } finally {
-      held.delete(request);
+      bodies.delete(request);
     }
   };
 
@@ -156,18 +158,19 @@ export function createBodyReader(max = MAX_BODY_BYTES, maxHeld = MAX_HELD_BYTES)
     let size = 0;
     for await (const chunk of request as AsyncIterable<Buffer>) {
       size = weigh(chunk);
-      if (size > max) return { kind: 'refused', status: 413, message: `a review may take at most ${max} bytes of memory` };
-      held.set(request, { isRead: false, size });
+      if (size > maxBodyBytes)
+        return { kind: 'refused', status: 413, message: `a review may take at most ${maxBodyBytes} bytes of memory` };
+      bodies.set(request, { isRead: false, size });
       // An API server sends a body within a few ms, so the slowest upload is dropped first.
-      while (heldBytes() > maxHeld) {
-        const [slowest] = [...held].find(([, { isRead }]) => !isRead) ?? [request];
-        held.delete(slowest);
+      while (totalBytes() > maxTotalBytes) {
+        const [slowest] = [...bodies].find(([, { isRead }]) => !isRead) ?? [request];
+        bodies.delete(slowest);
         if (slowest === request) return { kind: 'refused', status: 503, message: 'too many reviews at once' };
         slowest.destroy();
       }
       chunks.push(chunk);
     }
-    held.set(request, { isRead: true, size });
-    return { kind: 'whole', text: Buffer.concat(chunks).toString('utf8'), isHurried: heldBytes() > maxHeld / 2 };
+    bodies.set(request, { isRead: true, size });
+    return { kind: 'whole', text: Buffer.concat(chunks).toString('utf8'), isHurried: totalBytes() > maxTotalBytes / 2 };
   }
 }

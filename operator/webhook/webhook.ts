@@ -1,3 +1,10 @@
+/**
+ * The admission webhook's decision about a new pod. It can make three changes:
+ * - Inject: add a sidecar for each policy that reloads the pod.
+ * - Pin: point the pod at the immutable copies of one revision, for a policy that replaces pods.
+ * - Hold: add a scheduling gate, until the first pod of the same new template (release) is healthy.
+ */
+
 import { cut } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
@@ -17,7 +24,7 @@ export type ReviewOptions = {
   readonly inject: (pod: PodManifest, policies: readonly ReloadPolicy[]) => readonly Injection[];
   readonly policiesFor: FindPolicies;
   /** Pins a pod for a policy that replaces its pods. */
-  readonly pin: (asking: PinRequest) => Promise<Pinning>;
+  readonly pin: (request: PinRequest) => Promise<Pinning>;
   /** Whether the pod must wait for the first pod of its release. */
   readonly holds: (pod: PodManifest, policies: readonly ReloadPolicy[], isHurried: boolean) => Promise<boolean>;
   readonly onAnswer: (result: ReviewResult, tookMs: number) => void;
@@ -42,9 +49,9 @@ export type ReviewReply = { readonly status: 200 | 400 | 500; readonly body: str
 export function createWebhook(options: ReviewOptions): (body: string, isHurried?: boolean) => Promise<ReviewReply> {
   const { log, onAnswer, now } = options;
   return async (body, isHurried = false) => {
-    const since = now();
+    const startedAt = now();
     const { answer, result, level, fields } = await reviewBody(body, isHurried, options);
-    const tookMs = now() - since;
+    const tookMs = now() - startedAt;
     onAnswer(result, tookMs);
     log[level]({ result, ...fields, tookMs: Math.round(tookMs * 10) / 10 }, 'pod reviewed');
     return answer;
@@ -59,53 +66,59 @@ type Verdict = {
 };
 
 async function reviewBody(body: string, isHurried: boolean, options: ReviewOptions): Promise<Verdict> {
-  const asked = parseReview(body);
-  if (typeof asked === 'string')
-    return { answer: { status: 400, body: asked }, result: 'malformed', level: 'warn', fields: { message: asked } };
-  const { namespace, dryRun } = asked;
-  const pod = nameOf(asked);
+  const review = parseReview(body);
+  if (typeof review === 'string')
+    return { answer: { status: 400, body: review }, result: 'malformed', level: 'warn', fields: { message: review } };
+  const { namespace, dryRun } = review;
+  const pod = nameOf(review);
   const fields = { namespace, pod, ...(dryRun && { dryRun }) };
   try {
-    return await reviewPod(asked, isHurried, fields, options);
+    return await reviewPod(review, isHurried, fields, options);
   } catch (err) {
     return { answer: { status: 500, body: 'injection failed' }, result: 'failed', level: 'error', fields: { ...fields, err } };
   }
 }
 
 async function reviewPod(
-  asked: PodReview,
+  review: PodReview,
   isHurried: boolean,
   fields: object,
   { inject, pin, policiesFor, holds }: ReviewOptions,
 ): Promise<Verdict> {
-  const newPod = asked.pod as PodManifest;
+  const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
-  const policies = await policiesFor(asked.namespace, newPod, isHurried);
+  const policies = await policiesFor(review.namespace, newPod, isHurried);
   const injections = inject(newPod, policies);
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
-  const selecting = labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(labels, policies);
-  const claiming = selecting && isRecreatedByController(newPod.metadata, selecting) ? selecting : null;
+  const selectingPolicy = labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(labels, policies);
+  // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision forever.
+  const eligiblePolicy = selectingPolicy && isRecreatedByController(newPod.metadata, selectingPolicy) ? selectingPolicy : null;
   // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
-  const replacing = claiming && (isReplacing(claiming) || hasSidecarOf(claiming, withSidecars)) ? claiming : null;
-  const mayWait = !asked.dryRun && labels[INJECT_LABEL] !== 'false';
+  const pinningPolicy =
+    eligiblePolicy && (isReplacing(eligiblePolicy) || hasSidecarOf(eligiblePolicy, withSidecars)) ? eligiblePolicy : null;
+  const mayWait = !review.dryRun && labels[INJECT_LABEL] !== 'false';
   const [pinning, isHeld] = await Promise.all([
-    replacing && pin({ policy: replacing, pod: withSidecars, dryRun: asked.dryRun, isHurried }),
+    pinningPolicy && pin({ policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried }),
     mayWait && holds(newPod, policies, isHurried),
   ]);
 
-  const results = [...(replacing && pinning ? [pinnedBy(replacing, pinning)] : []), ...injections.filter(isOfPolicy).map(injectedBy)];
-  const refused = results.filter(({ result }) => result === 'refused');
-  const done = results.find(({ result }) => result === 'pinned' || result === 'injected');
-  const none = results.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
-  const messages = [...none, ...results.flatMap(({ message }) => message ?? [])];
-  const annotated = annotateRefusals(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refused);
+  // Collect the result of each policy, for the pod's annotations, the warning and the log.
+  const results = [
+    ...(pinningPolicy && pinning ? [toPinResult(pinningPolicy, pinning)] : []),
+    ...injections.filter(isPolicyInjection).map(toInjectionResult),
+  ];
+  const refusals = results.filter(({ result }) => result === 'refused');
+  const firstSuccess = results.find(({ result }) => result === 'pinned' || result === 'injected');
+  const noPolicyMessages = results.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
+  const messages = [...noPolicyMessages, ...results.flatMap(({ message }) => message ?? [])];
+  const annotated = annotateRefusals(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refusals);
   const pod = isHeld ? heldPod(annotated) : annotated;
-  const patch = patchOf(asked.pod, pod);
+  const patch = patchOf(review.pod, pod);
   return {
-    answer: { status: 200, body: buildResponse(asked, patch, done ? warningsFor(refused, newPod, pod) : unchangedWarning()) },
-    result: refused.length > 0 ? 'refused' : done === undefined ? 'none' : patch.length > 0 ? done.result : 'unchanged',
-    level: refused.length > 0 ? 'warn' : 'info',
+    answer: { status: 200, body: buildResponse(review, patch, firstSuccess ? warningsFor(refusals, newPod, pod) : unchangedWarning()) },
+    result: refusals.length > 0 ? 'refused' : firstSuccess === undefined ? 'none' : patch.length > 0 ? firstSuccess.result : 'unchanged',
+    level: refusals.length > 0 ? 'warn' : 'info',
     fields: {
       ...fields,
       ...(results.length > 0 && { policy: results.map(({ policy }) => policy).join(', ') }),
@@ -117,7 +130,7 @@ async function reviewPod(
 
   /** Only a pod with our label, or one that a policy selects, gets a warning. Most pods of a namespace are neither. */
   function unchangedWarning(): string | null {
-    const wantsWarning = labels[INJECT_LABEL] === 'true' || refused.length > 0;
+    const wantsWarning = labels[INJECT_LABEL] === 'true' || refusals.length > 0;
     return wantsWarning ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}` : null;
   }
 }
@@ -131,34 +144,34 @@ type PolicyResult = {
   readonly message?: string;
 };
 
-function pinnedBy({ metadata: { name: policy } }: ReloadPolicy, pinning: Pinning): PolicyResult {
+function toPinResult({ metadata: { name: policy } }: ReloadPolicy, pinning: Pinning): PolicyResult {
   const base = { policy, reloads: false, result: pinning.kind };
   return pinning.kind === 'pinned' ? base : { ...base, message: cut(escaped(pinning.message), MAX_REASON_LENGTH) };
 }
 
-type OfPolicy = Exclude<Injection, { kind: 'none' }>;
+type PolicyInjection = Exclude<Injection, { kind: 'none' }>;
 
-function isOfPolicy(injection: Injection): injection is OfPolicy {
+function isPolicyInjection(injection: Injection): injection is PolicyInjection {
   return injection.kind !== 'none';
 }
 
-function injectedBy(injection: OfPolicy): PolicyResult {
+function toInjectionResult(injection: PolicyInjection): PolicyResult {
   const base = { policy: injection.policy, reloads: true, result: injection.kind };
   return injection.kind === 'injected' ? base : { ...base, message: cut(escaped(injection.message), MAX_REASON_LENGTH) };
 }
 
 /** Warnings about a pod that gets a sidecar or a pin. */
-function warningsFor(refused: readonly PolicyResult[], asked: PodManifest, pod: PodManifest): string | null {
-  const isSwitchedOn = asked.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
-  const without = refused.map(({ policy, message }) => `fleet-reload leaves policy ${policy} out of this pod: ${message}`);
-  return [...without, ...(isSwitchedOn ? [SHARED_PROCESSES] : [])].join('; ') || null;
+function warningsFor(refusals: readonly PolicyResult[], originalPod: PodManifest, pod: PodManifest): string | null {
+  const enablesSharedProcesses = originalPod.spec.shareProcessNamespace !== true && pod.spec.shareProcessNamespace === true;
+  const refusalWarnings = refusals.map(({ policy, message }) => `fleet-reload leaves policy ${policy} out of this pod: ${message}`);
+  return [...refusalWarnings, ...(enablesSharedProcesses ? [SHARED_PROCESSES] : [])].join('; ') || null;
 }
 
 /** Writes the reasons for refusals to annotations of the pod. The operator copies them to the status of each policy. */
-function annotateRefusals(pod: PodManifest, refused: readonly PolicyResult[]): PodManifest {
-  if (refused.length === 0) return pod;
-  const unpinnable = refused.find(({ reloads }) => !reloads)?.message;
-  const leftOut = refused.flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : [])).join('\n');
+function annotateRefusals(pod: PodManifest, refusals: readonly PolicyResult[]): PodManifest {
+  if (refusals.length === 0) return pod;
+  const unpinnable = refusals.find(({ reloads }) => !reloads)?.message;
+  const leftOut = refusals.flatMap(({ policy, reloads, message }) => (reloads ? `${policy}: ${message}` : [])).join('\n');
   const annotations = {
     ...pod.metadata?.annotations,
     ...(unpinnable !== undefined && { [UNPINNABLE_ANNOTATION]: unpinnable }),

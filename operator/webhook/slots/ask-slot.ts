@@ -1,3 +1,9 @@
+/**
+ * The webhook asks the leader two questions about a new pod.
+ * - A slot question: which revision does the pod start with? A slot is the permission to start on the candidate.
+ * - A hold question: must the pod wait until the first pod of its new template (its release) is healthy?
+ */
+
 import { z } from 'zod';
 import { SOURCES_MAX } from '../../../crds/source.ts';
 import type { Grant } from './slots.ts';
@@ -103,6 +109,7 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
         path: SLOT_PATH,
         question,
         schema: SlotAnswer,
+        // While the leader is known to be unreachable, a pod that does not wait for a new leader gets only the base timeout.
         withinMs: timeoutMs * (waitsForLeader || unreachableSince === null ? SLOT_TIMEOUT_FACTOR : 1),
         waitsForLeader,
       });
@@ -121,17 +128,19 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
     for (let tries = 0; (tries < 2 || call.waitsForLeader) && !signal.aborted; tries++) {
       const credentials = access();
       if (credentials === null) return 'away';
-      const current = poolFor(credentials.ca);
-      const answer = await post(current, credentials.token, call, signal).catch(() => 'away' as const);
+      const usedPool = poolFor(credentials.ca);
+      // Every error means the same to the caller: no leader answered.
+      const answer = await post(usedPool, credentials.token, call, signal).catch(() => 'away' as const);
       if (answer !== 'away') {
         unreachableSince = null;
         return answer === 'busy' ? 'away' : answer;
       }
       // Open connections stay with the old leader's pod. The Service routes new connections to the current leader.
-      closePool(current);
+      closePool(usedPool);
       if (call.waitsForLeader) await sleep(RETRY_MS);
     }
     unreachableSince ??= performance.now();
+    // Only a slot question has such a long timeout.
     if (call.withinMs > timeoutMs * HOLD_TIMEOUT_FACTOR) shortHoldUntil = performance.now() + timeoutMs;
     return 'away';
   }
@@ -162,8 +171,9 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
     return pool;
   }
 
-  function closePool(old: Pool): void {
-    if (pool === old) pool = null;
-    void old.agent.close().catch(() => {});
+  function closePool(stalePool: Pool): void {
+    if (pool === stalePool) pool = null;
+    // The pool is not used again, so an error in closing it does not matter.
+    void stalePool.agent.close().catch(() => {});
   }
 }

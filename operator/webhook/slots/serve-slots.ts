@@ -1,3 +1,8 @@
+/**
+ * The leader's HTTPS port for the admission webhook. For each new pod, the webhook asks which revision the pod starts with (a slot
+ * question), or whether the pod must wait at a scheduling gate (a hold question).
+ */
+
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
@@ -55,13 +60,13 @@ type Reply = { readonly status: number; readonly body: string };
 /** Serves the leader's side of `POST /place` (a SlotQuestion) and `POST /hold` (a HoldQuestion). Only the webhook may call them. */
 export async function serveSlots({ port, serving, token, slots, namespaceOf, clock }: SlotPortOptions): Promise<SlotPort> {
   const mayAsk = createBuckets(QUESTION_RATE, clock);
-  const waiting = new Map<string, number>();
-  const namespaces = createExpiring<string>(NAMESPACE_CACHE.most, clock.now);
-  const isWebhook = ({ headers }: IncomingMessage) => isSame(headers.authorization, `Bearer ${token}`);
+  const waitingByNamespace = new Map<string, number>();
+  const namespaceByPolicy = createExpiring<string>(NAMESPACE_CACHE.most, clock.now);
+  const isWebhook = ({ headers }: IncomingMessage) => isEqualInConstantTime(headers.authorization, `Bearer ${token}`);
   const tls = { minVersion: 'TLSv1.2', handshakeTimeout: 2_000 } as const;
   const server = createServer({ ...TIMEOUTS, ...tls, ...serving, maxHeaderSize: 4096 }, (request, response) => {
     answer(request).then(
-      (answered) => respond(request, response, answered),
+      (reply) => respond(request, response, reply),
       // The client closed the connection in the middle of the body.
       () => response.destroy(),
     );
@@ -97,42 +102,42 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
     }
     const question = parseQuestion(text, SlotQuestion);
     if (question === null) return { status: 400, body: 'the body is not a valid slot question' };
-    const { policy, ...asking } = question;
+    const { policy, ...slotRequest } = question;
     return await withinLimits(question, (isHurried) =>
-      leaderSlots.take(policy, { ...asking, isHurried, isGivenUp: () => request.socket.destroyed }),
+      leaderSlots.take(policy, { ...slotRequest, isHurried, isGivenUp: () => request.socket.destroyed }),
     );
   }
 
   function findNamespace(policy: string): string {
     const namespace = namespaceOf(policy);
-    if (namespace !== undefined) namespaces.set(policy, namespace, clock.now() + NAMESPACE_CACHE.forMs);
+    if (namespace !== undefined) namespaceByPolicy.set(policy, namespace, clock.now() + NAMESPACE_CACHE.forMs);
     return namespace ?? '';
   }
 
-  /** Answers within the limits of the policy's namespace. */
+  /** Answers within the rate limit of the policy's namespace. If too many of its questions wait, `decide` must answer at once. */
   async function withinLimits(
     { policy, isHurried = false }: HoldQuestion,
     decide: (isHurried: boolean) => Promise<unknown>,
   ): Promise<Reply> {
-    const namespace = namespaces.get(policy) ?? findNamespace(policy);
+    const namespace = namespaceByPolicy.get(policy) ?? findNamespace(policy);
     if (!mayAsk(namespace)) return { status: 429, body: 'too many questions of this namespace' };
-    const others = waiting.get(namespace) ?? 0;
-    waiting.set(namespace, others + 1);
+    const alreadyWaiting = waitingByNamespace.get(namespace) ?? 0;
+    waitingByNamespace.set(namespace, alreadyWaiting + 1);
     try {
-      return { status: 200, body: JSON.stringify(await decide(isHurried || others >= MAX_WAITING)) };
+      return { status: 200, body: JSON.stringify(await decide(isHurried || alreadyWaiting >= MAX_WAITING)) };
     } finally {
-      const left = (waiting.get(namespace) ?? 1) - 1;
-      if (left > 0) waiting.set(namespace, left);
-      else waiting.delete(namespace);
+      const stillWaiting = (waitingByNamespace.get(namespace) ?? 1) - 1;
+      if (stillWaiting > 0) waitingByNamespace.set(namespace, stillWaiting);
+      else waitingByNamespace.delete(namespace);
     }
   }
 
   /** Sends the reply. The connection stays open after a 429 too, because questions of other namespaces share it. */
   function respond({ socket }: IncomingMessage, response: ServerResponse, { status, body }: Reply): void {
-    const isKept = status === 200 || status === 429;
-    if (isKept) listener.entered(socket);
+    const keepsConnection = status === 200 || status === 429;
+    if (keepsConnection) listener.entered(socket);
     const type = status === 200 ? 'application/json' : 'text/plain';
-    response.writeHead(status, { 'content-type': type, ...(!isKept && { connection: 'close' }) }).end(body);
+    response.writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) }).end(body);
   }
 }
 
@@ -155,7 +160,7 @@ async function readBody(request: IncomingMessage): Promise<string | null> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-function isSame(actual: string | undefined, expected: string): boolean {
+function isEqualInConstantTime(actual: string | undefined, expected: string): boolean {
   const [a, b] = [Buffer.from(actual ?? ''), Buffer.from(expected)];
   return a.length === b.length && timingSafeEqual(a, b);
 }

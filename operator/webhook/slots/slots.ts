@@ -1,3 +1,8 @@
+/**
+ * Decides which revision a new pod starts with: stable, or the candidate that is rolling out. A slot is the permission for one new pod to
+ * start on the candidate. Each reconcile says how many slots are free (the offer), and the webhook takes one for each pod.
+ */
+
 import { randomUUID } from 'node:crypto';
 import type { TemplateRule } from '../../plan/pods/order.ts';
 import type { Renewed } from '../../../lib/sources/read.ts';
@@ -34,6 +39,7 @@ export type Slots = {
   readonly offer: (policyUid: string, offer: Offer) => void;
   /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
   readonly take: (policyUid: string, asking?: SlotRequest) => Promise<Grant | null>;
+  /** Sets the pod templates whose new pods must wait. Each reconcile calls this. */
   readonly hold: (policyUid: string, holding: Holding) => void;
   /** Whether a new pod of that template must wait for the first pod of its release. */
   readonly waits: (policyUid: string, template: string, isHurried?: boolean) => Promise<boolean>;
@@ -57,17 +63,19 @@ type SlotRequest = {
   readonly template?: string | null;
 };
 
-type Ledger = {
+/** The state of one policy. */
+type PolicySlots = {
   offer: Offer | null;
   holding: Holding | null;
   /** Slots of the open wave whose pods no reconcile has seen yet. */
   readonly taken: Map<string, { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }>;
   readonly expected: Set<string>;
+  /** Callbacks of requests that wait for the next reconcile. */
   readonly offered: Set<() => void>;
 };
 
 /** A slot is free again if its pod does not appear in this time. For example, a quota can refuse the pod after the webhook. */
-const UNSEEN_MS = 60_000;
+const SLOT_EXPIRY_MS = 60_000;
 /** How long a pod waits for the first reconcile of its policy. Both may be created together. */
 const FIRST_RECONCILE_MS = 800;
 /** How long a pod of a new template waits for a reconcile that has seen the template. */
@@ -83,77 +91,81 @@ export type SlotsOptions = {
 };
 
 export function createSlots({ now, requestReconcile = () => true, newSlot = randomUUID }: SlotsOptions): Slots {
-  const ledgers = new Map<string, Ledger>();
-  const ledgerOf = (uid: string): Ledger => {
-    const ledger = ledgers.get(uid) ?? { offer: null, holding: null, taken: new Map(), expected: new Set(), offered: new Set() };
-    ledgers.set(uid, ledger);
-    return ledger;
+  const stateByPolicy = new Map<string, PolicySlots>();
+  const stateOf = (uid: string): PolicySlots => {
+    const state = stateByPolicy.get(uid) ?? { offer: null, holding: null, taken: new Map(), expected: new Set(), offered: new Set() };
+    stateByPolicy.set(uid, state);
+    return state;
   };
 
   return {
     offer: (uid, offer) => {
-      const ledger = ledgerOf(uid);
-      ledger.offer = offer;
-      for (const [slot, { at }] of ledger.taken) if (offer.seen.has(slot) || now() >= at + UNSEEN_MS) ledger.taken.delete(slot);
-      for (const ref of offer.known ?? ledger.expected) ledger.expected.delete(ref);
-      for (const onOffer of ledger.offered) onOffer();
+      const state = stateOf(uid);
+      state.offer = offer;
+      for (const [slot, { at }] of state.taken) if (offer.seen.has(slot) || now() >= at + SLOT_EXPIRY_MS) state.taken.delete(slot);
+      for (const ref of offer.known ?? state.expected) state.expected.delete(ref);
+      for (const onOffer of state.offered) onOffer();
     },
     take: async (
       uid,
-      { slot = null, isTrial = false, isHurried = false, isGivenUp = () => false, refersTo = [], template = null } = {},
+      { slot = null, isTrial: isDryRun = false, isHurried = false, isGivenUp = () => false, refersTo = [], template = null } = {},
     ) => {
-      if (!ledgers.has(uid) && !requestReconcile(uid)) return null;
-      const ledger = ledgerOf(uid);
-      const isTemplateKnown = () => template === null || !ledger.offer?.templates.size || ledger.offer.templates.has(template);
+      if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return null;
+      const state = stateOf(uid);
+      const isTemplateKnown = () => template === null || !state.offer?.templates.size || state.offer.templates.has(template);
       const isReconciled = () =>
-        ledger.offer?.stable != null &&
-        ledger.offer.isEarly !== true &&
+        state.offer?.stable != null &&
+        state.offer.isEarly !== true &&
         isTemplateKnown() &&
-        refersTo.every((ref) => ledger.offer?.known?.has(ref) ?? true);
+        refersTo.every((ref) => state.offer?.known?.has(ref) ?? true);
+      // 1. Wait for a reconcile that knows the pod's template and references.
       if (!isReconciled()) {
-        if (!isTrial) for (const ref of refersTo) if (ledger.expected.size < MAX_EXPECTED) ledger.expected.add(ref);
+        if (!isDryRun) for (const ref of refersTo) if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
         requestReconcile(uid);
-        if (!isHurried) await until(isReconciled, ledger.offered, isTemplateKnown() ? FIRST_RECONCILE_MS : NEW_TEMPLATE_MS);
+        if (!isHurried) await waitUntil(isReconciled, state.offered, isTemplateKnown() ? FIRST_RECONCILE_MS : NEW_TEMPLATE_MS);
       }
-      const { offer, taken } = ledger;
+      const { offer, taken } = state;
       if (offer === null || offer.stable === null) return null;
-      const known = slot === null ? undefined : taken.get(slot);
-      // The API server may ask twice about one pod. A third question with the same slot comes from a copied annotation: that is a new pod.
-      if (slot !== null && known?.wasAskedAgain === false) {
-        known.wasAskedAgain = true;
-        return { ...known.content, slot, renewed: offer.renewed };
+      const earlierGrant = slot === null ? undefined : taken.get(slot);
+      // 2. The API server may ask twice about one pod, and gets the same answer.
+      // A third question with the same slot comes from a copied annotation: that is a new pod.
+      if (slot !== null && earlierGrant?.wasAskedAgain === false) {
+        earlierGrant.wasAskedAgain = true;
+        return { ...earlierGrant.content, slot, renewed: offer.renewed };
       }
+      // 3. The pod gets the candidate if its template requires that, or if the wave has a free slot. Otherwise it gets stable.
       const { stable, candidate, freeSlots, templates } = offer;
-      const unseen = [...taken.values()].filter(({ content }) => content.revision === candidate?.revision);
+      const slotsInUse = [...taken.values()].filter(({ content }) => content.revision === candidate?.revision);
       const rule = templates.get(template ?? '') ?? 'waves';
-      const isInWave = candidate !== null && rule === 'waves' && !isTrial && !isGivenUp() && unseen.length < freeSlots;
-      const content = candidate !== null && (isInWave || rule === 'candidate') ? candidate : stable;
+      const getsSlot = candidate !== null && rule === 'waves' && !isDryRun && !isGivenUp() && slotsInUse.length < freeSlots;
+      const content = candidate !== null && (getsSlot || rule === 'candidate') ? candidate : stable;
       const slotId = newSlot();
       // Only slots in the wave are counted. Other answers do not depend on earlier ones, so they are not stored.
-      if (isInWave) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
+      if (getsSlot) taken.set(slotId, { content, at: now(), wasAskedAgain: false });
       return { ...content, slot: slotId, renewed: offer.renewed };
     },
     hold: (uid, holding) => {
-      const ledger = ledgerOf(uid);
-      ledger.holding = holding;
-      for (const onOffer of ledger.offered) onOffer();
+      const state = stateOf(uid);
+      state.holding = holding;
+      for (const onOffer of state.offered) onOffer();
     },
     waits: async (uid, template, isHurried = false) => {
-      if (!ledgers.has(uid) && !requestReconcile(uid)) return false;
-      const ledger = ledgerOf(uid);
-      const isKnown = () => ledger.holding?.known.has(template) === true;
+      if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return false;
+      const state = stateOf(uid);
+      const isKnown = () => state.holding?.known.has(template) === true;
       if (!isKnown()) {
         requestReconcile(uid);
-        if (!isHurried) await until(isKnown, ledger.offered, NEW_TEMPLATE_MS);
+        if (!isHurried) await waitUntil(isKnown, state.offered, NEW_TEMPLATE_MS);
       }
-      return ledger.holding?.held.has(template) === true;
+      return state.holding?.held.has(template) === true;
     },
-    expected: (uid) => ledgers.get(uid)?.expected ?? new Set(),
-    forget: (uid) => void ledgers.delete(uid),
+    expected: (uid) => stateByPolicy.get(uid)?.expected ?? new Set(),
+    forget: (uid) => void stateByPolicy.delete(uid),
   };
 }
 
-function until(isDone: () => boolean, listeners: Set<() => void>, ms: number): Promise<void> {
+/** Resolves when `isDone` is true after a call of the listeners, or after `ms`. */
+function waitUntil(isDone: () => boolean, listeners: Set<() => void>, ms: number): Promise<void> {
   return new Promise((resolve) => {
     const end = () => {
       clearTimeout(timer);
