@@ -62,7 +62,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     sendRefusal(socket, reason);
   });
   https.on('tlsClientError', (_error, socket) => socket.destroy());
-  const upgrades = new WebSocketServer({
+  const webSocketServer = new WebSocketServer({
     noServer: true,
     clientTracking: false,
     perMessageDeflate: false,
@@ -72,7 +72,7 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
   });
 
   const upgrade = async (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    socket.on('error', cut);
+    socket.on('error', destroySocket);
     const from = addressOf(request.socket);
     const refuse = (reason: Refusal, pod?: LinkPod) => {
       counters.refused(reason);
@@ -84,15 +84,17 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     if (!options.isLeading()) return refuse('not_leader');
     const verdict = await options.authenticate(request.headers.authorization);
     if (verdict.kind === 'refused') return refuse(verdict.reason, verdict.pod);
+    // A pod can have several sidecars. Then the container's name is added to the uid, to tell them apart.
     const pod = container === null ? verdict.pod : { ...verdict.pod, uid: linkAddress(verdict.pod.uid, container) };
-    const objection = options.objection(pod, from);
-    if (objection !== null) return refuse(objection, pod);
-    upgrades.handleUpgrade(request, socket, head, (stream) => {
+    const refusal = options.objection(pod, from);
+    if (refusal !== null) return refuse(refusal, pod);
+    webSocketServer.handleUpgrade(request, socket, head, (stream) => {
       listener.entered(request.socket);
       options.onStream(stream, pod, from);
     });
   };
   https.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    // `authenticate` rejects if the API server does not answer the TokenReview. The sidecar gets 503, and connects again.
     upgrade(request, socket, head).catch(() => {
       counters.refused('review_failed');
       sendRefusal(socket, 'review_failed');
@@ -117,8 +119,8 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
 
 /** The sidecar's container, from the request's path. Null if the path names none. Undefined if the request is not for the link. */
 function containerIn({ method, url = '', headers }: IncomingMessage): string | null | undefined {
-  const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
-  if (method !== 'GET' || !offered.includes(SUBPROTOCOL) || !url.startsWith(LINK_PATH)) return undefined;
+  const offeredProtocols = (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
+  if (method !== 'GET' || !offeredProtocols.includes(SUBPROTOCOL) || !url.startsWith(LINK_PATH)) return undefined;
   const rest = url.slice(LINK_PATH.length);
   return rest === '' ? null : /^\/([-a-z0-9]{1,63})$/.exec(rest)?.[1];
 }
@@ -129,7 +131,7 @@ function addressOf({ remoteAddress = '' }: { readonly remoteAddress?: string | u
 }
 
 /** This is not a closure in `upgrade`, because a closure would keep the request and its token in memory as long as the stream. */
-function cut(this: Duplex): void {
+function destroySocket(this: Duplex): void {
   this.destroy();
 }
 
@@ -145,15 +147,15 @@ function sendRefusal(socket: Duplex, reason: Refusal): void {
 export type LogRefusal = (reason: Refusal, from: string, pod?: LinkPod) => void;
 
 /** Each address is logged once a minute for each reason, and the total is limited too. So an attacker cannot fill the log. */
-const EACH = { perSecond: 1 / 60, burst: 1 };
-const ALL = { perSecond: 5, burst: 50 };
+const LOG_RATE_PER_ADDRESS = { perSecond: 1 / 60, burst: 1 };
+const LOG_RATE_TOTAL = { perSecond: 5, burst: 50 };
 
 export function createRefusalLog(log: Pick<Log, 'warn'>, clock: Pick<Clock, 'now'>): LogRefusal {
-  const each = createBuckets(EACH, clock);
-  const all = createBucket(ALL, clock);
+  const mayLogAddress = createBuckets(LOG_RATE_PER_ADDRESS, clock);
+  const mayLogAny = createBucket(LOG_RATE_TOTAL, clock);
   return (reason, from, pod) => {
     // A 503 is normal: the sidecar tries again soon.
-    if (REFUSALS[reason].status === 503 || !each(`${reason} ${from}`) || !all()) return;
+    if (REFUSALS[reason].status === 503 || !mayLogAddress(`${reason} ${from}`) || !mayLogAny()) return;
     const podFields = pod && { namespace: pod.namespace, pod: pod.name };
     log.warn({ ...podFields, from, reason, message: REFUSALS[reason].says }, 'stream refused');
   };

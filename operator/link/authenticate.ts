@@ -1,3 +1,5 @@
+/** Finds out which pod a connecting sidecar belongs to, from its ServiceAccount token. */
+
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { createBucket, type Expiring, createExpiring } from '../../lib/limits/limiters.ts';
@@ -22,43 +24,43 @@ export type AuthenticateOptions = {
 
 const MAX_TOKEN_BYTES = 16 * 1024;
 /** A token leaves the cache this long before it expires, so that we never accept an expired one. The kubelet has renewed it by then. */
-const EARLY_MS = 60_000;
+const CACHE_EXPIRY_MARGIN_MS = 60_000;
 /** A token is refused without a review only this long after it expired, because the API server's clock may be behind ours. */
-const LATE_MS = 60_000;
+const CLOCK_SKEW_MS = 60_000;
 /** A refused token is not reviewed again for this long. */
-const REFUSED_MS = 10_000;
+const REFUSAL_CACHE_MS = 10_000;
 const MAX_ACCEPTED = 100_000;
 const MAX_REFUSED = 10_000;
-const REVIEWS = { perSecond: 500, burst: 500 };
+const REVIEW_RATE = { perSecond: 500, burst: 500 };
 /** Tokens whose pod we do not see have their own limit: made-up tokens must not use up the reviews of others. */
-const REVIEWS_OF_UNKNOWN = { perSecond: 20, burst: 100 };
+const UNKNOWN_POD_REVIEW_RATE = { perSecond: 20, burst: 100 };
 
 /**
  * Authenticates sidecars with one TokenReview for each new token. The result is cached by the token's hash until the token expires.
  * A token whose claims name another audience is refused without a review. The function rejects if the API server does not answer.
  */
 export function createAuthenticator({ review, podOf, clock, counters }: AuthenticateOptions): Authenticate {
-  const take = createBucket(REVIEWS, clock);
-  const takeUnknown = createBucket(REVIEWS_OF_UNKNOWN, clock);
+  const mayReview = createBucket(REVIEW_RATE, clock);
+  const mayReviewUnknownPod = createBucket(UNKNOWN_POD_REVIEW_RATE, clock);
   const accepted: Expiring<Reviewed> = createExpiring(MAX_ACCEPTED, clock.now);
   const refused: Expiring<Reviewed> = createExpiring(MAX_REFUSED, clock.now);
   const inFlight = new Map<string, Promise<Reviewed>>();
 
-  const ask = async (token: string, hash: string, { expiresAt }: Claims): Promise<Reviewed> => {
+  const reviewAndCache = async (token: string, hash: string, { expiresAt }: Claims): Promise<Reviewed> => {
     counters.reviewed();
     const answer = await review(token);
-    if (answer.kind !== 'pod') refused.set(hash, answer, clock.now() + REFUSED_MS);
-    else accepted.set(hash, answer, expiresAt - EARLY_MS);
+    if (answer.kind !== 'pod') refused.set(hash, answer, clock.now() + REFUSAL_CACHE_MS);
+    else accepted.set(hash, answer, expiresAt - CACHE_EXPIRY_MARGIN_MS);
     return answer;
   };
 
-  const lookUp = async (token: string, claims: Claims, isKnown: boolean): Promise<Reviewed | { kind: 'refused'; reason: Refusal }> => {
+  const lookUp = async (token: string, claims: Claims, isPodKnown: boolean): Promise<Reviewed | { kind: 'refused'; reason: Refusal }> => {
     const hash = createHash('sha256').update(token).digest('base64');
-    const known = accepted.get(hash) ?? refused.get(hash) ?? inFlight.get(hash);
-    if (known) return known;
-    if (!isKnown && !takeUnknown()) return { kind: 'refused', reason: 'unknown_pod' };
-    if (!take()) return { kind: 'refused', reason: 'busy' };
-    const answer = ask(token, hash, claims).finally(() => inFlight.delete(hash));
+    const cached = accepted.get(hash) ?? refused.get(hash) ?? inFlight.get(hash);
+    if (cached) return cached;
+    if (!isPodKnown && !mayReviewUnknownPod()) return { kind: 'refused', reason: 'unknown_pod' };
+    if (!mayReview()) return { kind: 'refused', reason: 'busy' };
+    const answer = reviewAndCache(token, hash, claims).finally(() => inFlight.delete(hash));
     inFlight.set(hash, answer);
     return answer;
   };
@@ -68,7 +70,8 @@ export function createAuthenticator({ review, podOf, clock, counters }: Authenti
     if (!token || token.length > MAX_TOKEN_BYTES) return { kind: 'refused', reason: 'no_token' };
 
     const claims = claimsOf(token);
-    if (claims === null || !claims.forUs || claims.expiresAt + LATE_MS <= clock.now()) return { kind: 'refused', reason: 'invalid_token' };
+    if (claims === null || !claims.forUs || claims.expiresAt + CLOCK_SKEW_MS <= clock.now())
+      return { kind: 'refused', reason: 'invalid_token' };
     if (claims.podUid === null) return { kind: 'refused', reason: 'not_a_pod' };
 
     const found = await lookUp(token, claims, podOf(claims.podUid) !== undefined);
@@ -87,11 +90,11 @@ export function createAuthenticator({ review, podOf, clock, counters }: Authenti
 
 /** Checks the token's pod against the pod watch. An unknown pod is refused only for now, because the watch may be late. */
 function checkPod(pod: LinkPod, podOf: AuthenticateOptions['podOf']): AuthResult {
-  const ours = podOf(pod.uid);
-  if (!ours) return { kind: 'refused', reason: 'unknown_pod', pod };
-  if (ours.namespace !== pod.namespace || ours.name !== pod.name) return { kind: 'refused', reason: 'other_pod', pod };
+  const watchedPod = podOf(pod.uid);
+  if (!watchedPod) return { kind: 'refused', reason: 'unknown_pod', pod };
+  if (watchedPod.namespace !== pod.namespace || watchedPod.name !== pod.name) return { kind: 'refused', reason: 'other_pod', pod };
   // The API server still accepts the token of an ended pod, as long as the pod's object is there.
-  if (ours.phase === 'ended') return { kind: 'refused', reason: 'ended_pod', pod };
+  if (watchedPod.phase === 'ended') return { kind: 'refused', reason: 'ended_pod', pod };
   return { kind: 'pod', pod };
 }
 
@@ -104,7 +107,7 @@ export type Claims = {
   readonly podUid: string | null;
 };
 
-const someClaims = z.object({
+const claimsSchema = z.object({
   aud: z.union([z.string(), z.array(z.string())]),
   exp: z.number(),
   'kubernetes.io': z.object({ pod: z.object({ uid: z.string() }).optional() }).optional(),
@@ -112,7 +115,7 @@ const someClaims = z.object({
 
 /** Null where the token does not look like one that the API server makes. */
 export function claimsOf(token: string): Claims | null {
-  const parsed = someClaims.safeParse(parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8')));
+  const parsed = claimsSchema.safeParse(parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8')));
   if (!parsed.success) return null;
   const { aud, exp, 'kubernetes.io': kubernetes } = parsed.data;
   return { forUs: [aud].flat().includes(AUDIENCE), expiresAt: exp * 1000, podUid: kubernetes?.pod?.uid ?? null };

@@ -1,3 +1,5 @@
+/** The metrics of the link, which is the leader's WebSocket server for sidecars, and its reasons to refuse or to end a connection. */
+
 import { NOT_LEADER, type Proof } from '../../lib/protocol/protocol.ts';
 
 /** The link's metrics, one for each method. Labels come from fixed lists, so they do not grow with the number of pods. */
@@ -10,9 +12,9 @@ export type Counters = {
   readonly ended: (reason: Ending | 'closed' | 'error') => void;
   /** A frame answers nothing that is in flight, and has no effect. */
   readonly ignored: (frame: 'want' | 'ack') => void;
-  /** A pod has seen a higher epoch than ours. It says so in its hello, or where it refuses an assignment. */
+  /** A sidecar reported an epoch (the leader's rising number) above ours, in its hello or in a refusal. */
   readonly outranked: (by: 'hello' | 'ack') => void;
-  /** An attempt ended: it was applied with that proof, or refused. */
+  /** A sidecar applied or refused a revision. A `Proof` says how the sidecar knows that the app has the revision. */
   readonly acked: (outcome: Proof | 'refused') => void;
   /** The API server was asked for a TokenReview. */
   readonly reviewed: () => void;

@@ -14,32 +14,34 @@ export type Heartbeat = {
   readonly stop: () => void;
 };
 
+/** `isPinged`: a ping was sent, and nothing has arrived since. */
 type Watched = { readonly batch: number; isPinged: boolean; readonly lost: (why: 'silent' | 'slow') => void };
 
 const BATCHES = 10;
 
 export function createHeartbeat(clock: Clock): Heartbeat {
   const watched = new Map<WebSocket, Watched>();
-  let batch = 0;
-  let next = 0;
+  let currentBatch = 0;
+  let lastAssignedBatch = 0;
 
   const stop = clock.every(PING_MS / BATCHES, () => {
-    batch = (batch + 1) % BATCHES;
-    const overdue = (batch + BATCHES / 2) % BATCHES;
+    currentBatch = (currentBatch + 1) % BATCHES;
+    // The batch that was pinged half a cycle (15 s) ago.
+    const overdueBatch = (currentBatch + BATCHES / 2) % BATCHES;
     for (const [stream, state] of watched) {
-      if (state.batch === overdue && state.isPinged) lose(stream, state, 'silent');
-      if (state.batch === batch) ping(stream, state);
+      if (state.batch === overdueBatch && state.isPinged) reportLost(stream, state, 'silent');
+      if (state.batch === currentBatch) ping(stream, state);
     }
   });
 
   function ping(stream: WebSocket, state: Watched): void {
-    if (stream.bufferedAmount > MAX_WAITING_BYTES) return lose(stream, state, 'slow');
+    if (stream.bufferedAmount > MAX_WAITING_BYTES) return reportLost(stream, state, 'slow');
     if (stream.readyState !== stream.OPEN) return;
     stream.ping();
     state.isPinged = true;
   }
 
-  function lose(stream: WebSocket, { lost }: Watched, why: 'silent' | 'slow'): void {
+  function reportLost(stream: WebSocket, { lost }: Watched, why: 'silent' | 'slow'): void {
     watched.delete(stream);
     lost(why);
   }
@@ -56,8 +58,8 @@ export function createHeartbeat(clock: Clock): Heartbeat {
   return {
     stop,
     watch: (stream, lost) => {
-      next = (next + 1) % BATCHES;
-      watched.set(stream, { batch: next, isPinged: false, lost });
+      lastAssignedBatch = (lastAssignedBatch + 1) % BATCHES;
+      watched.set(stream, { batch: lastAssignedBatch, isPinged: false, lost });
       // Any message counts as an answer: behind a long file, a pong comes late.
       stream.on('pong', onActivity).on('message', onActivity).on('close', onClose);
     },

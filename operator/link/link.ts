@@ -23,8 +23,10 @@ export type { Assignment } from './pod-state.ts';
 export type { BytesOf } from './send-files.ts';
 
 /**
- * The operator's side of all sidecars' streams. `assign` sets the revision that a pod should run, and `report` returns the result.
- * `uid` is a sidecar's address: see `linkAddress`.
+ * The link is the leader's server for sidecars. Each sidecar keeps one WebSocket open: its stream.
+ * `assign` sets the revision that a pod should run, and `report` returns the result.
+ * Each assignment carries an epoch: (the Lease's transitions, a sequence number). A sidecar refuses one below the highest it has seen.
+ * `uid` is the pod's uid, followed by `/container` if the pod has several sidecars.
  */
 export type Link = {
   /** The pod's last report; undefined before its first hello. */
@@ -42,7 +44,7 @@ export type Link = {
   readonly lead: (transitions: number) => void;
   /** Ends all streams with `not leader`, refuses new ones, and forgets all reports. Pods report again to the next leader. */
   readonly follow: () => void;
-  /** The highest believable epoch that any pod has seen since the start, from any leader. */
+  /** The highest epoch that any pod has reported since the start, from any leader. It ignores the same claims as `outrankedBy`. */
   readonly highestEpoch: () => Epoch | null;
   /**
    * The highest epoch if it is above ours, which means that the Lease was deleted or restored.
@@ -87,12 +89,12 @@ export type LinkOptions = {
 export type SeenPod = Omit<LinkPod, 'uid'> & { readonly managed: boolean; readonly phase?: string; readonly ip?: string | null };
 
 /** The most pods that receive files at once. For each, one frame of 256 KiB waits in memory. */
-const TRANSFERS = { ofAll: 256, ofNamespace: 64 };
+const MAX_CONCURRENT_TRANSFERS = { ofAll: 256, ofNamespace: 64 };
 
 /** Listens at once, and accepts no stream until `lead`. */
 export async function createLink(options: LinkOptions): Promise<Link> {
   const { log, podOf, clock = machineClock, counters = NO_COUNTERS } = options;
-  const pods = createRoster({
+  const roster = createRoster({
     clock,
     log,
     counters,
@@ -104,35 +106,38 @@ export async function createLink(options: LinkOptions): Promise<Link> {
       options.onAck?.(pod, ack, askedAt);
     },
   });
-  const questions = createQuestions(pods.ask, clock);
-  const beats = createHeartbeat(clock);
-  const turn = createTransferTurns(TRANSFERS);
+  const questions = createQuestions(roster.ask, clock);
+  const heartbeat = createHeartbeat(clock);
+  const turn = createTransferTurns(MAX_CONCURRENT_TRANSFERS);
   const listOf = createFileLists();
-  const allowed = createAllowance(clock);
-  const open = new Set<WebSocket>();
+  const rateLimits = createAllowance(clock);
+  const openStreams = new Set<WebSocket>();
   /** The IP address of each sidecar's stream, by uid. */
   const addresses = new Map<string, { readonly stream: WebSocket; readonly from: string }>();
 
-  /** A second stream replaces the first only if it comes from the same IP address, or from the pod's. Otherwise the token was stolen. */
-  const objection = (pod: LinkPod, from: string): Refusal | null => {
+  /**
+   * The reason to refuse an authenticated connection, or null.
+   * A second stream replaces the first only if it comes from the same IP address, or from the pod's. Otherwise the token was stolen.
+   */
+  const findRefusal = (pod: LinkPod, remoteIp: string): Refusal | null => {
     // The sidecar named a container that its pod does not have.
     if (podOf(pod.uid) === undefined) return 'unknown_pod';
-    const present = addresses.get(pod.uid);
-    if (present && present.from !== from && podOf(pod.uid)?.ip !== from) return 'replayed';
-    return allowed.mayDial(pod) ? null : 'busy';
+    const existing = addresses.get(pod.uid);
+    if (existing && existing.from !== remoteIp && podOf(pod.uid)?.ip !== remoteIp) return 'replayed';
+    return rateLimits.mayDial(pod) ? null : 'busy';
   };
 
-  const welcome = (stream: WebSocket, pod: LinkPod, from: string) => {
-    open.add(stream);
+  const handleStream = (stream: WebSocket, pod: LinkPod, remoteIp: string) => {
+    openStreams.add(stream);
     counters.accepted();
-    addresses.set(pod.uid, { stream, from });
-    counters.streams(open.size);
+    addresses.set(pod.uid, { stream, from: remoteIp });
+    counters.streams(openStreams.size);
     stream.once('close', () => {
-      open.delete(stream);
+      openStreams.delete(stream);
       if (addresses.get(pod.uid)?.stream === stream) addresses.delete(pod.uid);
-      counters.streams(open.size);
+      counters.streams(openStreams.size);
     });
-    pods.welcome(pod, (events) => {
+    roster.welcome(pod, (events) => {
       const session = createSession({
         pod,
         stream,
@@ -140,17 +145,17 @@ export async function createLink(options: LinkOptions): Promise<Link> {
         counters,
         turn,
         listOf,
-        hear: allowed.hear,
+        hear: rateLimits.hear,
         log,
         ...events,
         answer: (answer) => questions.hear(pod.uid, answer),
       });
-      beats.watch(stream, session.end);
+      heartbeat.watch(stream, session.end);
       return session;
     });
     // While the token was reviewed, we may have lost the Lease, or the pod may have gone.
-    if (!pods.isLeading()) pods.follow();
-    else if (!podOf(pod.uid)) pods.forget(pod.uid);
+    if (!roster.isLeading()) roster.follow();
+    else if (!podOf(pod.uid)) roster.forget(pod.uid);
   };
 
   const acceptor = await accept({
@@ -161,33 +166,33 @@ export async function createLink(options: LinkOptions): Promise<Link> {
     limits: options.limits,
     clock,
     counters,
-    isLeading: pods.isLeading,
+    isLeading: roster.isLeading,
     log,
-    objection,
+    objection: findRefusal,
     authenticate: createAuthenticator({ review: options.review, podOf, clock, counters }),
-    onStream: welcome,
+    onStream: handleStream,
   });
 
   return {
     port: acceptor.port,
-    report: pods.report,
-    assign: pods.assign,
-    withdraw: pods.withdraw,
-    forget: pods.forget,
-    lead: pods.lead,
-    follow: pods.follow,
-    highestEpoch: pods.highestEpoch,
-    outrankedBy: pods.outrankedBy,
-    trust: pods.trust,
+    report: roster.report,
+    assign: roster.assign,
+    withdraw: roster.withdraw,
+    forget: roster.forget,
+    lead: roster.lead,
+    follow: roster.follow,
+    highestEpoch: roster.highestEpoch,
+    outrankedBy: roster.outrankedBy,
+    trust: roster.trust,
     ask: questions.ask,
     serve: acceptor.serve,
     close: async () => {
       // The port closes first, because a sidecar that connects now would only be refused.
       acceptor.shut();
-      pods.follow();
-      beats.stop();
-      const goodbyes = Promise.all([...open].map((stream) => once(stream, 'close')));
-      await Promise.race([goodbyes, new Promise<void>((resolve) => clock.after(GOODBYE_MS, resolve))]);
+      roster.follow();
+      heartbeat.stop();
+      const allClosed = Promise.all([...openStreams].map((stream) => once(stream, 'close')));
+      await Promise.race([allClosed, new Promise<void>((resolve) => clock.after(GOODBYE_MS, resolve))]);
       await acceptor.close();
     },
   };

@@ -1,3 +1,8 @@
+/**
+ * Updates the state of one sidecar when it gets an assignment (the revision to run), says hello, answers with an ack, or disconnects.
+ * Each assignment carries an epoch, a rising number of the leader. A sidecar refuses an epoch below the highest that it has seen.
+ */
+
 import { type Ack, type Assign, type Epoch, type Hello, MAX_REVISION_FILES, MAX_TEXT_BYTES } from '../../lib/protocol/protocol.ts';
 import type { Session } from './pod-stream.ts';
 import { afterAck, afterHello, isNews, isSameTry, afterDisconnect, type Report, afterAssign, type Try } from './report.ts';
@@ -10,6 +15,7 @@ export type Assignment = Omit<Assign, 'type' | 'epoch'>;
 
 /** The link's state of one sidecar, connected or not. */
 export type PodState = {
+  /** What the sidecar runs, and what it refused. Undefined before its first hello. */
   report: Report | undefined;
   session: Session | null;
   /** The highest epoch that its sidecar has seen. */
@@ -32,15 +38,22 @@ export function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boole
   const { session, report, assigned } = pod;
   if (!epochs.isLeading() || !session?.isGreeted() || !report || !assigned) return false;
   const { assignment } = assigned;
-  const last = session.stated();
-  if (last && epochs.isOfThisLeadership(last.epoch) && (isSameTry(last, assignment) || isAtRest(report, last, assignment))) return false;
+  const lastSent = session.stated();
+  // Nothing is sent if this leader has sent the same attempt on this stream, or if the pod already runs that content.
+  if (
+    lastSent &&
+    epochs.isOfThisLeadership(lastSent.epoch) &&
+    (isSameTry(lastSent, assignment) || alreadyRunsContent(report, lastSent, assignment))
+  )
+    return false;
 
   // The sidecar would refuse it: nothing is sent until the Lease is raised.
   if (epochs.isAboveOurs(pod.seen)) return false;
   const epoch = epochs.next();
   if (epoch === null) return false;
-  const isThere = report.running?.content === assignment.content;
-  const assign: Assign = { type: 'assign', epoch, ...assignment, ...(isThere && { enclosed: undefined }) };
+  // `enclosed` has the bytes of files. A pod that already has the content does not need them.
+  const hasContent = report.running?.content === assignment.content;
+  const assign: Assign = { type: 'assign', epoch, ...assignment, ...(hasContent && { enclosed: undefined }) };
   if (!session.state(assign, assigned.since ?? epoch, assigned.bytes)) return false;
   assigned.since ??= epoch;
   pod.report = afterAssign(report, assign, now);
@@ -52,19 +65,19 @@ export function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boole
  * The pod already runs the content that this stream sent.
  * A new attempt with that content is not sent, so only canaries notice a rollout's start.
  */
-function isAtRest({ running, asked, refused }: Report, last: Assign, assignment: Assignment): boolean {
-  return asked === null && refused === null && running?.content === assignment.content && last.content === assignment.content;
+function alreadyRunsContent({ running, asked, refused }: Report, lastSent: Assign, assignment: Assignment): boolean {
+  return asked === null && refused === null && running?.content === assignment.content && lastSent.content === assignment.content;
 }
 
 /** Returns a check that throws RangeError if an assignment is too large for the link. It measures the same files once for all pods. */
 export function createFitCheck(): (assignment: Assignment) => void {
-  let last: { readonly files: Assignment['files']; readonly handle: number } | null = null;
+  let lastChecked: { readonly files: Assignment['files']; readonly handle: number } | null = null;
   return (assignment) => {
     // Only the files and the handle can be long. The handles of one policy's pods may differ in headers of equal length.
-    const handle = Buffer.byteLength(JSON.stringify(assignment.handle));
-    if (assignment.files === last?.files && handle === last.handle) return;
+    const handleBytes = Buffer.byteLength(JSON.stringify(assignment.handle));
+    if (assignment.files === lastChecked?.files && handleBytes === lastChecked.handle) return;
     assertFits({ type: 'assign', epoch: [0, 0], ...assignment });
-    last = { files: assignment.files, handle };
+    lastChecked = { files: assignment.files, handle: handleBytes };
   };
 }
 
@@ -107,9 +120,9 @@ export function handleHello(
       { namespace: pod.namespace, pod: pod.name, revision: hello.running?.revision ?? null, sidecar: hello.sidecar },
       'pod connected',
     );
-  const isOutranked = epochs.hear(pod, hello.epoch, 'hello');
+  const hasSeenHigherEpoch = epochs.hear(pod, hello.epoch, 'hello');
   trust(hello.trusts);
-  if (assignPod(state, epochs, clock.now()) || isChanged || isOutranked) onChange(pod.uid);
+  if (assignPod(state, epochs, clock.now()) || isChanged || hasSeenHigherEpoch) onChange(pod.uid);
 }
 
 /** Handles a sidecar's answer to its assignment. */
@@ -118,11 +131,11 @@ export function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: Fr
   const ack = frame.outcome.kind === 'refused' ? { ...frame, outcome: redacted(pod, frame.outcome, context) } : frame;
   const before = state.report;
   if (!before) return;
-  const seen = ack.outcome.kind === 'refused' ? ack.outcome.seen : undefined;
+  const higherEpochSeen = ack.outcome.kind === 'refused' ? ack.outcome.seen : undefined;
   // The sidecar refused our epoch, and not the revision. It gets the assignment again when the Lease is raised.
-  if (seen) {
-    state.seen = seen;
-    epochs.hear(pod, seen, 'ack');
+  if (higherEpochSeen) {
+    state.seen = higherEpochSeen;
+    epochs.hear(pod, higherEpochSeen, 'ack');
     return onChange(pod.uid);
   }
   state.report = afterAck(before, ack, clock.now());
@@ -136,7 +149,7 @@ export function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: Fr
   if (isChanged) onChange(pod.uid);
 }
 
-/** Handles the end of a stream that the roster did not dismiss. */
+/** Marks the pod as away when its stream ends. It is not called for a stream that was replaced, or whose pod was forgotten. */
 export function handleEnd(pod: LinkPod, state: PodState, { clock, log, onChange }: FrameContext): void {
   state.session = null;
   if (!state.report) return;

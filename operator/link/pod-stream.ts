@@ -1,3 +1,12 @@
+/**
+ * The protocol on one sidecar's WebSocket:
+ * 1. The sidecar sends `hello`, with the revision that it runs.
+ * 2. The operator sends `assign`, with the revision that it should run.
+ * 3. The sidecar sends `want` for the files that it lacks, and gets them as binary frames.
+ * 4. The sidecar sends `ack`: it has applied or refused the revision.
+ * An epoch is a rising number on each assignment. `want` and `ack` repeat it, so late frames can be recognized.
+ */
+
 import type { WebSocket } from 'ws';
 import {
   type Ack,
@@ -49,7 +58,7 @@ export type SessionOptions = {
   readonly listOf: ListOf;
   readonly hello: (hello: Hello) => void;
   /** Called with the ack of the assignment in flight. Before the first assignment, it is called for the attempt that the hello named. */
-  readonly ack: (ack: Ack) => void;
+  readonly ack: (handleAck: Ack) => void;
   readonly answer: (answer: GateAnswer) => void;
   /** Called once, when the stream has ended. */
   readonly left: () => void;
@@ -66,7 +75,11 @@ const MAX_HELLOS = 5;
 /** An ended stream is still read, to get the sidecar's close frame. Reading stops after this many other frames. */
 const MAX_LATE_FRAMES = 1_000;
 
-type Stated = {
+/**
+ * The last assignment that was sent. The flags say which frames the sidecar has sent for it: a `want` for the list, a `want` for files, an
+ * `ack`. Each is accepted once.
+ */
+type SentAssignment = {
   readonly assign: Assign;
   readonly since: Epoch;
   readonly bytesOf: BytesOf;
@@ -82,61 +95,62 @@ export function createSession(options: SessionOptions): Session {
   let hellos = 0;
   let lateFrames = 0;
   /** The attempt that the last hello reported as running. An earlier stream assigned it. */
-  let trying: Hello['trying'] = null;
-  let inFlight: Stated | null = null;
-  let ended: Ending | 'closed' | 'error' | null = null;
+  let earlierAttempt: Hello['trying'] = null;
+  let inFlight: SentAssignment | null = null;
+  let endReason: Ending | 'closed' | 'error' | null = null;
   let cancelHello: Cancel | null = clock.after(HELLO_MS, () => end('no_hello'));
 
-  function end(ending: Ending, says: string = ENDINGS[ending].says): void {
-    if (ended) return;
-    ended = ending;
+  function end(ending: Ending, closeText: string = ENDINGS[ending].says): void {
+    if (endReason) return;
+    endReason = ending;
+    // In these three cases nobody would read a close frame.
     if (ending === 'silent' || ending === 'slow' || ending === 'replaced') stream.terminate();
     else {
-      stream.close(ENDINGS[ending].code, says);
+      stream.close(ENDINGS[ending].code, closeText);
       // ws would wait for 30 s. A sidecar that reads nothing would keep its turn to be sent files for so long.
       stream.once(
         'close',
         clock.after(GOODBYE_MS, () => stream.terminate()),
       );
     }
-    leave();
+    reportEnd();
   }
 
   /** Counts the stream as ended at once, and not when the sidecar has answered. */
-  function leave(): void {
-    expectNoHello();
+  function reportEnd(): void {
+    cancelHelloTimeout();
     inFlight = null;
-    counters.ended(ended ?? 'closed');
+    counters.ended(endReason ?? 'closed');
     options.left();
   }
 
   stream.on('error', (error) => {
-    if (ended) return;
+    if (endReason) return;
     // ws reports a broken or too long frame, and closes the stream itself.
     log.warn({ namespace: pod.namespace, pod: pod.name, error: error.message }, 'stream broke');
-    ended = 'error';
-    leave();
+    endReason = 'error';
+    reportEnd();
   });
   stream.on('close', () => {
-    if (ended) return;
-    ended = 'closed';
-    leave();
+    if (endReason) return;
+    endReason = 'closed';
+    reportEnd();
   });
 
   /** Counts a frame of any kind against the limits. False if the stream has ended. */
-  function count(data: Buffer): boolean {
-    if (ended) {
+  function admitFrame(data: Buffer): boolean {
+    if (endReason) {
       if (++lateFrames > MAX_LATE_FRAMES) stream.pause();
       return false;
     }
-    const over = options.hear(pod, data.length);
-    if (over !== null) end(over);
-    return over === null;
+    const exceededLimit = options.hear(pod, data.length);
+    if (exceededLimit !== null) end(exceededLimit);
+    return exceededLimit === null;
   }
 
-  stream.on('ping', count).on('pong', count);
+  stream.on('ping', admitFrame).on('pong', admitFrame);
   stream.on('message', (data: Buffer, isBinary: boolean) => {
-    if (!count(data)) return;
+    if (!admitFrame(data)) return;
     if (isBinary) return end('binary');
     const parsed = parseFrame(data);
     switch (parsed.kind) {
@@ -145,77 +159,78 @@ export function createSession(options: SessionOptions): Session {
       case 'other version':
         return end('other_version', `protocol ${parsed.theirs} is not ours`.slice(0, 100));
       case 'frame':
-        return hear(parsed.frame);
+        return handleFrame(parsed.frame);
     }
   });
 
-  function hear(frame: FromSidecar): void {
+  function handleFrame(frame: FromSidecar): void {
     if (hellos === 0 && frame.type !== 'hello') return end('unreadable', `${frame.type} before hello`);
     switch (frame.type) {
       case 'hello':
-        expectNoHello();
+        cancelHelloTimeout();
         hellos += 1;
-        trying = frame.trying;
+        earlierAttempt = frame.trying;
         if (hellos > MAX_HELLOS) return end('too_many_frames', `more than ${MAX_HELLOS} hellos`);
         return options.hello(frame);
       case 'want':
-        return want(frame);
+        return handleWant(frame);
       case 'ack':
-        return ack(frame);
+        return handleAck(frame);
       case 'answer':
         return options.answer(frame);
     }
   }
 
   /** Drops the timer for the hello, which would otherwise stay in memory as long as the stream. */
-  function expectNoHello(): void {
+  function cancelHelloTimeout(): void {
     cancelHello?.();
     cancelHello = null;
   }
 
-  function ack(frame: Ack): void {
-    const stated = inFlight;
-    // A policy may send nothing now, for example in a conflict. It still needs the result of its last assignment.
-    if (!stated && trying && isSameTry(trying, frame) && !isOfEpoch(frame)) {
-      trying = null;
+  function handleAck(frame: Ack): void {
+    const sent = inFlight;
+    // Nothing was assigned on this stream yet, and the ack is for an attempt from an earlier stream. The policy still needs that result.
+    if (!sent && earlierAttempt && isSameTry(earlierAttempt, frame) && !isEpochRefusal(frame)) {
+      earlierAttempt = null;
       return options.ack(frame);
     }
-    if (!stated || stated.answered || !isSameTry(stated.assign, frame) || !isWithin(frame.epoch, stated)) return counters.ignored('ack');
+    // Only the first ack of the current assignment counts.
+    if (!sent || sent.answered || !isSameTry(sent.assign, frame) || !isEpochOfAttempt(frame.epoch, sent)) return counters.ignored('ack');
     // A refusal of an epoch applies to one frame only. The assignment may have been sent again since.
-    if (isOfEpoch(frame) && compareEpochs(frame.epoch, stated.assign.epoch) !== 0) return counters.ignored('ack');
-    stated.answered = true;
+    if (isEpochRefusal(frame) && compareEpochs(frame.epoch, sent.assign.epoch) !== 0) return counters.ignored('ack');
+    sent.answered = true;
     options.ack(frame);
   }
 
-  function want(frame: Want): void {
-    const stated = inFlight;
-    if (!stated || stated.answered || !isWithin(frame.epoch, stated)) return counters.ignored('want');
-    const { assign, list, bytesOf } = stated;
+  function handleWant(frame: Want): void {
+    const sent = inFlight;
+    if (!sent || sent.answered || !isEpochOfAttempt(frame.epoch, sent)) return counters.ignored('want');
+    const { assign, list, bytesOf } = sent;
     if (frame.files === 'list') {
-      if (list === null || stated.listed) return counters.ignored('want');
-      stated.listed = true;
-      return void send(stated, framesOf(list.bytes));
+      if (list === null || sent.listed) return counters.ignored('want');
+      sent.listed = true;
+      return void sendFiles(sent, framesOf(list.bytes));
     }
-    if (stated.wanted) return counters.ignored('want');
-    const files = list === null ? namedIn(assign.files, frame.files) : indexedIn(list.files, frame.files);
+    if (sent.wanted) return counters.ignored('want');
+    const files = list === null ? findByName(assign.files, frame.files) : findByIndex(list.files, frame.files);
     if (!files) return end('not_its_file');
-    stated.wanted = true;
-    void send(stated, piecesOf(files, bytesOf, list !== null));
+    sent.wanted = true;
+    void sendFiles(sent, piecesOf(files, bytesOf, list !== null));
   }
 
-  async function send(stated: Stated, pieces: Parameters<typeof transfer>[1]): Promise<void> {
+  async function sendFiles(sent: SentAssignment, pieces: Parameters<typeof transfer>[1]): Promise<void> {
     // A newer assignment stops the files of the old one: after its `assign`, all binary frames are its own.
-    const isCurrent = () => stated === inFlight && stream.readyState === stream.OPEN;
-    const done = await options.turn(pod);
+    const isCurrent = () => sent === inFlight && stream.readyState === stream.OPEN;
+    const releaseTurn = await options.turn(pod);
     try {
       if (isCurrent()) counters.sentBytes(await transfer(stream, pieces, clock, isCurrent, () => end('slow')));
     } catch (error) {
       if (!isCurrent()) return;
       const { namespace, name: podName } = pod;
-      log.error({ namespace, pod: podName, error: String(error), revision: stated.assign.revision }, 'files could not be sent');
+      log.error({ namespace, pod: podName, error: String(error), revision: sent.assign.revision }, 'files could not be sent');
       end('no_files');
     } finally {
-      done();
+      releaseTurn();
     }
   }
 
@@ -225,21 +240,21 @@ export function createSession(options: SessionOptions): Session {
   }
 
   return {
-    isGreeted: () => hellos > 0 && !ended,
+    isGreeted: () => hellos > 0 && !endReason,
     state: (assign, since, bytesOf) => {
-      if (ended) return false;
+      if (endReason) return false;
       // The assignment is kept until the next one, without the bytes that it encloses.
       const list = options.listOf(assign.files);
       inFlight = { assign: { ...assign, enclosed: undefined }, since, bytesOf, list, listed: false, wanted: false, answered: false };
       sendFrame(frameOf(assign, list));
-      return !ended;
+      return !endReason;
     },
     stated: () => inFlight?.assign ?? null,
     trust: (pem) => {
-      if (!ended) sendFrame({ type: 'ca', pem });
+      if (!endReason) sendFrame({ type: 'ca', pem });
     },
     ask: (question) => {
-      if (!ended) sendFrame(question);
+      if (!endReason) sendFrame(question);
     },
     end,
   };
@@ -248,25 +263,27 @@ export function createSession(options: SessionOptions): Session {
 type Wanted = Exclude<Want['files'], 'list'>;
 
 /** The wanted files, by name. Null if one is not in the assignment. */
-function namedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
+function findByName(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
   const known = new Map(files.map((file) => [`${file.source}/${file.key}`, file]));
-  return allOf(wanted, (it) => (typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`)));
+  return findAll(wanted, (it) => (typeof it === 'number' ? undefined : known.get(`${it.source}/${it.key}`)));
 }
 
-function indexedIn(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
-  return allOf(wanted, (it) => (typeof it === 'number' ? files[it] : undefined));
+function findByIndex(files: readonly FileEntry[], wanted: Wanted): readonly FileEntry[] | null {
+  return findAll(wanted, (it) => (typeof it === 'number' ? files[it] : undefined));
 }
 
 /** Null if a file is unknown, or is wanted twice: 5,000 times the largest file would be 5 GB. */
-function allOf(wanted: Wanted, find: (it: Wanted[number]) => FileEntry | undefined): readonly FileEntry[] | null {
+function findAll(wanted: Wanted, find: (it: Wanted[number]) => FileEntry | undefined): readonly FileEntry[] | null {
   const found = new Set(wanted.flatMap((it) => find(it) ?? []));
   return found.size === wanted.length ? [...found] : null;
 }
 
-function isOfEpoch({ outcome }: Ack): boolean {
+/** Whether the sidecar refused the assignment's epoch as too old, and not its revision. */
+function isEpochRefusal({ outcome }: Ack): boolean {
   return outcome.kind === 'refused' && outcome.seen !== undefined;
 }
 
-function isWithin(epoch: Epoch, { since, assign }: Stated): boolean {
+/** Whether the epoch lies between the first and the last sending of this attempt. */
+function isEpochOfAttempt(epoch: Epoch, { since, assign }: SentAssignment): boolean {
   return compareEpochs(epoch, since) >= 0 && compareEpochs(epoch, assign.epoch) <= 0;
 }

@@ -1,9 +1,16 @@
+/**
+ * Pure functions that update the leader's report of one pod. A sidecar sends a `hello` with its state when it connects. It gets an
+ * assignment (the revision to run), and answers with an `ack`: applied or refused.
+ * In this file `content` is the digest of a revision's files, and `proof` says how the sidecar knows that the app has them.
+ */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Ack, Assign, Attempt, Hello, Proof } from '../../lib/protocol/protocol.ts';
 
 /** What this leader knows of one pod. Every time is in ms since 1970, by the operator's clock. */
 export type Report = {
   readonly link: { readonly kind: 'connected' } | { readonly kind: 'away'; readonly since: number };
+  /** Whether the app has started. */
   readonly booted: boolean;
   /** The files that the pod has, or null before its first files. `revision` is null if no leader assigned them. */
   readonly running: { readonly content: string; readonly revision: string | null; readonly at: number; readonly proof: Proof } | null;
@@ -32,6 +39,7 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
   };
   const asked = before?.asked ?? null;
   const { trying } = hello;
+  // The sidecar is still working on an attempt. If we sent that attempt, its time is kept.
   if (trying !== null) return { ...report, asked: asked !== null && isSameTry(asked, trying) ? asked : { ...tryOf(trying), at: now } };
   return asked === null || isSettled(report, asked) ? report : { ...report, asked };
 }
@@ -58,6 +66,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
     case 'applied': {
       const running = { content: ack.content, revision: ack.revision, at, proof: outcome.proof };
       const refused = report.refused?.content === ack.content ? null : report.refused;
+      // The ack repeats what the report has. Only a refusal of this same content is cleared.
       if (isSameRun(report.running, running)) return { ...report, asked: null, refused };
       return { ...report, booted: report.booted || ack.firedAt !== null, asked: null, refused: null, running };
     }
@@ -65,7 +74,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
       const askedAt = report.asked && isSameTry(report.asked, ack) ? { askedAt: report.asked.at } : {};
       const refused =
         report.refused && isSameTry(report.refused, ack) ? report.refused : { ...tryOf(ack), at, because: outcome.because, ...askedAt };
-      return { ...report, asked: null, refused, running: lastGood(report, ack.running, now) };
+      return { ...report, asked: null, refused, running: runningAfterRefusal(report, ack.running, now) };
     }
   }
 }
@@ -80,12 +89,13 @@ export function afterDisconnect(report: Report, now: number): Report {
 }
 
 /** Whether the pod has applied or refused this attempt. If it refused the same content before, having the files proves nothing. */
-function isSettled({ running, refused }: Report, tried: Try): boolean {
-  if (refused?.content === tried.content) return refused.attempt === tried.attempt;
-  return running?.content === tried.content;
+function isSettled({ running, refused }: Report, attempt: Try): boolean {
+  if (refused?.content === attempt.content) return refused.attempt === attempt.attempt;
+  return running?.content === attempt.content;
 }
 
-function lastGood({ running }: Report, content: string | null, now: number): Report['running'] {
+/** The files that the pod has after a refusal. If they are not the files that we knew, their revision is unknown. */
+function runningAfterRefusal({ running }: Report, content: string | null, now: number): Report['running'] {
   if (content === null || content === running?.content) return content === null ? null : running;
   return { content, revision: null, at: now, proof: 'Adopted' };
 }
@@ -103,13 +113,13 @@ export function isNews(before: Report | undefined, after: Report): boolean {
     before === undefined ||
     before.link.kind !== after.link.kind ||
     before.booted !== after.booted ||
-    !isAlike(before.running, after.running) ||
-    !isAlike(before.asked, after.asked) ||
-    !isAlike(before.refused, after.refused)
+    !isSameExceptJitter(before.running, after.running) ||
+    !isSameExceptJitter(before.asked, after.asked) ||
+    !isSameExceptJitter(before.refused, after.refused)
   );
 }
 
-function isAlike<T extends { readonly at: number }>(before: T | null, after: T | null): boolean {
+function isSameExceptJitter<T extends { readonly at: number }>(before: T | null, after: T | null): boolean {
   if (before === null || after === null) return before === after;
   return Math.abs(before.at - after.at) < SAME_MOMENT_MS && isDeepStrictEqual({ ...before, at: 0 }, { ...after, at: 0 });
 }

@@ -34,7 +34,10 @@ export type RosterOptions = {
 /** The callbacks of one stream. */
 export type StreamEvents = { readonly hello: (hello: Hello) => void; readonly ack: (ack: Ack) => void; readonly left: () => void };
 
-/** The assignment and the last report of every pod, connected or not. `Link` documents the methods. */
+/**
+ * The state of every sidecar, connected or not: its assignment (the revision that it should run) and its last report.
+ * `Link` in link.ts exposes most of these methods, and documents them.
+ */
 export type Roster = {
   readonly isLeading: () => boolean;
   readonly report: (uid: string) => Report | undefined;
@@ -49,7 +52,7 @@ export type Roster = {
   /** Returns false if the pod is not connected. */
   readonly ask: (uid: string, question: GateQuestion) => boolean;
   /** The pod has a new stream, which replaces an older one. */
-  readonly welcome: (pod: LinkPod, open: (events: StreamEvents) => Session) => void;
+  readonly welcome: (pod: LinkPod, createSession: (events: StreamEvents) => Session) => void;
 };
 
 export function createRoster(options: RosterOptions): Roster {
@@ -71,7 +74,7 @@ export function createRoster(options: RosterOptions): Roster {
   };
 
   /** Ends the pod's stream. Since we end it, the pod does not count as away. */
-  const dismiss = (pod: PodState | undefined, ending: Ending) => {
+  const endStream = (pod: PodState | undefined, ending: Ending) => {
     const session = pod?.session;
     if (pod) pod.session = null;
     session?.end(ending);
@@ -95,19 +98,20 @@ export function createRoster(options: RosterOptions): Roster {
     forget: (uid) => {
       const pod = pods.get(uid);
       pods.delete(uid);
-      dismiss(pod, 'forgotten');
+      endStream(pod, 'forgotten');
     },
     lead: (transitions) => {
       if (!epochs.isLeading()) pods.clear();
       epochs.lead(transitions);
+      // Our epoch has risen. An epoch that a pod reported, and that was too far above ours to believe, may count now.
       for (const [uid, { seen }] of pods) epochs.hearAgain(uid, seen);
       for (const [uid, pod] of pods) sendAssignment(uid, pod);
     },
     follow: () => {
       epochs.follow();
-      const known = [...pods.values()];
+      const states = [...pods.values()];
       pods.clear();
-      for (const pod of known) dismiss(pod, 'not_leader');
+      for (const pod of states) endStream(pod, 'not_leader');
     },
     highestEpoch: epochs.highest,
     outrankedBy: () => (epochs.isAboveOurs(epochs.highest()) ? epochs.highest() : null),
@@ -121,13 +125,13 @@ export function createRoster(options: RosterOptions): Roster {
       session.ask(question);
       return true;
     },
-    welcome: (pod, open) => {
+    welcome: (pod, createSession) => {
       const state = stateOf(pod.uid);
-      dismiss(state, 'replaced');
+      endStream(state, 'replaced');
       const trust = (digest: Hello['trusts']) => {
         if (ca !== null && digest !== ca.digest) state.session?.trust(ca.pem);
       };
-      const session = open({
+      const session = createSession({
         hello: (hello) => handleHello(pod, state, hello, trust, context),
         ack: (ack) => handleAck(pod, state, ack, context),
         left: () => {
@@ -146,29 +150,29 @@ export type Questions = {
 };
 
 /** A sidecar answers within the question's timeout. The operator waits this much longer for the answer to arrive. */
-const SPARE_MS = 1_000;
+const ANSWER_GRACE_MS = 1_000;
 
 export function createQuestions(send: (uid: string, question: GateQuestion) => boolean, clock: Pick<Clock, 'after'>): Questions {
-  const open = new Map<number, { readonly uid: string; readonly end: (wrong: string | null) => void }>();
-  let last = 0;
+  const pending = new Map<number, { readonly uid: string; readonly end: (errorMessage: string | null) => void }>();
+  let lastId = 0;
   return {
     ask: (uid, question) =>
       new Promise((resolve) => {
-        const id = ++last;
+        const id = ++lastId;
         if (!send(uid, { type: 'question', id, ...question })) return resolve('its sidecar is not connected');
-        const late = () => end(`its sidecar does not answer within ${question.timeoutMs / 1000}s`);
-        const cancel = clock.after(question.timeoutMs + SPARE_MS, late);
-        const end = (wrong: string | null) => {
+        const onTimeout = () => settle(`its sidecar does not answer within ${question.timeoutMs / 1000}s`);
+        const cancel = clock.after(question.timeoutMs + ANSWER_GRACE_MS, onTimeout);
+        const settle = (errorMessage: string | null) => {
           cancel();
-          open.delete(id);
-          resolve(wrong);
+          pending.delete(id);
+          resolve(errorMessage);
         };
-        open.set(id, { uid, end });
+        pending.set(id, { uid, end: settle });
       }),
-    hear: (uid, { id, wrong }) => {
-      const asked = open.get(id);
+    hear: (uid, { id, wrong: errorMessage }) => {
+      const request = pending.get(id);
       // A pod cannot answer for another pod.
-      if (asked?.uid === uid) asked.end(wrong);
+      if (request?.uid === uid) request.end(errorMessage);
     },
   };
 }

@@ -1,3 +1,9 @@
+/**
+ * An epoch is the pair (transitions of the leader's Lease, sequence number). Every assignment carries one. A sidecar refuses an epoch
+ * below the highest that it has seen, which locks out old leaders.
+ * Sidecars report that highest epoch. A sidecar may lie, so a report is believed only within limits.
+ */
+
 import type { Epoch } from '../../lib/protocol/protocol.ts';
 import type { LinkPod } from './authenticate.ts';
 import type { Log } from '../../lib/process/process.ts';
@@ -34,7 +40,7 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
   let highest: Epoch | null = null;
 
   const isAboveOurs = (seen: Epoch | null) => ours !== null && seen !== null && compareEpochs(seen, ours) > 0;
-  const believe = (uid: string, seen: Epoch | null): boolean => {
+  const recordIfBelievable = (uid: string, seen: Epoch | null): boolean => {
     const isBelieved = isManaged(uid) && isBelievable(seen, ours);
     if (isBelieved) highest = higherEpoch(highest, seen);
     return isBelieved;
@@ -55,16 +61,16 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
     isOfThisLeadership: ([transitions]) => transitions === ours?.[0],
     isAboveOurs,
     hear: ({ uid, namespace, name }, seen, by) => {
-      const isBelieved = believe(uid, seen);
+      const isBelieved = recordIfBelievable(uid, seen);
       if (!isAboveOurs(seen)) return false;
-      const what = isBelieved
+      const consequence = isBelieved
         ? 'the pod gets no edits until the operator has raised the epoch in its Lease'
         : 'the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/troubleshooting/operator-log.md';
-      log.warn({ namespace, pod: name, seen, epoch: ours }, `pod has seen a higher epoch than ours: ${what}`);
+      log.warn({ namespace, pod: name, seen, epoch: ours }, `pod has seen a higher epoch than ours: ${consequence}`);
       counters.outranked(by);
       return true;
     },
-    hearAgain: (uid, seen) => void believe(uid, seen),
+    hearAgain: (uid, seen) => void recordIfBelievable(uid, seen),
     highest: () => highest,
   };
 }
@@ -75,14 +81,14 @@ export function compareEpochs(a: Epoch, b: Epoch): number {
 }
 
 /**
- * A Lease never reaches `transitions`.
- * Our epoch never lags by more than `aboveOurs`, because it is raised above those in the policies' status.
+ * The limits for a reported number of transitions: in all, and above our own.
+ * An honest sidecar is never far ahead, because the leader also raises its Lease above the epochs in the policies' status.
  */
-const BELIEVABLE = { transitions: 1_000_000_000, aboveOurs: 100 };
+const MAX_BELIEVABLE = { transitions: 1_000_000_000, aboveOurs: 100 };
 
 /** A sidecar that lies must not push the Lease's transitions to the end of their int32. `leader/epoch.ts` limits how often they are raised. */
 export function isBelievable(seen: Epoch | null, ours: Epoch | null): boolean {
-  return seen === null || seen[0] <= Math.min(BELIEVABLE.transitions, (ours?.[0] ?? 0) + BELIEVABLE.aboveOurs);
+  return seen === null || seen[0] <= Math.min(MAX_BELIEVABLE.transitions, (ours?.[0] ?? 0) + MAX_BELIEVABLE.aboveOurs);
 }
 
 export function higherEpoch(known: Epoch | null, seen: Epoch | null): Epoch | null {

@@ -1,3 +1,8 @@
+/**
+ * Sends the files of a revision to a sidecar, as binary WebSocket frames. An assignment normally names its files. If the names are too
+ * many for one frame, the sidecar downloads them as a separate list.
+ */
+
 import { hash } from 'node:crypto';
 import type { WebSocket } from 'ws';
 import { type Assign, CHUNK_BYTES, type FileEntry, inOrder } from '../../lib/protocol/protocol.ts';
@@ -7,24 +12,24 @@ import { slots, slotsByKey } from '../../lib/limits/limiters.ts';
 export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 
 /** The timeout for sending one frame of 256 KiB. */
-const FRAME_MS = 10_000;
+const FRAME_TIMEOUT_MS = 10_000;
 
 /**
  * Sends binary frames one after another, so that a slow reader costs only one frame of memory. Returns the number of bytes sent.
  * It stops between two frames when `isCurrent` is false.
- * It calls `stalled` if a frame takes over 10 s: the caller should then end the stream.
+ * It calls `onStall` if a frame takes over 10 s: the caller should then end the stream.
  */
 export async function transfer(
   stream: WebSocket,
   pieces: Iterable<Buffer> | AsyncIterable<Buffer>,
   clock: Pick<Clock, 'after'>,
   isCurrent: () => boolean,
-  stalled: () => void,
+  onStall: () => void,
 ): Promise<number> {
   let sent = 0;
   for await (const piece of pieces) {
     if (!isCurrent()) return sent;
-    const cancel = clock.after(FRAME_MS, stalled);
+    const cancel = clock.after(FRAME_TIMEOUT_MS, onStall);
     try {
       await send(stream, piece);
     } finally {
@@ -36,25 +41,25 @@ export async function transfer(
 }
 
 /**
- * Yields the bytes of the files in order, in pieces of at most one frame. With `isShared`, small files share a piece.
+ * Yields the bytes of the files in order, in pieces of at most one frame. With `mayCombineFiles`, small files share a piece.
  * Throws if a file cannot be read or has the wrong length, because the sidecar splits the bytes by length.
  */
-export async function* piecesOf(files: readonly FileEntry[], bytesOf: BytesOf, isShared: boolean): AsyncGenerator<Buffer> {
-  let small: Buffer[] = [];
-  let size = 0;
+export async function* piecesOf(files: readonly FileEntry[], bytesOf: BytesOf, mayCombineFiles: boolean): AsyncGenerator<Buffer> {
+  let buffered: Buffer[] = [];
+  let bufferedBytes = 0;
   for (const file of files) {
     const bytes = await bytesOf(file);
     if (bytes.length !== file.bytes) throw new Error(`${file.source}/${file.key} has ${bytes.length} bytes in place of ${file.bytes}`);
-    if (size > 0 && size + bytes.length > CHUNK_BYTES) {
-      yield Buffer.concat(small);
-      [small, size] = [[], 0];
+    if (bufferedBytes > 0 && bufferedBytes + bytes.length > CHUNK_BYTES) {
+      yield Buffer.concat(buffered);
+      [buffered, bufferedBytes] = [[], 0];
     }
-    if (isShared && bytes.length < CHUNK_BYTES) {
-      small.push(bytes);
-      size += bytes.length;
+    if (mayCombineFiles && bytes.length < CHUNK_BYTES) {
+      buffered.push(bytes);
+      bufferedBytes += bytes.length;
     } else yield* framesOf(bytes);
   }
-  if (size > 0) yield Buffer.concat(small);
+  if (bufferedBytes > 0) yield Buffer.concat(buffered);
 }
 
 export function* framesOf(bytes: Buffer): Generator<Buffer> {
@@ -81,18 +86,19 @@ export type ListOf = (files: readonly FileEntry[]) => FileList | null;
 
 /** Makes a list once for all pods, and keeps it as long as its files. */
 export function createFileLists(): ListOf {
-  const made = new WeakMap<readonly FileEntry[], FileList>();
+  const cache = new WeakMap<readonly FileEntry[], FileList>();
   return (files) => {
     if (!isLong(files)) return null;
-    const known = made.get(files);
-    if (known !== undefined) return known;
+    const cached = cache.get(files);
+    if (cached !== undefined) return cached;
     const bytes = Buffer.from(JSON.stringify(files));
     const list = { files: inOrder(files), bytes, sha256: hash('sha256', bytes) };
-    made.set(files, list);
+    cache.set(files, list);
     return list;
   };
 }
 
+/** Whether the names of the files do not fit into an assignment. */
 export function isLong(files: readonly FileEntry[]): boolean {
   if (files.length > MAX_NAMED) return true;
   return files.reduce((sum, { source, key }) => sum + source.length + key.length + NAME_FRAME_BYTES, 0) > MAX_NAMES_BYTES;
@@ -112,9 +118,10 @@ export type TransferTurn = (pod: { readonly uid: string; readonly namespace: str
  * that stall do not hold up other namespaces.
  */
 export function createTransferTurns({ ofAll, ofNamespace }: { readonly ofAll: number; readonly ofNamespace: number }): TransferTurn {
-  const [pods, namespaces, all] = [slotsByKey(1), slotsByKey(ofNamespace), slots(ofAll)];
+  const [withPodSlot, withNamespaceSlot, withGlobalSlot] = [slotsByKey(1), slotsByKey(ofNamespace), slots(ofAll)];
   return ({ uid, namespace }) =>
-    new Promise((begin) => {
-      void pods(uid, () => namespaces(namespace, () => all(() => new Promise<void>(begin))));
+    new Promise((grantTurn) => {
+      // The three slots are held until the innermost promise resolves. The caller gets its `resolve` as the function that ends the turn.
+      void withPodSlot(uid, () => withNamespaceSlot(namespace, () => withGlobalSlot(() => new Promise<void>(grantTurn))));
     });
 }

@@ -20,16 +20,16 @@ export type ParsedFrame =
   /** `because` names the field, and never quotes the frame. */
   | { readonly kind: 'unreadable'; readonly because: string };
 
-/** The longest frame of a sidecar is a `want`. A longer frame ends the stream. */
+/** A longer frame ends the stream. The longest valid frame is a `want`, in which a sidecar requests files. */
 export const MAX_FRAME_BYTES = 64 * 1024;
 
 export function parseFrame(bytes: Buffer): ParsedFrame {
   const json = parseJson(bytes);
-  const greeting = isHello(json) ? aGreeting.safeParse(json) : null;
+  const greeting = isHello(json) ? helloOfAnyVersionSchema.safeParse(json) : null;
   // The hello of another version may look different, so its version is read first.
   if (greeting?.success && greeting.data.protocol !== PROTOCOL_VERSION) return { kind: 'other version', theirs: greeting.data.protocol };
 
-  const parsed = aFrame.safeParse(json);
+  const parsed = frameSchema.safeParse(json);
   if (parsed.success) return { kind: 'frame', frame: parsed.data };
   const path = parsed.error.issues[0]?.path.join('.');
   return { kind: 'unreadable', because: path ? `unreadable frame: ${path}` : 'unreadable frame' };
@@ -47,25 +47,26 @@ function parseJson(bytes: Buffer): unknown {
   }
 }
 
-const MAX_MESSAGE = 1024;
+const MAX_MESSAGE_LENGTH = 1024;
 
-const whole = z.int().min(0);
-const safeText = z.string().transform((text) => escapedStart(text, MAX_MESSAGE));
+const nonNegativeInt = z.int().min(0);
+const safeText = z.string().transform((text) => escapedStart(text, MAX_MESSAGE_LENGTH));
 const agoMs = z.number().min(0);
-const stepMs = whole.optional();
+const stepMs = nonNegativeInt.optional();
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const revision = z.string().regex(/^[-.a-z0-9]{1,253}$/);
 const attempt = z.string().regex(/^[-.a-zA-Z0-9]{1,63}$/);
+/** How the sidecar knows that the app has the revision. */
 const proof = z.enum(['Delivered', 'Confirmed', 'Booted', 'Adopted']);
-const epoch: z.ZodType<Epoch> = z.tuple([whole, whole]).readonly();
+const epoch: z.ZodType<Epoch> = z.tuple([nonNegativeInt, nonNegativeInt]).readonly();
 const source = z
   .string()
   .regex(/^(configmaps|secrets)\/[-.a-z0-9]{1,253}$/)
   .transform((path) => path as SourcePath);
 
-const aGreeting = z.object({ type: z.literal('hello'), protocol: z.number() });
+const helloOfAnyVersionSchema = z.object({ type: z.literal('hello'), protocol: z.number() });
 
-const aHello = z.object({
+const helloSchema = z.object({
   type: z.literal('hello'),
   protocol: z.literal(PROTOCOL_VERSION),
   sidecar: z.string().max(64).transform(escaped),
@@ -77,17 +78,17 @@ const aHello = z.object({
   trusts: sha256.nullable(),
 }) satisfies z.ZodType<Hello>;
 
-const aWant = z.object({
+const wantSchema = z.object({
   type: z.literal('want'),
   epoch,
   files: z.union([
     z.array(z.object({ source, key: z.string().regex(/^[-._a-zA-Z0-9]{1,253}$/) })).max(MAX_NAMED),
-    z.array(whole).max(MAX_REVISION_FILES),
+    z.array(nonNegativeInt).max(MAX_REVISION_FILES),
     z.literal('list'),
   ]),
 }) satisfies z.ZodType<Want>;
 
-const anAck = z.object({
+const ackSchema = z.object({
   type: z.literal('ack'),
   epoch,
   revision,
@@ -103,6 +104,10 @@ const anAck = z.object({
   stepsMs: z.object({ assign: stepMs, swap: stepMs, fire: stepMs, verify: stepMs, back: stepMs }).optional(),
 }) satisfies z.ZodType<Ack>;
 
-const anAnswer = z.object({ type: z.literal('answer'), id: whole, wrong: safeText.nullable() }) satisfies z.ZodType<GateAnswer>;
+const gateAnswerSchema = z.object({
+  type: z.literal('answer'),
+  id: nonNegativeInt,
+  wrong: safeText.nullable(),
+}) satisfies z.ZodType<GateAnswer>;
 
-const aFrame: z.ZodType<FromSidecar> = z.discriminatedUnion('type', [aHello, aWant, anAck, anAnswer]);
+const frameSchema: z.ZodType<FromSidecar> = z.discriminatedUnion('type', [helloSchema, wantSchema, ackSchema, gateAnswerSchema]);
