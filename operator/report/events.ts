@@ -1,3 +1,8 @@
+/**
+ * Decides which Kubernetes Events a policy gets, by comparing its progress before and after a reconcile.
+ * In a progress, `heard` lists the acknowledged actions of people, and `verb` is the action: pause, abort, approve or promote.
+ */
+
 import { INITIAL_PROGRESS } from '../plan/progress.ts';
 import { emitEvent, type Event } from '../../lib/kube/kube-events.ts';
 import type { Acknowledged, Millis, Plan, Progress } from '../plan/situation.ts';
@@ -39,15 +44,15 @@ function rolloutEvent(before: Progress, after: Progress, changedBy: string | nul
   if (rollout > before.rollout && candidate !== null) {
     const { startedBy } = after;
     const isEdit = startedBy === null || startedBy.kind === 'Edit';
-    const why = isEdit ? `${candidate} is new` : `${sayStart(startedBy)}: it goes to ${candidate}`;
+    const cause = isEdit ? `${candidate} is new` : `${sayStart(startedBy)}: it goes to ${candidate}`;
     const superseded = before.candidate === null ? '' : `, and supersedes ${before.candidate}`;
     const edited = changedBy === null ? '' : `; edited by ${oneLine(changedBy)}`;
     const waits = after.phase === 'Paused' ? `; ${sayReasons(after.reasons)}` : '';
-    return normal('RolloutStarted', `rollout ${rollout}: ${why} (stable is ${stable ?? 'none'})${superseded}${edited}${waits}`);
+    return normal('RolloutStarted', `rollout ${rollout}: ${cause} (stable is ${stable ?? 'none'})${superseded}${edited}${waits}`);
   }
   if (candidate !== null && after.waves.length > before.waves.length)
     return normal('WaveOpened', `rollout ${rollout}: wave ${after.wave + 1} opened for ${candidate}`);
-  if (outcome !== null && before.outcome === null && rollout === before.rollout && rollout > 0) return ended(after, outcome);
+  if (outcome !== null && before.outcome === null && rollout === before.rollout && rollout > 0) return outcomeEvent(after, outcome);
   return null;
 }
 
@@ -57,23 +62,24 @@ function actionEvent(before: Progress, after: Progress, answer: Plan['answer']):
     return warning('RequestRefused', `${sayRequest(answer.reload)} is refused: ${answer.refused}`);
   const [acknowledged] = newlyAcknowledged(before, after);
   if (acknowledged !== undefined) return acknowledgedEvent(after, acknowledged);
-  const gone =
+  // An action that a person has removed again. A removed pause is left out: `holdEvent` reports it as Resumed.
+  const removed =
     before.rollout === after.rollout
       ? before.heard.find(({ verb }) => verb !== 'pause' && !after.heard.some((it) => it.verb === verb))
       : undefined;
-  if (gone !== undefined && gone.refused === null)
+  if (removed !== undefined && removed.refused === null)
     return normal(
       'TakenBack',
-      `rollout ${after.rollout}: ${sayAction(gone.wave === null ? gone.verb : `${gone.verb} wave ${gone.wave}`, gone)} is taken back`,
+      `rollout ${after.rollout}: ${sayAction(removed.wave === null ? removed.verb : `${removed.verb} wave ${removed.wave}`, removed)} is taken back`,
     );
   if (answer === null || before.request === answer.reload) return null;
-  return normal('RequestTaken', `${sayRequest(answer.reload)} is taken up: ${sayWhat(before, after)}`);
+  return normal('RequestTaken', `${sayRequest(answer.reload)} is taken up: ${describeRequestEffect(before, after)}`);
 }
 
 function acknowledgedEvent({ rollout, phase }: Progress, acknowledged: Acknowledged): Event | null {
   const { verb, wave, refused } = acknowledged;
-  const what = wave === null ? verb : `${verb} wave ${wave}`;
-  if (refused !== null) return warning('VerbRefused', `rollout ${rollout}: ${sayAction(what, acknowledged)} is refused: ${refused}`);
+  const action = wave === null ? verb : `${verb} wave ${wave}`;
+  if (refused !== null) return warning('VerbRefused', `rollout ${rollout}: ${sayAction(action, acknowledged)} is refused: ${refused}`);
   switch (verb) {
     case 'abort':
       return warning('Aborted', `rollout ${rollout}: ${sayAction('aborted', acknowledged)}`);
@@ -89,19 +95,22 @@ function acknowledgedEvent({ rollout, phase }: Progress, acknowledged: Acknowled
   }
 }
 
-function sayWhat(before: Progress, after: Progress): string {
+/** The effect of an accepted request, in words. */
+function describeRequestEffect(before: Progress, after: Progress): string {
   const lifted = before.quarantined.filter(({ revision }) => !after.quarantined.some((it) => it.revision === revision));
   return lifted.length > 0 ? `${lifted.map(({ revision }) => revision).join(', ')} may be rolled out again` : sayReasons(after.reasons);
 }
 
+/** The Event for a failure, for a candidate that was dropped, or for the policy's first stable revision. */
 function failedEvent(before: Progress, after: Progress): Event | null {
   const hasStopped = (progress: Progress) => progress.reasons.some(({ reason }) => reason === 'ReleaseStopped');
   if (hasStopped(after) && !hasStopped(before)) return warning('ReleaseStopped', sayReasons(after.reasons));
   const { rollout, candidate, stable, reasons, quarantined, failed } = after;
   const message = sayReasons(reasons);
   const known = before.quarantined;
-  const failing = quarantined.findLast(({ revision, at }) => !known.some((it) => it.revision === revision && it.at === at));
-  if (failing !== undefined) return warning(failing.reason, `rollout ${rollout}: ${failing.revision} goes to nobody any more: ${message}`);
+  const newlyQuarantined = quarantined.findLast(({ revision, at }) => !known.some((it) => it.revision === revision && it.at === at));
+  if (newlyQuarantined !== undefined)
+    return warning(newlyQuarantined.reason, `rollout ${rollout}: ${newlyQuarantined.revision} goes to nobody any more: ${message}`);
   if (failed !== null && before.failed === null) return warning(failed.reason, `rollout ${rollout}: ${message}`);
   if (before.candidate !== null && candidate === null) return normal('CalledBack', `rollout ${rollout}: ${message}`);
   if (stable !== null && before.stable === null) return normal('Adopted', message);
@@ -112,11 +121,11 @@ function failedEvent(before: Progress, after: Progress): Event | null {
 function holdEvent(before: Progress, after: Progress): Event | null {
   const [wasHeld, isHeld] = [before.phase === 'Paused', after.phase === 'Paused'];
   if (wasHeld === isHeld) return null;
-  const about = after.candidate === null ? '' : `rollout ${after.rollout}: `;
-  return normal(isHeld ? codeOf(after.reasons) : 'Resumed', `${about}${sayReasons(after.reasons)}`);
+  const prefix = after.candidate === null ? '' : `rollout ${after.rollout}: `;
+  return normal(isHeld ? codeOf(after.reasons) : 'Resumed', `${prefix}${sayReasons(after.reasons)}`);
 }
 
-function ended({ rollout, stable, reasons }: Progress, outcome: NonNullable<Progress['outcome']>): Event {
+function outcomeEvent({ rollout, stable, reasons }: Progress, outcome: NonNullable<Progress['outcome']>): Event {
   const message = sayReasons(reasons);
   switch (outcome) {
     case 'Succeeded':

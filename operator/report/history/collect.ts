@@ -1,3 +1,8 @@
+/**
+ * Garbage collection. The operator stores ("keeps") an immutable copy of a ConfigMap or Secret for each revision, a `<source>-stable` copy
+ * on which pods start, and a Reload object for each rollout. This file deletes those that are no longer needed.
+ */
+
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
 import { listInPages } from '../../../lib/kube/client.ts';
@@ -23,10 +28,10 @@ export type Collector = {
   readonly stop: () => Promise<void>;
 };
 
-const EVERY_MS = 600_000;
+const INTERVAL_MS = 600_000;
 /** Policies that are deleted within this time share one collection. */
-const SOON_MS = 30_000;
-const ALL = 'revisions';
+const DEBOUNCE_MS = 30_000;
+const QUEUE_KEY = 'revisions';
 
 /** Collects unused revisions when the leadership begins, when a policy is deleted, and every ten minutes. */
 export function createCollector(context: Collecting, time?: Time): Collector {
@@ -35,26 +40,26 @@ export function createCollector(context: Collecting, time?: Time): Collector {
     ...(time !== undefined && { time }),
     work: async () => {
       await collectRevisions(context);
-      queue.addAfter(ALL, EVERY_MS);
+      queue.addAfter(QUEUE_KEY, INTERVAL_MS);
     },
     onError: (_, error, awayMs) =>
       context.log.warn({ message: String(error), retryInMs: Math.round(awayMs) }, 'unused revisions could not be deleted yet'),
   });
-  queue.addAfter(ALL, SOON_MS);
-  return { touch: () => queue.addAfter(ALL, SOON_MS), stop: queue.stop };
+  queue.addAfter(QUEUE_KEY, DEBOUNCE_MS);
+  return { touch: () => queue.addAfter(QUEUE_KEY, DEBOUNCE_MS), stop: queue.stop };
 }
 
 export type Collecting = Pick<Context, 'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'> & {
   readonly revisions: Pick<Context['revisions'], 'isKept'>;
 };
 
-type Kept = {
+type StoredCopy = {
   readonly metadata: { readonly name: string; readonly namespace: string; readonly uid: string; readonly creationTimestamp: string };
 };
 
-const PAGE = 500;
+const PAGE_SIZE = 500;
 /** A younger revision is never deleted, because a status may be about to name it. Endless edits can pile up revisions for this long. */
-const YOUNG_MS = 600_000;
+const MIN_AGE_MS = 600_000;
 
 /**
  * Deletes the kept revisions that no policy, Reload, pod or `<source>-stable` refers to.
@@ -62,7 +67,7 @@ const YOUNG_MS = 600_000;
  * Throws if the API server does not answer.
  */
 export async function collectRevisions(context: Collecting): Promise<void> {
-  forgetGone(context);
+  forgetDeletedReloads(context);
   for (const kind of ['ConfigMap', 'Secret'] as const) {
     for (const scope of watchedNamespaces(context.rights, kind)) {
       try {
@@ -78,27 +83,30 @@ export async function collectRevisions(context: Collecting): Promise<void> {
 /** `path` lists one namespace, or all namespaces. */
 async function collectFrom(path: string, kind: SourceKind, context: Collecting): Promise<void> {
   const options = { query: { labelSelector: `${KEPT_LABEL}=revision` }, metadataOnly: true };
-  for await (const page of listInPages<Kept>(context.kube, path, PAGE, options)) {
-    const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) + YOUNG_MS <= context.now());
-    for (const [namespace, kept] of Map.groupBy(old, ({ metadata }) => metadata.namespace)) await collectIn(namespace, kind, kept, context);
+  for await (const page of listInPages<StoredCopy>(context.kube, path, PAGE_SIZE, options)) {
+    const old = page.items.filter(({ metadata }) => Date.parse(metadata.creationTimestamp) + MIN_AGE_MS <= context.now());
+    for (const [namespace, copies] of Map.groupBy(old, ({ metadata }) => metadata.namespace))
+      await collectIn(namespace, kind, copies, context);
     if (!context.lead.isLeading()) return;
   }
 }
 
 /** Drops the cached status of Reloads that were deleted. */
-function forgetGone({ reloads, cache }: Collecting): void {
-  const there = new Set(reloads.list().map(({ metadata }) => metadata.uid));
-  for (const uid of cache.reloads.written.keys()) if (!there.has(uid)) cache.reloads.written.delete(uid);
+function forgetDeletedReloads({ reloads, cache }: Collecting): void {
+  const existingUids = new Set(reloads.list().map(({ metadata }) => metadata.uid));
+  for (const uid of cache.reloads.written.keys()) if (!existingUids.has(uid)) cache.reloads.written.delete(uid);
 }
 
-async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kept[], context: Collecting): Promise<void> {
-  const isNamed = (name: string) => namedIn(namespace, context)?.has(`${kind}/${name}`) ?? true;
-  const named = namedIn(namespace, context);
-  const unnamed = kept.filter(({ metadata }) => named !== null && !named.has(`${kind}/${metadata.name}`));
+/** Deletes the unused objects among `copies`. The cheapest checks come first: references in memory, then each object, then the pods. */
+async function collectIn(namespace: string, kind: SourceKind, copies: readonly StoredCopy[], context: Collecting): Promise<void> {
+  // If the references are unknown, every object counts as referenced.
+  const isReferencedNow = (name: string) => referencedIn(namespace, context)?.has(`${kind}/${name}`) ?? true;
+  const referenced = referencedIn(namespace, context);
+  const unreferenced = copies.filter(({ metadata }) => referenced !== null && !referenced.has(`${kind}/${metadata.name}`));
   const orphans: SourceData['metadata'][] = [];
-  for (const { metadata } of unnamed) {
+  for (const { metadata } of unreferenced) {
     const object = await context.kube.get<SourceData>(pathOf(resourceOf(kind), { namespace, name: metadata.name }));
-    if (object !== null && context.revisions.isKept(kind, object) && !(await isBootable(kind, namespace, object, context)))
+    if (object !== null && context.revisions.isKept(kind, object) && !(await matchesStableCopy(kind, namespace, object, context)))
       orphans.push(object.metadata);
   }
   // A list of pods is expensive, and often there is nothing to delete.
@@ -107,7 +115,7 @@ async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kep
   for (const { name, uid, resourceVersion } of orphans) {
     if (mounted.has(`${kind}/${name}`)) continue;
     // A reconcile may have started to use the revision meanwhile, or the leadership may have ended.
-    if (isNamed(name) || !context.lead.isLeading()) continue;
+    if (isReferencedNow(name) || !context.lead.isLeading()) continue;
     await context.kube.remove(pathOf(resourceOf(kind), { namespace, name }), { preconditions: { uid, resourceVersion } });
     context.log.info({ namespace, kind, name }, 'an unused revision was deleted');
   }
@@ -117,7 +125,7 @@ async function collectIn(namespace: string, kind: SourceKind, kept: readonly Kep
  * The kept objects that policies, Reloads and running reconciles refer to.
  * Null if that is unknown: a policy is unreadable, or policies are not watched yet.
  */
-function namedIn(namespace: string, { sees, policies, reloads, cache }: Collecting): ReadonlySet<string> | null {
+function referencedIn(namespace: string, { sees, policies, reloads, cache }: Collecting): ReadonlySet<string> | null {
   if (sees.policiesSince(namespace) === null) return null;
   const entries = policies.list(namespace);
   if (entries.some(({ kind }) => kind === 'unreadable')) return null;
@@ -136,11 +144,11 @@ function resourceOf(kind: SourceKind) {
 }
 
 /** Whether `<source>-stable` has the same content. Its policy may have been deleted, and may be created again. */
-async function isBootable(kind: SourceKind, namespace: string, kept: SourceData, { kube }: Pick<Context, 'kube'>): Promise<boolean> {
-  const source = kept.metadata.name.replace(/-[0-9a-f]{16}$/, '');
+async function matchesStableCopy(kind: SourceKind, namespace: string, copy: SourceData, { kube }: Pick<Context, 'kube'>): Promise<boolean> {
+  const source = copy.metadata.name.replace(/-[0-9a-f]{16}$/, '');
   const { plural, filesOf } = kinds[kind];
   const stable = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: stableName(source) }));
-  return stable !== null && isSame(filesOf(stable), filesOf(kept));
+  return stable !== null && isSame(filesOf(stable), filesOf(copy));
 }
 
 function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
@@ -151,7 +159,7 @@ function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
 /** The page is small, because a pod can have 1.5 MB. */
 const PODS_PER_PAGE = 50;
 
-type Mounting = { readonly spec?: Referring; readonly status?: { readonly phase?: string } };
+type ListedPod = { readonly spec?: Referring; readonly status?: { readonly phase?: string } };
 
 /**
  * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its environment from. A pod that has ended does not count.
@@ -163,7 +171,7 @@ export async function mountedIn(
   { kube }: Pick<Context, 'kube'>,
 ): Promise<ReadonlySet<string>> {
   const mounted = new Set<string>();
-  for await (const page of listInPages<Mounting>(kube, `/api/v1/namespaces/${namespace}/pods`, PODS_PER_PAGE)) {
+  for await (const page of listInPages<ListedPod>(kube, `/api/v1/namespaces/${namespace}/pods`, PODS_PER_PAGE)) {
     const alive = page.items.filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
     for (const { spec } of alive) for (const name of referencesIn(spec ?? {})) if (among.has(name)) mounted.add(name);
   }
@@ -179,63 +187,67 @@ export async function collectReloads(observed: Observed, policy: ReloadPolicy, c
   const { namespace } = policy.metadata;
   const { revisionHistoryLimit } = policy.spec;
   const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(({ status }) => status?.outcome !== undefined);
-  const alike = Map.groupBy(ended, (reload) => (rolloutOf(reload) === null ? 'request' : reload.status?.outcome));
+  const byOutcome = Map.groupBy(ended, (reload) => (rolloutOf(reload) === null ? 'request' : reload.status?.outcome));
   const isQuarantined = (reload: Reload) => policy.status?.quarantined?.some(({ rollout }) => rollout === rolloutOf(reload)) === true;
-  const beyond = [...alike.values()]
+  const overLimit = [...byOutcome.values()]
     .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))
     .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
-  if (beyond.length === 0) return;
+  if (overLimit.length === 0) return;
   const running = new Set([...observed.addresses.values()].flatMap((address) => context.link.report(address)?.running?.revision ?? []));
   // The policy's status lists the sources of these two revisions, so they do not need their Reload.
-  const alive = [policy.status?.stableRevision, policy.status?.candidateRevision];
-  for (const { metadata, spec } of beyond) {
-    if (running.has(spec.revision) && !alive.includes(spec.revision)) continue;
+  const currentRevisions = [policy.status?.stableRevision, policy.status?.candidateRevision];
+  for (const { metadata, spec } of overLimit) {
+    if (running.has(spec.revision) && !currentRevisions.includes(spec.revision)) continue;
     await context.kube.remove(reloadsAt(namespace, metadata.name));
     context.cache.reloads.written.delete(metadata.uid);
   }
 }
 
-type Forgetting = Pick<Context, 'kube' | 'sees' | 'policies' | 'reloads' | 'pods' | 'revisions' | 'lead' | 'log'>;
+type CleanupContext = Pick<Context, 'kube' | 'sees' | 'policies' | 'reloads' | 'pods' | 'revisions' | 'lead' | 'log'>;
 
 /**
- * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left.
+ * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left: `spec.leave` is set, and no pod depends on it.
  * For the last policy of a namespace, it also deletes the objects that earlier policies left behind.
  * Returns false if it must be called again, because a pod still refers to one of the objects.
  */
-export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Promise<boolean> {
+export async function forgetKept(policy: ReloadPolicy, context: CleanupContext): Promise<boolean> {
   const { namespace, name, uid } = policy.metadata;
   const entries = context.policies.list(namespace);
   // A policy that this version cannot read may name anything.
   if (entries.some(({ kind }) => kind === 'unreadable')) return true;
   // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
-  const others = entries.flatMap((entry) =>
+  const otherPolicies = entries.flatMap((entry) =>
     entry.kind === 'policy' && entry.policy.metadata.uid !== uid && !isLeaving(entry.policy) ? [entry.policy] : [],
   );
-  const isLast = others.length === 0;
-  const named = new Set(others.flatMap((other) => keptFor(other, context)));
-  const own = new Set(keptFor(policy, context));
-  const kept = isLast ? [...own, ...(await markedIn(namespace, context)), `ConfigMap/${CA_CONFIG_MAP}`] : own;
-  const watched = new Set(context.pods.list(namespace).flatMap(({ phase, refersTo = [] }) => (phase === 'ended' ? [] : refersTo)));
+  const isLastPolicy = otherPolicies.length === 0;
+  const usedByOthers = new Set(otherPolicies.flatMap((other) => keptFor(other, context)));
+  const ownObjects = new Set(keptFor(policy, context));
+  const candidates = isLastPolicy
+    ? [...ownObjects, ...(await listLabelledObjects(namespace, context)), `ConfigMap/${CA_CONFIG_MAP}`]
+    : ownObjects;
+  const usedByWatchedPods = new Set(
+    context.pods.list(namespace).flatMap(({ phase, refersTo = [] }) => (phase === 'ended' ? [] : refersTo)),
+  );
   /** Pods are listed only if an object may be deleted, because this runs every two seconds while pods terminate. */
   let mounted: ReadonlySet<string> | null = null;
-  let areGone = true;
-  for (const ref of new Set(kept)) {
+  let areOwnObjectsGone = true;
+  for (const ref of new Set(candidates)) {
     const [kind, object] = ref.split('/') as [SourceKind, string];
-    if (named.has(ref) || (kind === 'Secret' && !context.sees.secrets(namespace))) continue;
+    if (usedByOthers.has(ref) || (kind === 'Secret' && !context.sees.secrets(namespace))) continue;
     const path = pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name: object });
     const found = await context.kube.get<SourceData>(path);
     if (found === null || !isOurs(kind, found)) continue;
     if (!context.lead.isLeading()) return false;
-    if (!watched.has(ref)) mounted ??= await mountedIn(namespace, new Set(kept), context);
+    if (!usedByWatchedPods.has(ref)) mounted ??= await mountedIn(namespace, new Set(candidates), context);
     // Pods of a deleted policy may still use objects that are not this policy's. This policy does not wait for those pods.
-    if (watched.has(ref) || mounted?.has(ref)) areGone &&= !own.has(ref);
+    if (usedByWatchedPods.has(ref) || mounted?.has(ref)) areOwnObjectsGone &&= !ownObjects.has(ref);
     else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
   }
-  if (!areGone) return false;
+  if (!areOwnObjectsGone) return false;
   const isStaying = (other: string) =>
     other !== name && entries.some((entry) => entry.kind === 'policy' && entry.policy.metadata.name === other);
   for (const { metadata, spec } of context.reloads.list(namespace)) {
-    if (spec.policy === name || (isLast && !isStaying(spec.policy))) await context.kube.remove(reloadsAt(namespace, metadata.name));
+    if (spec.policy === name || (isLastPolicy && !isStaying(spec.policy))) await context.kube.remove(reloadsAt(namespace, metadata.name));
   }
   context.log.info({ namespace, policy: name }, 'the policy has left: what was kept for it is deleted');
   return true;
@@ -252,9 +264,9 @@ export async function forgetKept(policy: ReloadPolicy, context: Forgetting): Pro
 }
 
 /** All objects of the namespace that have KEPT_LABEL, as `Kind/name`. */
-async function markedIn(namespace: string, { kube, sees }: Forgetting): Promise<readonly string[]> {
-  const seen = (['ConfigMap', 'Secret'] as const).filter((kind) => kind === 'ConfigMap' || sees.secrets(namespace));
-  const lists = seen.map(async (kind) => {
+async function listLabelledObjects(namespace: string, { kube, sees }: CleanupContext): Promise<readonly string[]> {
+  const readableKinds = (['ConfigMap', 'Secret'] as const).filter((kind) => kind === 'ConfigMap' || sees.secrets(namespace));
+  const lists = readableKinds.map(async (kind) => {
     const path = pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace });
     const options = { query: { labelSelector: KEPT_LABEL }, metadataOnly: true };
     const names: string[] = [];

@@ -31,18 +31,18 @@ export async function keepHistory(
   const { pods: targetPods, progress: before } = observed.situation;
   const reloads = reloadsOf(policy, context.reloads.list(namespace));
   const { uid } = policy.metadata;
-  const turned = podsAtTurn(before, after, targetPods);
-  if (turned !== null) context.cache.turnedPods.set(uid, turned);
-  const record = recordOf(observed, policy, after);
-  if (record !== null) await createReload(policy, record, context);
+  const podsWithCandidate = podsAtTurn(before, after, targetPods);
+  if (podsWithCandidate !== null) context.cache.turnedPods.set(uid, podsWithCandidate);
+  const reloadSpec = reloadSpecOf(observed, policy, after);
+  if (reloadSpec !== null) await createReload(policy, reloadSpec, context);
 
   const statusOf = (reload: Reload) => knownStatus(reload, context.cache.reloads);
-  const recordedOf = (rollout: number): ReloadStatus | null => {
+  const statusOfRollout = (rollout: number): ReloadStatus | null => {
     const reload = reloads.find((it) => rolloutOf(it) === rollout);
     return reload === undefined ? null : statusOf(reload);
   };
-  const outcomeOf = (rollout: number) => recordedOf(rollout)?.outcome ?? null;
-  const digestOf = (rollout: number) => recordedOf(rollout)?.digest ?? null;
+  const outcomeOf = (rollout: number) => statusOfRollout(rollout)?.outcome ?? null;
+  const digestOf = (rollout: number) => statusOfRollout(rollout)?.digest ?? null;
   const pods = context.cache.turnedPods.get(uid) ?? null;
   const transition: Transition = {
     policy,
@@ -56,11 +56,11 @@ export async function keepHistory(
     pods,
     receivers: context.receivers,
   };
-  // Each record names the digest of the one before.
+  // The oldest comes first, because the status of an ended rollout contains the digest of the previous one.
   for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
-    const known = statusOf(reload);
-    const due = dueStatus(reload, known, transition);
-    if (!isDeepStrictEqual(known, due)) await writeStatus(reload, due);
+    const currentStatus = statusOf(reload);
+    const desiredStatus = dueStatus(reload, currentStatus, transition);
+    if (!isDeepStrictEqual(currentStatus, desiredStatus)) await writeStatus(reload, desiredStatus);
     else forgetWritten(reload, context.cache);
   }
   await collectReloads(observed, policy, context);
@@ -91,12 +91,12 @@ async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, relo
   const { namespace } = policy.metadata;
   const name = `${spec.policy}-${spec.rollout}`;
   const key = `${namespace}/${name}`;
-  const { made } = cache.reloads;
+  const { made: recentlyCreated } = cache.reloads;
   if (reloads.get(key)) {
-    made.delete(key);
+    recentlyCreated.delete(key);
     return;
   }
-  if (made.isRecent(key, now())) return;
+  if (recentlyCreated.isRecent(key, now())) return;
   const ownerReferences = await ownersOf(policy, kube);
   try {
     await kube.create(reloadsAt(namespace), { apiVersion: API_VERSION, kind: 'Reload', metadata: { name, ownerReferences }, spec });
@@ -104,15 +104,15 @@ async function createReload(policy: ReloadPolicy, spec: ReloadSpec, { kube, relo
     // The Reload exists, and the watch does not show it yet.
     if (!isKube(error, 'AlreadyExists')) throw error;
   }
-  made.add(key, now());
+  recentlyCreated.add(key, now());
 }
 
 /** The spec of the current rollout's Reload. Null between rollouts. */
-function recordOf({ policy: read, reading, situation }: Observed, policy: ReloadPolicy, after: Progress): ReloadSpec | null {
+function reloadSpecOf({ policy: observedPolicy, reading, situation }: Observed, policy: ReloadPolicy, after: Progress): ReloadSpec | null {
   const revision = rollingRevision(situation.progress, after);
   if (revision === null) return null;
   const sourcesOf = (name: Revision) =>
-    [policy, read].flatMap(({ status }) => status?.revisions ?? []).find((it) => it.name === name)?.sources;
+    [policy, observedPolicy].flatMap(({ status }) => status?.revisions ?? []).find((it) => it.name === name)?.sources;
   const sources = sourcesOf(revision);
   const from = after.stable;
   const fromSources = from === null ? undefined : sourcesOf(from);
@@ -170,10 +170,10 @@ export async function ownersOf({ apiVersion, kind, metadata }: Owned, kube: Pick
       if (isKube(error, 'Forbidden')) return { items: [] };
       throw error;
     });
-  const [home] = found.items;
-  if (home === undefined) return [];
+  const [namespaceObject] = found.items;
+  if (namespaceObject === undefined) return [];
   return [
     { apiVersion, kind, name, uid },
-    { apiVersion: 'v1', kind: 'Namespace', name: namespace, uid: home.metadata.uid },
+    { apiVersion: 'v1', kind: 'Namespace', name: namespace, uid: namespaceObject.metadata.uid },
   ];
 }

@@ -1,3 +1,10 @@
+/**
+ * Computes the status of a Reload object. There are two kinds:
+ * - A record, named `<policy>-<n>`, is the history of rollout n. When the rollout ends, the record is sealed with a digest.
+ * - A request has any other name. A person creates it to ask for a rollout.
+ * The field `heard` lists the actions of people, such as pause or abort, that the operator has acknowledged.
+ */
+
 import { MESSAGE_MAX, timeOf } from '../../../crds/status-fields.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
@@ -10,6 +17,7 @@ import { DUE } from '../messages/message.ts';
 import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { requestName, readAttribution } from '../../observe/actions-and-requests.ts';
 
+/** The pods that had the candidate when a rollout ended or began to roll back. */
 export type TurnedPods = { readonly rollout: number; readonly pods: NonNullable<ReloadStatus['pods']> };
 
 /** The input for a Reload's status: the progress before and after one reconcile. */
@@ -31,17 +39,18 @@ export type Transition = {
 };
 
 /** The status that the Reload should have now. Each reconcile derives it from the progress, so a write that a crash skipped is repeated. */
-export function dueStatus(reload: Reload, known: ReloadStatus, transition: Transition): ReloadStatus {
+export function dueStatus(reload: Reload, currentStatus: ReloadStatus, transition: Transition): ReloadStatus {
   const rollout = rolloutOf(reload);
-  const answered = { ...known, ...answerTo(reload, transition) };
-  if (rollout === null) return { ...answered, ...(known.outcome === undefined && endOfRequest(answered, transition)) };
+  const answered = { ...currentStatus, ...answerTo(reload, transition) };
+  if (rollout === null) return { ...answered, ...(currentStatus.outcome === undefined && endOfRequest(answered, transition)) };
   const withTemplates = { ...answered, ...releasedTemplates(reload, rollout, transition) };
   // The record is sealed. An action that came too late is refused in the policy's status, and by an Event.
-  if (known.outcome !== undefined) return withTemplates;
-  const running = { ...withTemplates, ...acknowledgedIn(rollout, known, transition) };
-  return { ...running, ...endOf(reload, rollout, running, transition) };
+  if (currentStatus.outcome !== undefined) return withTemplates;
+  const running = { ...withTemplates, ...acknowledgedIn(rollout, currentStatus, transition) };
+  return { ...running, ...finalRecordFields(reload, rollout, running, transition) };
 }
 
+/** The planner's answer to a request or a retry on this Reload. Empty if this reconcile has none. */
 function answerTo(reload: Reload, { before, after, answer, now }: Transition): Pick<ReloadStatus, 'answer'> {
   if (answer?.reload !== requestName(reload)) return {};
   const { retry } = reload.spec;
@@ -50,8 +59,8 @@ function answerTo(reload: Reload, { before, after, answer, now }: Transition): P
   const base = { at: timeOf(now), ...(reason !== null && { reason }) };
   if (answer.refused !== null) return { answer: { ...base, refused: cut(answer.refused, MESSAGE_MAX) } };
   // A retry that only lifts a quarantine starts no rollout. A request to stay on the adopted revision starts none either.
-  const begun = isRequest ? after.rollout > 0 : after.rollout > (before?.rollout ?? 0);
-  return { answer: { ...base, ...(begun && { rollout: after.rollout }) } };
+  const hasStartedRollout = isRequest ? after.rollout > 0 : after.rollout > (before?.rollout ?? 0);
+  return { answer: { ...base, ...(hasStartedRollout && { rollout: after.rollout }) } };
 }
 
 /** A request ends with the rollout that it began, or at once where it was refused. */
@@ -62,42 +71,50 @@ function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadS
   const { policy, after, outcomeOf } = transition;
   const { rollout } = answer;
   if (rollout === undefined) return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', finishedAt };
-  if (rollout === after.rollout) return endedBy(after, transition);
+  if (rollout === after.rollout) return outcomeFields(after, transition);
   const outcome = outcomeOf(rollout) ?? 'Superseded';
   return { outcome, message: `it ended as Reload ${policy.metadata.name}-${rollout} says`, finishedAt };
 }
 
-function endOf(reload: Reload, rollout: number, { heard }: ReloadStatus, transition: Transition): ReloadStatus {
+/** The final fields of a record, with its digest. Empty while its rollout runs. */
+function finalRecordFields(reload: Reload, rollout: number, { heard }: ReloadStatus, transition: Transition): ReloadStatus {
   const { spec, status } = reload;
   const { before, after, targetPods, receivers } = transition;
   // The policy has not reached this number. The Reload belongs to an earlier policy of the same name, or a person created it.
   if (rollout > after.rollout) return {};
-  const own = rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
-  const end = own?.outcome != null || own === after ? endedBy(own, transition) : supersededBy(after, own, transition);
+  // The progress of this record's rollout. Null if the policy had moved on before this reconcile.
+  const ownProgress = rollout === after.rollout ? after : rollout === before?.rollout ? before : null;
+  const end =
+    ownProgress?.outcome != null || ownProgress === after
+      ? outcomeFields(ownProgress, transition)
+      : supersededFields(after, ownProgress, transition);
   if (end.outcome === undefined) return {};
-  const times = own === null ? {} : { waves: wavesOf(own), ...(own.startedAt !== null && { startedAt: timeOf(own.startedAt) }) };
+  const times =
+    ownProgress === null
+      ? {}
+      : { waves: wavesOf(ownProgress), ...(ownProgress.startedAt !== null && { startedAt: timeOf(ownProgress.startedAt) }) };
   // The receivers are recorded together with the outcome. So a receiver that is added later gets no messages about old rollouts.
-  const due = Object.fromEntries(receivers.map((name) => [name, DUE]));
-  const messages = receivers.length === 0 ? {} : { messages: { ...due, ...status?.messages } };
-  const previous = transition.digestOf(rollout - 1);
+  const initialMarks = Object.fromEntries(receivers.map((name) => [name, DUE]));
+  const messages = receivers.length === 0 ? {} : { messages: { ...initialMarks, ...status?.messages } };
+  const previousDigest = transition.digestOf(rollout - 1);
   const record = {
     ...end,
     ...times,
-    podCounts: countPods(targetPods, own, spec.revision),
+    podCounts: countPods(targetPods, ownProgress, spec.revision),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     ...(heard !== undefined && { heard }),
     historyLimit: transition.policy.spec.revisionHistoryLimit,
-    ...(previous !== null && { previous }),
+    ...(previousDigest !== null && { previous: previousDigest }),
   };
   return { ...record, digest: sealOf(reload, record), ...messages };
 }
 
-function endedBy({ outcome, reasons }: Progress, { now }: Transition): ReloadStatus {
+function outcomeFields({ outcome, reasons }: Progress, { now }: Transition): ReloadStatus {
   return outcome === null ? {} : { outcome, message: cut(sayReasons(reasons), MESSAGE_MAX), finishedAt: timeOf(now) };
 }
 
-function supersededBy({ rollout }: Progress, own: Progress | null, { policy, now }: Transition): ReloadStatus {
-  const failed = own?.failed ? `; it had failed: ${own.failed.message}` : '';
+function supersededFields({ rollout }: Progress, ownProgress: Progress | null, { policy, now }: Transition): ReloadStatus {
+  const failed = ownProgress?.failed ? `; it had failed: ${ownProgress.failed.message}` : '';
   const message = cut(`superseded by ${policy.metadata.name}-${rollout}${failed}`, MESSAGE_MAX);
   return { outcome: 'Superseded', message, finishedAt: timeOf(now) };
 }
@@ -144,10 +161,10 @@ function releasedTemplates({ spec }: Reload, rollout: number, { after }: Transit
 }
 
 /** The acknowledged actions. An entry that the Reload already has is kept, because the policy's status may have only a shortened copy. */
-function acknowledgedIn(rollout: number, known: ReloadStatus, { before, after }: Transition): Pick<ReloadStatus, 'heard'> {
+function acknowledgedIn(rollout: number, currentStatus: ReloadStatus, { before, after }: Transition): Pick<ReloadStatus, 'heard'> {
   const progress = [after, before].find((it) => it?.rollout === rollout);
-  if (!progress || (progress.heard.length === 0 && (known.heard ?? []).length === 0)) return {};
-  const recorded = (known.heard ?? []).map((it) => [`${it.verb} ${it.at}`, it] as const);
-  const whole = new Map(recorded);
-  return { heard: acknowledgedOf(progress).map((it) => whole.get(`${it.verb} ${it.at}`) ?? it) };
+  if (!progress || (progress.heard.length === 0 && (currentStatus.heard ?? []).length === 0)) return {};
+  const recorded = (currentStatus.heard ?? []).map((it) => [`${it.verb} ${it.at}`, it] as const);
+  const recordedByKey = new Map(recorded);
+  return { heard: acknowledgedOf(progress).map((it) => recordedByKey.get(`${it.verb} ${it.at}`) ?? it) };
 }

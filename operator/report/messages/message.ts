@@ -1,3 +1,5 @@
+/** Builds the messages about a rollout for receivers such as Slack. They come from the rollout's Reload object, which is its history. */
+
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { Outcome } from '../../../crds/rollout.ts';
@@ -41,7 +43,7 @@ export type Mark = string;
 export const DUE: Mark = 'Due';
 
 type DueMessage = { readonly message: Message; readonly mark: Mark };
-type Listener = { readonly name: string; readonly only?: readonly MessageKind[] | undefined };
+type ReceiverFilter = { readonly name: string; readonly only?: readonly MessageKind[] | undefined };
 
 /**
  * The messages of a rollout that the receiver has not accepted yet, in order.
@@ -50,7 +52,7 @@ type Listener = { readonly name: string; readonly only?: readonly MessageKind[] 
 export function dueMessages(
   reload: Reload,
   policy: ReloadPolicy | undefined,
-  { name, only }: Listener,
+  { name, only }: ReceiverFilter,
   cluster = '',
 ): readonly DueMessage[] {
   const rollout = rolloutOf(reload);
@@ -67,6 +69,7 @@ export function dueMessages(
   return due.map((step) => ({ message: messageOf(reload, rollout, step.kind, wave, cluster), mark: step.mark }));
 }
 
+/** The order of marks: Due is 0, Started is 1, WaveN is 1 + N, and Ended is last. */
 function rankOf(mark: Mark): number {
   if (mark === 'Started') return 1;
   if (mark === 'Ended') return Number.POSITIVE_INFINITY;
@@ -91,7 +94,7 @@ function messageOf(
   const time = kind === 'Started' ? creationTimestamp : isApproval ? undefined : status.finishedAt;
   const because = oneLine((kind === 'Started' || isApproval ? undefined : status.message) ?? spec.because);
   const command = isApproval ? `kubectl reload approve ${policy} -n ${namespace} --wave ${wave}` : undefined;
-  const about = `${cluster && `${cluster}: `}${namespace}/${policy}, rollout ${rollout}`;
+  const subject = `${cluster && `${cluster}: `}${namespace}/${policy}, rollout ${rollout}`;
   return {
     id: `${uid}-${isApproval ? `${kind}-${wave}` : kind}`,
     kind,
@@ -107,10 +110,10 @@ function messageOf(
     ...(isApproval && { wave }),
     ...(command !== undefined && { command }),
     ...(kind !== 'Started' && !isApproval && status.digest !== undefined && { digest: status.digest }),
-    text: `${about} ${say()}`,
+    text: `${subject} ${describe()}`,
   };
 
-  function say(): string {
+  function describe(): string {
     switch (kind) {
       case 'Started':
         return `began with ${revision}: ${because}${changedBy === undefined ? '' : ` (edited by ${oneLine(changedBy)})`}`;

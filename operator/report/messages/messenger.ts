@@ -1,3 +1,8 @@
+/**
+ * Tells receivers, such as a Slack channel, about rollouts. Each rollout has a Reload object. Its status has a "mark" for each receiver:
+ * the last message that the receiver accepted. All later messages are due.
+ */
+
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { Ask } from '../../../lib/http/ask.ts';
@@ -20,7 +25,7 @@ export type Messenger = {
 /** Changes within this time share one delivery. */
 const DEBOUNCE_MS = 500;
 /** The pause between two deliveries to a receiver. Each delivery scans the Reloads of all namespaces. */
-const REST_MS = 1_000;
+const PAUSE_MS = 1_000;
 const MAX_RETRY_MS = 3_600_000;
 
 /**
@@ -29,35 +34,36 @@ const MAX_RETRY_MS = 3_600_000;
  */
 export function createMessenger(context: MessengerContext, time?: Time): Messenger {
   const { log, messages, now } = context;
-  const ending = new AbortController();
-  const away = new Map<string, { readonly times: number; readonly until: number }>();
-  const refusalsBy = new Map<string, Map<string, Refusal>>();
+  const abortController = new AbortController();
+  /** By receiver: its failures in a row, and the time of the next try. */
+  const outages = new Map<string, { readonly times: number; readonly until: number }>();
+  const refusalsByReceiver = new Map<string, Map<string, Refusal>>();
   const queue = createQueue({
     workers: Math.max(1, messages.receivers.length),
     ...(time !== undefined && { time }),
     work: async (name) => {
       const receiver = messages.receivers.find((it) => it.name === name);
       if (receiver === undefined) return;
-      const { until = 0, times = 0 } = away.get(name) ?? {};
+      const { until = 0, times = 0 } = outages.get(name) ?? {};
       if (now() < until) return queue.addAfter(name, until - now());
-      const refusals = refusalsBy.get(name) ?? new Map<string, Refusal>();
-      refusalsBy.set(name, refusals);
-      const trouble = await deliver(receiver, refusals, context, ending.signal);
-      if (trouble === null) {
-        away.delete(name);
+      const refusals = refusalsByReceiver.get(name) ?? new Map<string, Refusal>();
+      refusalsByReceiver.set(name, refusals);
+      const outage = await deliver(receiver, refusals, context, abortController.signal);
+      if (outage === null) {
+        outages.delete(name);
         for (const refusal of refusals.values()) queue.addAfter(name, refusal.until - now());
         return;
       }
-      const awayMs = Math.min(MAX_RETRY_MS, Math.max(trouble.retryAfterMs ?? 0, retryMs(times + 1)));
-      away.set(name, { times: times + 1, until: now() + awayMs });
-      queue.addAfter(name, awayMs);
-      log.warn({ receiver: name, message: trouble.because, retryInMs: awayMs }, 'a message did not arrive: trying again');
+      const retryDelayMs = Math.min(MAX_RETRY_MS, Math.max(outage.retryAfterMs ?? 0, retryMs(times + 1)));
+      outages.set(name, { times: times + 1, until: now() + retryDelayMs });
+      queue.addAfter(name, retryDelayMs);
+      log.warn({ receiver: name, message: outage.because, retryInMs: retryDelayMs }, 'a message did not arrive: trying again');
     },
-    restMs: () => REST_MS,
-    onError: (receiver, error, awayMs) => {
-      if (!ending.signal.aborted)
+    restMs: () => PAUSE_MS,
+    onError: (receiver, error, retryDelayMs) => {
+      if (!abortController.signal.aborted)
         log.warn(
-          { receiver, message: String(error), retryInMs: Math.round(awayMs) },
+          { receiver, message: String(error), retryInMs: Math.round(retryDelayMs) },
           'the Reloads with due messages could not be read or updated',
         );
     },
@@ -69,7 +75,7 @@ export function createMessenger(context: MessengerContext, time?: Time): Messeng
   return {
     touch,
     stop: () => {
-      ending.abort();
+      abortController.abort();
       return queue.stop();
     },
   };
@@ -98,7 +104,7 @@ type Away = Extract<Delivery, { readonly kind: 'away' }>;
 export type Refusal = { readonly lastId: string; readonly times: number; readonly until: number };
 
 const TIMEOUT_MS = 10_000;
-const ANSWER_BYTES = 64 * 1024;
+const MAX_ANSWER_BYTES = 64 * 1024;
 const BACKOFF = { baseMs: 2_000, maxMs: 300_000 };
 
 /** The backoff in ms after that many failures in a row. */
@@ -120,19 +126,20 @@ async function deliver(
   const { kube, lead, messages, onAnswer, now, log } = context;
   const yieldIfDue = context.createYielder();
   const due: Reload[] = [];
-  const waiting = new Set<string>();
+  const stillRefused = new Set<string>();
   for (const reload of context.reloads.list()) {
     await yieldIfDue();
+    // A rollout is tried now unless the receiver refused its newest message, and the backoff still runs.
     const last = messagesOf(reload).at(-1);
     if (last === undefined) continue;
     const refusal = refusals.get(reload.metadata.uid);
-    if (refusal?.lastId === last.message.id) waiting.add(reload.metadata.uid);
+    if (refusal?.lastId === last.message.id) stillRefused.add(reload.metadata.uid);
     if (refusal?.lastId !== last.message.id || refusal.until <= now()) due.push(reload);
   }
-  for (const uid of refusals.keys()) if (!waiting.has(uid)) refusals.delete(uid);
+  for (const uid of refusals.keys()) if (!stillRefused.has(uid)) refusals.delete(uid);
   for (const { metadata } of due.toSorted(byAge)) {
-    const away = await deliverRollout(metadata);
-    if (away !== null || signal.aborted || !lead.isLeading()) return away;
+    const outage = await deliverRollout(metadata);
+    if (outage !== null || signal.aborted || !lead.isLeading()) return outage;
   }
   return null;
 
@@ -193,7 +200,7 @@ async function send(
       body,
       tls: ca === null ? {} : { ca },
       timeoutMs: TIMEOUT_MS,
-      maxBytes: ANSWER_BYTES,
+      maxBytes: MAX_ANSWER_BYTES,
       onHeaders: (headers) => {
         const seconds = Number(headers['retry-after']);
         if (seconds > 0) retryAfterMs = seconds * 1000;

@@ -1,3 +1,5 @@
+/** The receivers of messages about rollouts: the format of each kind, their configuration, and their addresses. */
+
 import { type Message, MESSAGE_KINDS } from './message.ts';
 import { z } from 'zod';
 import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
@@ -9,7 +11,7 @@ export const FORMATS = {
   CloudEvents: cloudEvent,
   Slack: slack,
   Teams: teams,
-  Webhook: filledIn,
+  Webhook: fillTemplate,
 } as const satisfies Record<string, (message: Message, template: string) => Body>;
 
 /** The fields that a template may use. */
@@ -71,7 +73,7 @@ function teams({ text }: Message): Body {
 }
 
 /** Replaces `{{policy}}` with that field, escaped for a JSON string. A missing field becomes empty. */
-function filledIn(message: Message, template: string): Body {
+function fillTemplate(message: Message, template: string): Body {
   if (template === '') return json(message);
   const fields: Readonly<Record<string, string | number | undefined>> = message;
   return {
@@ -118,8 +120,8 @@ export function parseMessages(text: string): Messages | string {
   const parsed = Messages.safeParse(json);
   if (!parsed.success) return parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
   const { receivers } = parsed.data;
-  const twice = receivers.find(({ name }, index) => receivers.findIndex((it) => it.name === name) !== index);
-  if (twice !== undefined) return `two receivers are named ${twice.name}`;
+  const duplicate = receivers.find(({ name }, index) => receivers.findIndex((it) => it.name === name) !== index);
+  if (duplicate !== undefined) return `two receivers are named ${duplicate.name}`;
   const unknown = receivers.flatMap(({ name, template }) => unknownFields(template).map((field) => `${name}: no message has {{${field}}}`));
   return unknown.length === 0 ? parsed.data : unknown.join('; ');
 }

@@ -13,6 +13,7 @@ export type Standing = {
   readonly reason: ReasonCode;
   readonly outcome: Outcome | null;
   readonly revisionsRunning: number;
+  /** Since when the pods run more than one revision. Null while they run the same. */
   readonly skewedSince: Millis | null;
   readonly lastStepAt: Millis | null;
   readonly pods: ReturnType<typeof countPods>;
@@ -49,13 +50,13 @@ export function standingOf(situation: Situation, { progress, assignments, gates 
  * Example: all pods run r1 since 9:00, and a canary runs r2 since 10:00. The result is 2, since 10:00, until the last pod has r2.
  */
 export function skewOf(pods: readonly TargetPod[]): { readonly revisions: number; readonly since: Millis | null } {
-  const cameAt = new Map<string, Millis>();
+  const firstSeenAt = new Map<string, Millis>();
   for (const { running } of startedPods(pods)) {
     if (running === null || running.revision === null) continue;
-    cameAt.set(running.revision, Math.min(running.at, cameAt.get(running.revision) ?? running.at));
+    firstSeenAt.set(running.revision, Math.min(running.at, firstSeenAt.get(running.revision) ?? running.at));
   }
-  const [, second = null] = [...cameAt.values()].toSorted((a, b) => a - b);
-  return { revisions: cameAt.size, since: second };
+  const [, secondFirstSeenAt = null] = [...firstSeenAt.values()].toSorted((a, b) => a - b);
+  return { revisions: firstSeenAt.size, since: secondFirstSeenAt };
 }
 
 /**
@@ -96,6 +97,7 @@ const STATES = membersOf<keyof Standing['pods']>({
 
 const RESULTS = ['stopped', 'passed', 'unknown'] as const;
 
+/** Classifies an edit that a policy with `mode: Observe` saw: a wave would have stopped it, its pods got Ready, or nobody can tell. */
 function resultOf({ wave, message, ready }: Standing['edits'][number]): (typeof RESULTS)[number] {
   if (wave !== null) return 'stopped';
   return message === null && ready > 0 ? 'passed' : 'unknown';
@@ -171,9 +173,9 @@ export function policyMetrics(registry: Registry, now: () => number) {
     labelNames: [...LABELS, 'gate', 'verdict'] as const,
     registers,
   });
-  const versions = oneSeries(version);
-  const phases = oneSeries(phase);
-  const reasons = oneSeries(reason);
+  const versions = createInfoGauge(version);
+  const phases = createInfoGauge(phase);
+  const reasons = createInfoGauge(reason);
   const gates = createGateVerdicts(
     (labels) => verdicts.inc(labels),
     (policyLabels, gate) => VERDICTS.forEach((verdict) => verdicts.remove({ ...policyLabels, gate, verdict })),
@@ -228,32 +230,32 @@ const MAX_GATE_NAMES = 32;
 
 /** Counts a gate's verdict each time it changes. Nothing is measured between two bakes, so the next bake counts again. */
 function createGateVerdicts(count: (labels: Labels) => void, remove: (policy: Policy, gate: string) => void) {
-  const last = new Map<string, ReadonlyMap<string, string>>();
+  const lastVerdicts = new Map<string, ReadonlyMap<string, string>>();
   /** By policy: the gates that have series. The one that was counted longest ago is first. */
-  const named = new Map<string, Set<string>>();
+  const gatesWithSeries = new Map<string, Set<string>>();
   return {
     update: (policy: Policy, gates: readonly GateVerdict[]) => {
       const key = keyOf(policy);
-      const before = last.get(key);
+      const before = lastVerdicts.get(key);
       for (const { gate, kind } of gates) {
         if (before?.get(gate) === kind) continue;
-        const names = named.get(key) ?? new Set();
+        const names = gatesWithSeries.get(key) ?? new Set();
         names.delete(gate);
-        named.set(key, names.add(gate));
+        gatesWithSeries.set(key, names.add(gate));
         const [oldest = ''] = names;
         if (names.size > MAX_GATE_NAMES && names.delete(oldest)) remove(policy, oldest);
         count({ ...policy, gate, verdict: kind });
       }
-      if (gates.length === 0) last.delete(key);
-      else last.set(key, new Map(gates.map(({ gate, kind }) => [gate, kind])));
+      if (gates.length === 0) lastVerdicts.delete(key);
+      else lastVerdicts.set(key, new Map(gates.map(({ gate, kind }) => [gate, kind])));
     },
     gone: (policy: Policy) => {
       const key = keyOf(policy);
-      for (const gate of named.get(key) ?? []) remove(policy, gate);
-      last.delete(key);
-      named.delete(key);
+      for (const gate of gatesWithSeries.get(key) ?? []) remove(policy, gate);
+      lastVerdicts.delete(key);
+      gatesWithSeries.delete(key);
     },
-    reset: () => last.clear(),
+    reset: () => lastVerdicts.clear(),
   };
 }
 
@@ -262,7 +264,7 @@ function keyOf({ namespace, policy }: Policy): string {
 }
 
 /** Wraps a gauge whose value is in a label. Each policy has one series, and a new series replaces the old one. */
-function oneSeries<L extends string>(gauge: Pick<Gauge<L>, 'set' | 'remove' | 'reset'>) {
+function createInfoGauge<L extends string>(gauge: Pick<Gauge<L>, 'set' | 'remove' | 'reset'>) {
   const last = new Map<string, Record<string, string>>();
   return {
     set: (policy: Policy, values: Readonly<Record<string, string>> | null) => {

@@ -15,7 +15,7 @@ export type Metrics = ReturnType<typeof createMetrics>;
 export function createMetrics(now: () => number = Date.now) {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
-  const { beginAtZero, gone: uncount, ...reloads } = reloadMetrics(registry);
+  const { beginAtZero, gone: removeReloadSeries, ...reloads } = reloadMetrics(registry);
   const policies = policyMetrics(registry, now);
   const reconciles = reconcileMetrics(registry);
 
@@ -39,7 +39,7 @@ export function createMetrics(now: () => number = Date.now) {
     /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
     gone: (namespace: string, policy: string) => {
       policies.gone(namespace, policy);
-      uncount(namespace, policy);
+      removeReloadSeries(namespace, policy);
     },
     /** Resets the gauges when the leadership ends. Counters stay. */
     forget: () => {
@@ -102,15 +102,15 @@ function reconcileMetrics(registry: Registry) {
   queued.set(0);
 
   return {
-    leads: (yes: boolean) => leader.set(yes ? 1 : 0),
+    leads: (isLeader: boolean) => leader.set(isLeader ? 1 : 0),
     reconciled: (result: 'done' | 'failed', tookMs: number) => {
       reconciles.inc({ result });
       took.observe(tookMs / 1000);
     },
     waited: (ms: number) => waited.observe(ms / 1000),
     /** Sets the function that returns the queue's depth at each scrape. */
-    queue: (due: () => number) => {
-      depth = due;
+    queue: (getDepth: () => number) => {
+      depth = getDepth;
     },
     forget: () => {
       depth = () => 0;

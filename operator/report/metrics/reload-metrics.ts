@@ -3,6 +3,9 @@ import type { Acknowledged, Outcome } from '../../plan/situation.ts';
 import type { Proof } from '../../../lib/protocol/protocol.ts';
 import { membersOf } from './policy-metrics.ts';
 
+/**
+ * A `Proof` says how the sidecar knows that the app has the revision. For example, `Confirmed` means that the app's answer was verified.
+ */
 type Reason = Proof | 'refused';
 
 const LABELS = ['namespace', 'policy', 'reason'] as const;
@@ -53,10 +56,10 @@ export function reloadMetrics(registry: Registry) {
   });
 
   return {
-    /** A pod's reload ended. `reason` is the proof, or `refused`; `tookMs` is null where nothing was fired. */
-    reloaded: (namespace: string, policy: string, ok: boolean, reason: Reason, tookMs: number | null) => {
+    /** A pod's reload ended. `reason` is the proof, or `refused`; `tookMs` is null if the app was not told to reload. */
+    reloaded: (namespace: string, policy: string, isApplied: boolean, reason: Reason, tookMs: number | null) => {
       total.inc({ namespace, policy, reason });
-      (ok ? success : failure).inc({ namespace, policy, reason });
+      (isApplied ? success : failure).inc({ namespace, policy, reason });
       if (tookMs !== null) duration.observe({ namespace, policy }, tookMs / 1000);
     },
     rolledOut: (namespace: string, policy: string, outcome: Outcome) => rollouts.inc({ namespace, policy, outcome }),

@@ -16,28 +16,28 @@ const MAX_PODS = 100;
 const MAX_RELOAD_MS = 3_600_000;
 
 /** `uid` is the policy's uid, and `pods` is its number of pods. `waves` are the waves that are open or passed. */
-type Asked = {
+type PodInRollout = {
   readonly uid: string;
   readonly pods: number;
   readonly waves: readonly { readonly upTo: string | number }[];
   readonly pod: Named;
 };
 /** `askedAt`: when this leader sent the assignment. */
-type Answered = Asked & { readonly askedAt: Millis | undefined; readonly now: Millis };
+type AckedPod = PodInRollout & { readonly askedAt: Millis | undefined; readonly now: Millis };
 
 /**
  * The spans of one pod's reload and its steps. Empty outside a rollout.
  * A pod that is not sampled has a span only if it refused, and no steps.
  */
-export function reloadSpans(answered: Answered, { attempt, revision, outcome, tookMs, stepsMs = {} }: Ack): readonly Span[] {
-  const { uid, waves, askedAt, pod, now } = answered;
+export function reloadSpans(ackedPod: AckedPod, { attempt, revision, outcome, tookMs, stepsMs = {} }: Ack): readonly Span[] {
+  const { uid, waves, askedAt, pod, now } = ackedPod;
   const { rollout, isBack } = parseAttempt(attempt);
-  const hasSteps = isSampled(answered);
+  const hasSteps = isSampled(ackedPod);
   if (rollout === 0 || (outcome.kind === 'applied' && !hasSteps)) return [];
-  const of: Rollout = { uid, rollout };
-  const part = `${pod.uid} ${attempt}`;
+  const rolloutRef: Rollout = { uid, rollout };
+  const spanKey = `${pod.uid} ${attempt}`;
   const reload: Span = {
-    ...idsOf(of, part, isBack ? 'way back' : `wave ${Math.max(1, waves.length)}`),
+    ...idsOf(rolloutRef, spanKey, isBack ? 'way back' : `wave ${Math.max(1, waves.length)}`),
     name: 'reload',
     start: askedAt ?? now - Math.min(tookMs ?? 0, MAX_RELOAD_MS),
     end: now,
@@ -51,7 +51,7 @@ export function reloadSpans(answered: Answered, { attempt, revision, outcome, to
     error: outcome.kind === 'refused' ? outcome.because : null,
   };
   const steps = hasSteps ? reloadSteps(stepsMs, now) : [];
-  return [reload, ...stepSpans(of, part, reload, steps, steps.findLast(({ name }) => name !== 'back')?.name)];
+  return [reload, ...stepSpans(rolloutRef, spanKey, reload, steps, steps.findLast(({ name }) => name !== 'back')?.name)];
 }
 
 /** The sidecar reports durations, so no two clocks are compared. The last step is taken to end when the ack arrived. */
@@ -61,11 +61,11 @@ function reloadSteps(stepsMs: StepsMs, now: Millis): readonly PodStep[] {
 }
 
 /** The `traceparent` header that puts the app's own spans below the reload's span. Null outside a rollout. */
-export function traceparentOf(asked: Asked, attempt: Attempt): string | null {
+export function traceparentOf(podInRollout: PodInRollout, attempt: Attempt): string | null {
   const { rollout } = parseAttempt(attempt);
   if (rollout === 0) return null;
-  const { traceId, spanId } = idsOf({ uid: asked.uid, rollout }, `${asked.pod.uid} ${attempt}`, null);
-  return `00-${traceId}-${spanId}-${isSampled(asked) ? '01' : '00'}`;
+  const { traceId, spanId } = idsOf({ uid: podInRollout.uid, rollout }, `${podInRollout.pod.uid} ${attempt}`, null);
+  return `00-${traceId}-${spanId}-${isSampled(podInRollout) ? '01' : '00'}`;
 }
 
 /** Parses an attempt: `7.1`, or `7.r1` in a rollback. */
@@ -75,7 +75,7 @@ function parseAttempt(attempt: Attempt): { readonly rollout: number; readonly is
 }
 
 /** Samples about 100 of the pods that the open wave reaches, so a small canary is always sampled. Every leader picks the same pods. */
-function isSampled({ pod, pods, waves }: Asked): boolean {
+function isSampled({ pod, pods, waves }: PodInRollout): boolean {
   const reached = countReached(shareOf(String(waves.at(-1)?.upTo ?? '100%')), pods);
   return Number.parseInt(hash('sha256', pod.uid, 'hex').slice(0, 8), 16) / 2 ** 32 < MAX_PODS / reached;
 }
@@ -93,12 +93,12 @@ export function noteReplaced(
 ): Replaced | null {
   const { rollout, waves, candidate } = progress;
   if (candidate === null) return null;
-  const known = before?.rollout === rollout && before.wave === waves.length ? before.pods : [];
+  const alreadyReplaced = before?.rollout === rollout && before.wave === waves.length ? before.pods : [];
   const added = (restarts?.replace ?? [])
-    .filter(({ uid }) => !known.some((pod) => pod.uid === uid))
-    .slice(0, MAX_PODS - known.length)
+    .filter(({ uid }) => !alreadyReplaced.some((pod) => pod.uid === uid))
+    .slice(0, MAX_PODS - alreadyReplaced.length)
     .map((it) => ({ ...it, owner: pods.find(({ uid }) => uid === it.uid)?.pin?.owner ?? '', at: now }));
-  return { rollout, wave: waves.length, pods: [...known, ...added] };
+  return { rollout, wave: waves.length, pods: [...alreadyReplaced, ...added] };
 }
 
 export type Replacing = {
@@ -114,32 +114,33 @@ export type Replacing = {
 export function replaceSpans({ policy, situation, replaced, pods }: Replacing, progress: Progress): readonly Span[] {
   const { pods: targetPods, now } = situation;
   const { rollout, candidate, waves } = progress;
-  const of: Rollout = { uid: policy.uid, rollout };
+  const rolloutRef: Rollout = { uid: policy.uid, rollout };
   const openedAt = waves.at(-1)?.openedAt ?? now;
-  const made = targetPods
+  const newPods = targetPods
     .filter(({ pin, bornAt }) => pin?.on?.includes(candidate ?? '') === true && bornAt >= wholeSecond(openedAt))
     .toSorted((a, b) => a.bornAt - b.bornAt);
-  const predecessors = pairPods(made, replaced?.pods ?? []);
-  const sampled = made.toSorted((a, b) => Number(a.ready) - Number(b.ready)).slice(0, MAX_PODS);
+  const predecessors = pairPods(newPods, replaced?.pods ?? []);
+  const sampled = newPods.toSorted((a, b) => Number(a.ready) - Number(b.ready)).slice(0, MAX_PODS);
   return sampled.flatMap(({ uid, name, bornAt, pin, ready }) => {
     const old = predecessors.get(uid);
     const start = old?.at ?? Math.max(bornAt, openedAt);
-    const part = `${uid} wave ${waves.length}`;
+    const spanKey = `${uid} wave ${waves.length}`;
     const replace: Span = {
-      ...idsOf(of, part, `wave ${waves.length}`),
+      ...idsOf(rolloutRef, spanKey, `wave ${waves.length}`),
       name: 'replace',
       start,
       end: Math.max(start, pin?.firstReadyAt ?? now),
       fields: { [NAMESPACE]: policy.namespace, [POD]: name, 'fleetreload.replaces': old?.pod, 'fleetreload.way': old?.way },
       error: ready ? null : (pin?.trouble?.message ?? 'not Ready'),
     };
+    // The end time of each step. The eviction of the old pod ends when the new pod is created.
     const times = { evict: old && bornAt, scheduled: pods.get(uid)?.scheduledAt, started: pin?.begunAt, ready: pin?.firstReadyAt };
-    const all = Object.entries(times).map(([step, end]) => ({ name: step, end: end ?? null }));
-    const done = all.findLastIndex(({ end }) => end !== null);
-    // A pod that never was Ready is in the step after its last one. Without an old pod it is past `evict`.
-    const current = all[Math.max(1, done + 1)];
-    const steps = all.flatMap((step) => (step.end !== null || step === current ? { name: step.name, end: step.end ?? now } : []));
-    return [replace, ...stepSpans(of, part, replace, steps, current?.name)];
+    const allSteps = Object.entries(times).map(([step, end]) => ({ name: step, end: end ?? null }));
+    const lastFinishedIndex = allSteps.findLastIndex(({ end }) => end !== null);
+    // A pod that never was Ready is still in the step after its last finished one. The pod exists, so that step is never `evict`.
+    const currentStep = allSteps[Math.max(1, lastFinishedIndex + 1)];
+    const steps = allSteps.flatMap((step) => (step.end !== null || step === currentStep ? { name: step.name, end: step.end ?? now } : []));
+    return [replace, ...stepSpans(rolloutRef, spanKey, replace, steps, currentStep?.name)];
   });
 }
 
@@ -147,15 +148,15 @@ export function replaceSpans({ policy, situation, replaced, pods }: Replacing, p
  * Maps the uid of a new pod to the pod that it replaces. In a StatefulSet both have the same name.
  * Other pods of one owner are paired in order.
  */
-function pairPods(made: readonly TargetPod[], oldPods: readonly OldPod[]): ReadonlyMap<string, OldPod> {
-  const left = new Set(oldPods);
+function pairPods(newPods: readonly TargetPod[], oldPods: readonly OldPod[]): ReadonlyMap<string, OldPod> {
+  const unpaired = new Set(oldPods);
   const pairs = new Map<string, OldPod>();
-  for (const { uid, name, bornAt, pin } of made) {
-    const isIt = ({ owner, pod, at }: OldPod) =>
+  for (const { uid, name, bornAt, pin } of newPods) {
+    const isPredecessor = ({ owner, pod, at }: OldPod) =>
       owner === pin?.owner && (pin.ordinal === null || pod === name) && wholeSecond(at) <= bornAt;
-    const old = left.values().find(isIt);
+    const old = unpaired.values().find(isPredecessor);
     if (old === undefined) continue;
-    left.delete(old);
+    unpaired.delete(old);
     pairs.set(uid, old);
   }
   return pairs;
@@ -168,19 +169,28 @@ function wholeSecond(at: Millis): Millis {
 
 type PodStep = { readonly name: string; readonly end: Millis };
 
-/** Each step begins where the one before ended, and stays inside `parent`, whatever a sidecar or a node's clock says. The step `failed` has the parent's error. */
-function stepSpans(of: Rollout, part: string, parent: Span, steps: readonly PodStep[], failed: string | undefined): readonly Span[] {
+/**
+ * Each step begins where the one before ended, and stays inside `parent`, whatever a sidecar or a node's clock says.
+ * `failedStep` gets the parent's error.
+ */
+function stepSpans(
+  rolloutRef: Rollout,
+  spanKey: string,
+  parent: Span,
+  steps: readonly PodStep[],
+  failedStep: string | undefined,
+): readonly Span[] {
   const spans: Span[] = [];
   for (const { name, end } of steps) {
     const start = spans.at(-1)?.end ?? parent.start;
     spans.push({
-      ...idsOf(of, `${part} ${name}`, null),
+      ...idsOf(rolloutRef, `${spanKey} ${name}`, null),
       parentId: parent.spanId,
       name,
       start,
       end: Math.max(start, Math.min(end, parent.end)),
       fields: {},
-      error: name === failed ? parent.error : null,
+      error: name === failedStep ? parent.error : null,
     });
   }
   return spans;

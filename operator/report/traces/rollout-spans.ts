@@ -1,3 +1,5 @@
+/** Builds the trace of a rollout. A span is created only when it ends, by comparing the progress before and after a reconcile. */
+
 import { judgeGates } from '../../plan/steps/measured-gates.ts';
 import { codeOf, sayReasons } from '../../plan/reasons.ts';
 import type { Millis, Progress, Situation } from '../../plan/situation.ts';
@@ -24,30 +26,31 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
   const { policy, situation, after, stage } = input;
   const { progress: before, now } = situation;
   if (before === null || before.rollout === 0 || before.outcome !== null) return [];
-  const of: Rollout = { uid: policy.uid, rollout: before.rollout };
-  const isOver = after.rollout !== before.rollout || after.outcome !== null;
+  const rolloutRef: Rollout = { uid: policy.uid, rollout: before.rollout };
+  const isRolloutOver = after.rollout !== before.rollout || after.outcome !== null;
   const { candidate } = before;
-  const hasTurned = candidate !== null && after.candidate !== candidate && after.stable !== candidate;
-  const error = hasTurned && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
+  // The candidate was dropped without becoming stable: it is rolled back, or superseded.
+  const isCandidateDropped = candidate !== null && after.candidate !== candidate && after.stable !== candidate;
+  const error = isCandidateDropped && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
   const wave = before.waves.at(-1);
-  const isWaveOver = candidate !== null && (isOver || hasTurned || after.waves.length > before.waves.length);
-  const failing = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
+  const isWaveOver = candidate !== null && (isRolloutOver || isCandidateDropped || after.waves.length > before.waves.length);
+  const quarantineEntry = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
   return [
-    ...(stage !== null && stageOf(after, stage, now) !== stage ? [stageSpan(of, stage, before, now)] : []),
+    ...(stage !== null && stageOf(after, stage, now) !== stage ? [stageSpan(rolloutRef, stage, before, now)] : []),
     ...(wave !== undefined && isWaveOver
-      ? [...waveSpans(of, situation, before, { openedAt: wave.openedAt, error }), ...replaceSpans(input, before)]
+      ? [...waveSpans(rolloutRef, situation, before, { openedAt: wave.openedAt, error }), ...replaceSpans(input, before)]
       : []),
-    ...(isOver && candidate === null && failing !== undefined
-      ? [{ ...idsOf(of, 'way back', 'rollout'), name: 'way back', start: failing.at, end: now, fields: {}, error: null }]
+    ...(isRolloutOver && candidate === null && quarantineEntry !== undefined
+      ? [{ ...idsOf(rolloutRef, 'way back', 'rollout'), name: 'way back', start: quarantineEntry.at, end: now, fields: {}, error: null }]
       : []),
-    ...(isOver ? [rolloutSpan(of, policy, before, after, now)] : []),
+    ...(isRolloutOver ? [rolloutSpan(rolloutRef, policy, before, after, now)] : []),
   ];
 }
 
-function stageSpan(of: Rollout, { wave, reason, since }: Stage, { reasons }: Progress, now: Millis): Span {
+function stageSpan(rolloutRef: Rollout, { wave, reason, since }: Stage, { reasons }: Progress, now: Millis): Span {
   const fields = { 'fleetreload.because': sayReasons(reasons) };
   return {
-    ...idsOf(of, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`),
+    ...idsOf(rolloutRef, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`),
     name: reason,
     start: since,
     end: now,
@@ -56,14 +59,14 @@ function stageSpan(of: Rollout, { wave, reason, since }: Stage, { reasons }: Pro
   };
 }
 
-function rolloutSpan(of: Rollout, { namespace, name }: Named, before: Progress, after: Progress, now: Millis): Span {
+function rolloutSpan(rolloutRef: Rollout, { namespace, name }: Named, before: Progress, after: Progress, now: Millis): Span {
   const isSuperseded = after.rollout !== before.rollout;
   const outcome = isSuperseded ? 'Superseded' : after.outcome;
   const revision = before.candidate ?? before.quarantined.findLast(({ rollout }) => rollout === before.rollout)?.revision;
   const message = isSuperseded ? `superseded by rollout ${after.rollout}` : sayReasons(after.reasons);
   const isHealthy = outcome === 'Succeeded' || outcome === 'Superseded';
   return {
-    ...idsOf(of, 'rollout', null),
+    ...idsOf(rolloutRef, 'rollout', null),
     name: `rollout ${namespace}/${name}`,
     start: before.startedAt ?? now,
     end: now,
@@ -80,7 +83,7 @@ function rolloutSpan(of: Rollout, { namespace, name }: Named, before: Progress, 
 }
 
 function waveSpans(
-  of: Rollout,
+  rolloutRef: Rollout,
   situation: Situation,
   before: Progress,
   { openedAt, error }: { readonly openedAt: Millis; readonly error: string | null },
@@ -91,7 +94,7 @@ function waveSpans(
   const gates = bakeStartedAt === null ? [] : judgeGates(createView(situation, before));
   return [
     {
-      ...idsOf(of, part, 'rollout'),
+      ...idsOf(rolloutRef, part, 'rollout'),
       name: part,
       start: openedAt,
       end: now,
@@ -99,7 +102,7 @@ function waveSpans(
       error,
     },
     ...gates.map(({ gate, kind, message }) => ({
-      ...idsOf(of, `${part} gate ${gate}`, part),
+      ...idsOf(rolloutRef, `${part} gate ${gate}`, part),
       name: `gate ${gate}`,
       start: bakeStartedAt ?? now,
       end: now,

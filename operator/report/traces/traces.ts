@@ -25,13 +25,16 @@ export type Named = { readonly uid: string; readonly namespace: string; readonly
 /** A rollout, by the policy's uid and the rollout's number. */
 export type Rollout = { readonly uid: string; readonly rollout: number };
 
-/** Parts of a rollout that have spans below them. */
+/** Parts of a rollout that have spans below them. `way back` is the rollback. */
 export type Part = 'rollout' | 'way back' | `wave ${number}`;
 
-/** Ids are hashes of the span's subject, so that the next leader continues the same trace. */
-export function idsOf({ uid, rollout }: Rollout, part: string, above: Part | null): Pick<Span, 'traceId' | 'spanId' | 'parentId'> {
+/**
+ * The ids of a span. `part` names the span within its rollout, and `parent` names its parent.
+ * The ids are hashes of these names, so that the next leader continues the same trace.
+ */
+export function idsOf({ uid, rollout }: Rollout, part: string, parent: Part | null): Pick<Span, 'traceId' | 'spanId' | 'parentId'> {
   const idOf = (what: string) => hash('sha256', `${uid}/${rollout}/${what}`, 'hex');
-  return { traceId: idOf('trace').slice(0, 32), spanId: idOf(part).slice(0, 16), parentId: above && idOf(above).slice(0, 16) };
+  return { traceId: idOf('trace').slice(0, 32), spanId: idOf(part).slice(0, 16), parentId: parent && idOf(parent).slice(0, 16) };
 }
 
 /** The collector's URL, from OpenTelemetry's variables. Null if traces are off. A string says why the variables cannot be used. */
@@ -54,33 +57,33 @@ export type SendFailure = { readonly message: string; readonly isRefused: boolea
 /** Sends one batch. Resolves to null if the collector took it, and never rejects. */
 export type Send = (spans: readonly Span[]) => Promise<SendFailure | null>;
 
-const EVERY_MS = 5_000;
+const SEND_INTERVAL_MS = 5_000;
 /** The library retries a batch within this time. A replica that stops waits for the batch. */
 const TIMEOUT_MS = 10_000;
 /** The timeout for the last spans of a replica that stops. */
 const LAST_TIMEOUT_MS = 2_000;
 /** A large wave has about 500 spans, and several may end between two sends. */
-const MAX_KEPT = 8_192;
+const MAX_BUFFERED_SPANS = 8_192;
 const BATCH_SIZE = 512;
 
 /**
- * Sends spans in batches, in the background. While the collector is away, the newest MAX_KEPT spans are kept.
+ * Sends spans in batches, in the background. While the collector is away, the newest MAX_BUFFERED_SPANS spans are kept.
  * OpenTelemetry's BatchSpanProcessor is not used, because it drops every batch that fails.
  */
 export async function createTraces(url: URL, clock: Clock, log: Log): Promise<Traces> {
   const { createSend } = await import('./otlp.ts');
   const [send, sendLast] = [createSend(url, TIMEOUT_MS), createSend(url, LAST_TIMEOUT_MS)];
-  let kept: readonly Span[] = [];
+  let buffered: readonly Span[] = [];
   let sending: Promise<void> | null = null;
-  let logged: string | undefined;
-  const cancel = clock.every(EVERY_MS, () => {
+  let lastLoggedError: string | undefined;
+  const cancel = clock.every(SEND_INTERVAL_MS, () => {
     sending ??= sendAll(send).finally(() => {
       sending = null;
     });
   });
   return {
     add: (spans) => {
-      if (spans.length > 0) kept = [...kept, ...spans].slice(-MAX_KEPT);
+      if (spans.length > 0) buffered = [...buffered, ...spans].slice(-MAX_BUFFERED_SPANS);
     },
     stop: async () => {
       cancel();
@@ -90,14 +93,15 @@ export async function createTraces(url: URL, clock: Clock, log: Log): Promise<Tr
   };
 
   async function sendAll(sendBatch: Send): Promise<void> {
-    while (kept.length > 0) {
-      const batch = kept.slice(0, BATCH_SIZE);
+    while (buffered.length > 0) {
+      const batch = buffered.slice(0, BATCH_SIZE);
       const failure = await sendBatch(batch);
-      if (failure !== null && failure.message !== logged) log.warn({ message: failure.message }, 'traces do not arrive');
-      logged = failure?.message;
+      if (failure !== null && failure.message !== lastLoggedError) log.warn({ message: failure.message }, 'traces do not arrive');
+      lastLoggedError = failure?.message;
+      // After an outage the batch is sent again later. A refused batch is dropped.
       if (failure !== null && !failure.isRefused) return;
       const sent = new Set(batch);
-      kept = kept.filter((span) => !sent.has(span));
+      buffered = buffered.filter((span) => !sent.has(span));
     }
   }
 }
