@@ -36,14 +36,14 @@ if (isUsage(parsed)) {
 
 /** Runs the operator until SIGTERM or SIGINT. Every replica watches the cluster, so that it can take over at once. Only the leader acts. */
 async function run(options: Options): Promise<void> {
-  const ending = new AbortController();
-  const { signal } = ending;
-  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());
+  const shutdown = new AbortController();
+  const { signal } = shutdown;
+  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => shutdown.abort());
 
   const clientOptions = { version: VERSION, kubeconfig: options.kubeconfig ?? undefined, listWeight: LIST_WEIGHT };
   const kube = await connect(clientOptions);
   // The Lease has its own connections, so that busy reconciles cannot delay its renewal.
-  const kubeOfLease = await connect(clientOptions);
+  const leaseKube = await connect(clientOptions);
   const namespace = options.namespace ?? kube.namespace;
   const identity = options.podName ?? `pid-${process.pid}`;
   const log = createLog(options.logLevel, identity);
@@ -64,7 +64,7 @@ async function run(options: Options): Promise<void> {
     messages: options.messages,
     traces,
     podName: options.podName,
-    publishCa: (of) => ca.publish(of),
+    publishCa: (policyNamespace) => ca.publish(policyNamespace),
   });
   const watches = createWatches({
     kube,
@@ -77,6 +77,7 @@ async function run(options: Options): Promise<void> {
   });
   let caBundle: CaBundle | null = null;
   let webhookKeys: WebhookKeys | null = null;
+  // The callbacks run on later renewals, when `link` and `slotPort` exist.
   const ca = await createCa({
     kube,
     namespace,
@@ -97,6 +98,7 @@ async function run(options: Options): Promise<void> {
       webhookKeys?.sync();
     },
   });
+  // The server that sidecars connect to.
   const link = await createLink({
     port: options.linkPort,
     groups: options.linkGroups,
@@ -104,6 +106,7 @@ async function run(options: Options): Promise<void> {
     review: tokenReview(kube),
     podOf: (address) => {
       const pod = watches.podAt(address);
+      // `managed` is set only for a pod with a single sidecar. For the link, a pod with several sidecars is managed too.
       return pod === undefined || pod.managed || pod.sidecars === undefined ? pod : { ...pod, managed: true };
     },
     redact: createRedactor(watches, machineClock),
@@ -115,12 +118,14 @@ async function run(options: Options): Promise<void> {
   link.trust(ca.bundle);
   metrics.serves(ca.serving.cert, ca.bundle);
   metrics.watches(watches.stores);
-  const known = watches.known();
-  known.catch(() => {});
-  const unready = () => {
+  const watchesSynced = watches.known();
+  // The promise is awaited below, after the probes are served. Until then a rejection must not count as unhandled.
+  watchesSynced.catch(() => {});
+  const whyUnready = () => {
     const missing = watches.missing();
     return missing.length === 0 ? null : `waiting for the first list of ${missing.join(', ')}`;
   };
+  // The server that the webhook asks which revision a new pod starts with.
   const slotPort = await serveSlots({
     port: options.slotPort,
     serving: ca.serving,
@@ -130,25 +135,25 @@ async function run(options: Options): Promise<void> {
     clock: machineClock,
   });
   const metricsHandler = metricsEndpoints(metrics, () => performance.now(), options.metricsToken);
-  const served = [
+  const httpServers = [
     await serveHttp(options.httpPort, metricsHandler, METRICS_LIMITS, machineClock),
-    await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, machineClock),
+    await serveHttp(options.probePort, probeEndpoints(whyUnready), PROBE_LIMITS, machineClock),
   ];
 
-  await known;
+  await watchesSynced;
   const sources = sourceReader(kube, watches.versionOf, digestKey);
   const revisions = {
     ...createRevisions(kube, digestKey, watches.isMarked),
     ...createStables(kube, digestKey, watches.versionOf),
   };
-  const ended = watchEndedProcesses({ kube, namespace, onChange: () => election.poll(), signal, log });
+  const endedProcesses = watchEndedProcesses({ kube, namespace, onChange: () => election.poll(), signal, log });
   const election = elect({
-    kube: kubeOfLease,
+    kube: leaseKube,
     namespace,
     name: options.lease,
     identity,
     durations: { leaseMs: options.leaseDurationMs, renewDeadlineMs: options.renewDeadlineMs, retryMs: options.retryPeriodMs },
-    onLead: (transitions, leadership) => {
+    onLead: (transitions, leadershipSignal) => {
       ca.lead();
       lead.begin({ transitions, watches, link, sources, revisions, election });
       const { isLeading } = election;
@@ -163,10 +168,10 @@ async function run(options: Options): Promise<void> {
         isLeading,
         clock: machineClock,
         log,
-        signal: leadership,
+        signal: leadershipSignal,
       });
       const name = options.webhookConfiguration;
-      if (name !== null) caBundle = keepCaBundle({ kube, name, trusted: ca.trusted, isLeading, log, signal: leadership });
+      if (name !== null) caBundle = keepCaBundle({ kube, name, trusted: ca.trusted, isLeading, log, signal: leadershipSignal });
     },
     onLost: () => {
       caBundle = null;
@@ -174,7 +179,7 @@ async function run(options: Options): Promise<void> {
       ca.follow();
       return lead.end();
     },
-    hasEnded: ended.has,
+    hasEnded: endedProcesses.has,
     signal,
     log,
   });
@@ -182,9 +187,9 @@ async function run(options: Options): Promise<void> {
   await election.ended;
   ca.stop();
   await Promise.all([lead.resign(), link.close(), slotPort.close()]);
-  for (const http of served) http.close();
+  for (const http of httpServers) http.close();
   await traces?.stop();
-  await Promise.all([kube.close(), kubeOfLease.close()]);
+  await Promise.all([kube.close(), leaseKube.close()]);
   log.info({}, 'fleet-reload ended');
 }
 

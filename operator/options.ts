@@ -92,8 +92,8 @@ function validate(options: Options): readonly string[] {
   // The next CA is made when a third of the life is left, and the two must overlap by ten minutes.
   if (options.caLifeMs < 60 * MINUTE_MS) errors.push('--ca-life must be an hour at least');
   const { namespaces, secretsIn } = options.rights;
-  const unseen = namespaces === null ? undefined : secretsIn?.find((name) => !namespaces.includes(name));
-  if (unseen !== undefined) errors.push(`--secrets-in names ${unseen}, and --namespaces does not`);
+  const unwatchedNamespace = namespaces === null ? undefined : secretsIn?.find((name) => !namespaces.includes(name));
+  if (unwatchedNamespace !== undefined) errors.push(`--secrets-in names ${unwatchedNamespace}, and --namespaces does not`);
   return errors;
 }
 

@@ -41,13 +41,13 @@ const SLOT_PORT = 9443;
 const LEADER_TIMEOUT_MS = 1_000;
 
 /**
- * Runs the admission webhook until SIGTERM or SIGINT. It watches policies, and asks the leader for slots.
+ * Runs the admission webhook until SIGTERM or SIGINT. It watches policies, and asks the leader which revision a new pod gets.
  * The webhook stores nothing and never leads, so a flood or a crash here stops no rollout.
  */
 async function run(options: WebhookOptions): Promise<void> {
-  const ending = new AbortController();
-  const { signal } = ending;
-  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => ending.abort());
+  const shutdown = new AbortController();
+  const { signal } = shutdown;
+  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => shutdown.abort());
 
   const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined });
   const namespace = options.namespace ?? kube.namespace;
@@ -65,17 +65,26 @@ async function run(options: WebhookOptions): Promise<void> {
     onChange: () => {},
   });
   metrics.watches({ policies });
+  // Nothing awaits the first list: the readiness probe reports it as missing.
   reflectors.known().catch(() => {});
 
+  /** The CA and the token for calls to the leader. Null until their Secret is read. */
   let access: { readonly ca: string; readonly token: string } | null = null;
   let webhook: WebhookServer | null = null;
-  const first = Promise.withResolvers<Serving>();
-  const secrets = [options.keys, ...(options.certificate === null ? [] : [options.certificate])];
-  for (const name of secrets)
-    followSecret({ kube, namespace, name, log, signal, onTexts: (texts) => (name === options.keys ? trust(texts) : serve(name, texts)) });
-  const unready = () => {
+  const firstCertificate = Promise.withResolvers<Serving>();
+  const secretNames = [options.keys, ...(options.certificate === null ? [] : [options.certificate])];
+  for (const name of secretNames)
+    followSecret({
+      kube,
+      namespace,
+      name,
+      log,
+      signal,
+      onTexts: (texts) => (name === options.keys ? handleKeysSecret(texts) : useCertificate(name, texts)),
+    });
+  const whyUnready = () => {
     const missing = [
-      ...(webhook === null ? [`Secret ${secrets.at(-1)}`] : []),
+      ...(webhook === null ? [`Secret ${secretNames.at(-1)}`] : []),
       ...reflectors.missing().map((it) => `the first list of ${it}`),
     ];
     return missing.length === 0 ? null : `waiting for ${missing.join(', ')}`;
@@ -87,58 +96,59 @@ async function run(options: WebhookOptions): Promise<void> {
       METRICS_LIMITS,
       clock,
     ),
-    await serveHttp(options.probePort, probeEndpoints(unready), PROBE_LIMITS, clock),
+    await serveHttp(options.probePort, probeEndpoints(whyUnready), PROBE_LIMITS, clock),
   ];
 
-  const origin = `${options.service}.${namespace}.svc`;
-  const injected = { image: options.sidecarImage, operator: `${origin}:${LINK_PORT}` };
+  const leaderHost = `${options.service}.${namespace}.svc`;
+  const sidecarOptions = { image: options.sidecarImage, operator: `${leaderHost}:${LINK_PORT}` };
   const { askSlot, askHold } = createLeaderClient({
-    origin: `https://${origin}:${SLOT_PORT}`,
-    servername: origin,
+    origin: `https://${leaderHost}:${SLOT_PORT}`,
+    servername: leaderHost,
     access: () => access,
     timeoutMs: LEADER_TIMEOUT_MS,
   });
-  const knownPolicies = (of?: string) => policies.list(of).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-  const freeing = freeWhileNobodyLeads({ askHold, policies: knownPolicies, kube, clock, log });
+  const knownPolicies = (policyNamespace?: string) =>
+    policies.list(policyNamespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  const heldPodReleaser = freeWhileNobodyLeads({ askHold, policies: knownPolicies, kube, clock, log });
   const answer = createWebhook({
-    inject: (pod, selecting) => injectEach(pod, selecting, injected),
+    inject: (pod, selecting) => injectEach(pod, selecting, sidecarOptions),
     policiesFor: createPolicyFinder({
       known: knownPolicies,
-      list: (of) => listPolicies(kube, of, LIST_TIMEOUT_MS),
+      list: (policyNamespace) => listPolicies(kube, policyNamespace, LIST_TIMEOUT_MS),
       clock,
     }),
     pin: createPinning({ askSlot, newSlot: randomUUID }),
-    holds: createHolding(askHold, freeing.nobodyLeads),
+    holds: createHolding(askHold, heldPodReleaser.nobodyLeads),
     onAnswer: metrics.reviewed,
     log,
     now: () => performance.now(),
   });
-  const ended = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }));
-  const serving = await Promise.race([first.promise, ended]);
+  const shutdownRequested = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }));
+  const serving = await Promise.race([firstCertificate.promise, shutdownRequested]);
   if (serving !== null) {
     const clientCa = options.clientCa === null ? null : await readFile(options.clientCa, 'utf8');
-    webhook = await serveWebhook({ port: options.port, serving, clientCa, answer, unready, clock });
-    await ended;
+    webhook = await serveWebhook({ port: options.port, serving, clientCa, answer, unready: whyUnready, clock });
+    await shutdownRequested;
     await webhook.close();
   }
-  freeing.stop();
+  heldPodReleaser.stop();
   for (const server of servers) server.close();
   await kube.close();
   log.info({}, 'the webhook ended');
 
-  function trust(texts: SecretTexts): void {
+  function handleKeysSecret(texts: SecretTexts): void {
     const { [CA]: ca, [TOKEN]: token } = texts;
     access = ca && token ? { ca, token } : null;
-    if (options.certificate === null) serve(options.keys, texts);
+    if (options.certificate === null) useCertificate(options.keys, texts);
   }
 
-  function serve(secret: string, texts: SecretTexts): void {
+  function useCertificate(secret: string, texts: SecretTexts): void {
     const next = servingIn(texts);
     if (next === null)
       return log.warn({ secret }, 'tls.crt and tls.key of the Secret do not belong together: the certificate stays as it was');
     log.info({ secret }, 'the certificate of the webhook was read');
     metrics.webhookServes(next.cert);
-    first.resolve(next);
+    firstCertificate.resolve(next);
     webhook?.serve(next);
   }
 }

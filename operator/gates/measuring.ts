@@ -1,3 +1,8 @@
+/**
+ * A gate is a health check (an HTTP request, a metrics query or a Job) that must pass before a rollout opens its next wave. The bake is
+ * the time after a wave in which the gates are measured. This file runs those measurements in the background.
+ */
+
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { type Ask, createAsk, isAllowedAddress } from '../../lib/http/ask.ts';
@@ -66,7 +71,7 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       const spec = JSON.stringify(policy.spec.gates);
       if (spec === measuring.spec) return;
       measuring.spec = spec;
-      begin(measuring, gatesOf(policy.spec.gates, policy.metadata.namespace));
+      syncGates(measuring, gatesOf(policy.spec.gates, policy.metadata.namespace));
     },
     measured: ({ metadata, spec }) => {
       const measuring = byUid.get(metadata.uid);
@@ -89,13 +94,13 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
   };
 
   /** Restarts the gates that were edited. The others continue. */
-  function begin(measuring: Measuring, wanted: readonly Gate[]): void {
+  function syncGates(measuring: Measuring, wanted: readonly Gate[]): void {
     const { gates } = measuring;
-    const kept = new Map(wanted.map((gate) => [gate.name, JSON.stringify(gate.spec)]));
+    const wantedSpecs = new Map(wanted.map((gate) => [gate.name, JSON.stringify(gate.spec)]));
     for (const [name, running] of gates) {
-      if (kept.get(name) === JSON.stringify(running.gate.spec)) continue;
+      if (wantedSpecs.get(name) === JSON.stringify(running.gate.spec)) continue;
       gates.delete(name);
-      end(running, measuring.bake);
+      stopGate(running, measuring.bake);
     }
     for (const gate of wanted) {
       if (gates.has(gate.name)) continue;
@@ -114,10 +119,10 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
     const measuring = byUid.get(uid);
     if (!measuring) return;
     byUid.delete(uid);
-    for (const running of measuring.gates.values()) end(running, measuring.bake);
+    for (const running of measuring.gates.values()) stopGate(running, measuring.bake);
   }
 
-  function end({ gate, rounds }: RunningGate, bake: Bake): void {
+  function stopGate({ gate, rounds }: RunningGate, bake: Bake): void {
     rounds.end();
     gate.leave?.(bake).catch((error: unknown) => {
       const { namespace, name: policy } = bake.policy.metadata;
@@ -139,33 +144,34 @@ type Rounds = {
 /** A gate's `failures` can refer to at most this many measurements. */
 const MAX_MEASUREMENTS = 10;
 /** The least pause after a measurement with an unknown result. */
-const UNKNOWN_MS = 10_000;
+const MIN_PAUSE_AFTER_UNKNOWN_MS = 10_000;
 
 /** Measures at the gate's interval until `end`, or until its Job has ended. Rounds never overlap. An error counts as `unknown`. */
 function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: () => void): Rounds {
-  const ending = new AbortController();
+  const abortController = new AbortController();
   let measurements: readonly Measurement[] = [];
   const { since } = bakeOf().measure;
-  let cancel: Cancel = clock.after(bounded(since + gate.firstMs - clock.now(), gate.firstMs), begin);
+  let cancel: Cancel = clock.after(clampDelay(since + gate.firstMs - clock.now(), gate.firstMs), runRound);
 
   return {
     measurements: () => measurements,
     end: () => {
       cancel();
-      ending.abort(new Error('the bake is over'));
+      abortController.abort(new Error('the bake is over'));
     },
   };
 
-  function begin(): void {
+  function runRound(): void {
     const startedAt = clock.now();
-    void outcomeOf(gate, bakeOf(), ending.signal).then((outcome) => {
-      if (ending.signal.aborted) return;
+    void outcomeOf(gate, bakeOf(), abortController.signal).then((outcome) => {
+      if (abortController.signal.aborted) return;
       const measurement = { ...outcome, at: clock.now() };
       const isStillRunning = isRunning(measurement) && isRunning(measurements.at(-1));
+      // Polls of a Job that still runs replace each other, so that they do not push out earlier results.
       measurements = [...(isStillRunning ? measurements.slice(0, -1) : measurements), measurement].slice(-MAX_MEASUREMENTS);
-      const everyMs = measurement.kind === 'unknown' ? Math.max(gate.everyMs, UNKNOWN_MS) : gate.everyMs;
+      const everyMs = measurement.kind === 'unknown' ? Math.max(gate.everyMs, MIN_PAUSE_AFTER_UNKNOWN_MS) : gate.everyMs;
       if (measurement.kind !== 'job' || isRunning(measurement))
-        cancel = clock.after(bounded(startedAt + everyMs - clock.now(), everyMs), begin);
+        cancel = clock.after(clampDelay(startedAt + everyMs - clock.now(), everyMs), runRound);
       // A Job that is still running needs no reconcile.
       if (!isStillRunning) onNews();
     });
@@ -186,41 +192,46 @@ function isRunning(measurement: Measurement | undefined): boolean {
 }
 
 /** Limits a delay to 0..max, so that a clock that was set back delays a round by at most one interval. */
-function bounded(ms: number, max: number): number {
+function clampDelay(ms: number, max: number): number {
   return Math.min(Math.max(ms, 0), max);
 }
 
 /** The most requests of gates in flight. Pods that never answer can block only the share of their namespace. */
 export const REQUESTS = { ofAll: 128, ofNamespace: 32 };
 /** The most DNS lookups of one namespace in flight. A lookup can block a thread for seconds, and the chart gives lookups 16 threads. */
-const LOOKUPS = 2;
+const MAX_DNS_LOOKUPS = 2;
 /** The most large measurements of one namespace in flight. Each may keep 4 MB. */
-const LARGE_MEASUREMENTS = 16;
+const MAX_LARGE_MEASUREMENTS = 16;
 /** After slow work, such as an expression, the namespace pauses nine times as long. So it gets at most a tenth of the leader's time. */
-const REST_FACTOR = 9;
+const PAUSE_FACTOR = 9;
 const SLOW_MS = 5;
 /** The pause is limited, because the clock may have jumped. */
-const MAX_REST_MS = 10_000;
+const MAX_PAUSE_MS = 10_000;
 
-/** Gives the gates of each namespace a share of the operator's requests, and of its time for expressions and answers. */
+/**
+ * Limits the gates of each namespace, so that one tenant cannot slow down the others.
+ * - `ask` sends an HTTP request.
+ * - `fewAtOnce` runs a measurement that needs much memory.
+ * - `inTurn` runs CPU-heavy work, such as an expression, one piece at a time.
+ */
 export function createShares(
   ask: Ask,
   clock: Pick<Clock, 'now' | 'after'>,
 ): (namespace: string) => Pick<GateContext, 'ask' | 'inTurn' | 'fewAtOnce'> {
-  const [requests, turns, alone] = [slotsByKey(REQUESTS.ofNamespace), slotsByKey(1), slots(1)];
-  const [lookups, measurements] = [slotsByKey(LOOKUPS), slotsByKey(LARGE_MEASUREMENTS)];
+  const [requests, turns, withGlobalSlot] = [slotsByKey(REQUESTS.ofNamespace), slotsByKey(1), slots(1)];
+  const [lookups, measurements] = [slotsByKey(MAX_DNS_LOOKUPS), slotsByKey(MAX_LARGE_MEASUREMENTS)];
   return (namespace) => ({
     ask: (question, signal) => requests(namespace, () => ask({ ...question, inLookupSlot: (work) => lookups(namespace, work) }, signal)),
     fewAtOnce: (work) => measurements(namespace, work),
     inTurn: (work) =>
       turns(namespace, async () => {
-        const { result, tookMs } = await alone(async () => {
+        const { result, tookMs } = await withGlobalSlot(async () => {
           // The operator does its other work between two expressions.
           await setImmediate();
           const startedAt = clock.now();
           return { result: await work(), tookMs: clock.now() - startedAt };
         });
-        if (tookMs > SLOW_MS) await new Promise<void>((resolve) => clock.after(Math.min(tookMs * REST_FACTOR, MAX_REST_MS), resolve));
+        if (tookMs > SLOW_MS) await new Promise<void>((resolve) => clock.after(Math.min(tookMs * PAUSE_FACTOR, MAX_PAUSE_MS), resolve));
         return result;
       }),
   });
