@@ -21,7 +21,7 @@ outages: ## eight large outages that config caused, each played on twenty pods i
 test: ## unit tests, then a story for each promise on a real Kubernetes (KEEP=1 keeps it)
 	@hack/make/test.sh
 
-test-all: ## the same, and the slow and disruptive tests; needs Go. Not in it: attack, partners, programs, models, dashboard, soak
+test-all: ## the same, and the slow and disruptive tests; needs Go. CONTRIBUTING.md says what it leaves out
 	@hack/make/test.sh --all
 
 compat: ## the API tests and the demo on another Kubernetes, built once: VERSION=1.33.4

@@ -20,14 +20,14 @@ export async function runChecker(
   sources: readonly SourceContent[],
 ): Promise<string | null> {
   const owner = pods.find((pod) => pod.owner !== null)?.owner ?? null;
-  const checked = buildCheckInput(policy, { name: '', sources }, owner);
+  const checkInput = buildCheckInput(policy, { name: '', sources }, owner);
   const name = `${shortPolicyName(policy.metadata.name)}-plan-${randomBytes(3).toString('hex')}`;
-  // `marks` is empty, because only the operator may set them.
-  const check = createCheck(kube, { ...checked, name, metadata: {}, marks: {} });
+  // `marks` is empty: it identifies the Jobs of the operator, and only the operator may set it.
+  const check = createCheck(kube, { ...checkInput, name, metadata: {}, marks: {} });
   try {
     const verdict = await poll(async () => {
-      const now = await check.poll();
-      return now.kind === 'running' ? null : now;
+      const state = await check.poll();
+      return state.kind === 'running' ? null : state;
     }, MAX_WAIT_MS);
     return verdict?.kind === 'failed' ? verdict.message : null;
   } catch (error) {

@@ -5,7 +5,7 @@ needs cluster; alone cluster; packages
 cluster_up fleet
 cat <<S
 A one-node Kubernetes with our images. Next, and after each change of the code:
-  export KUBECONFIG=$KUBECONFIG
+  export KUBECONFIG=$KUBECONFIG KUBECTL=$KUBECTL
   alias kubectl=$KUBECTL
   alias helm=$HELM
   helm upgrade fleet-reload charts/fleet-reload --install -n fleet-reload-system --create-namespace --wait
