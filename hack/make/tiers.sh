@@ -48,11 +48,11 @@ simulations() { node_test 10 --test-concurrency="$JOBS" 'test/{simulation,fuzz}/
 slow() { node_test 15 --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts"; }
 
 # The tiers below need a cluster. `api` needs one without our chart.
-SIDE_BY_SIDE=--test-concurrency=$((2 * JOBS))
+SIDE_BY_SIDE=--test-concurrency=$((JOBS + 1))
 api() { node_test 10 $SIDE_BY_SIDE 'test/api/**/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
 promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/**/*.test.ts'; }
-e2e() { OPERATOR=shared node_test 40 $SIDE_BY_SIDE 'test/e2e/**/*.test.ts'; }
+e2e() { OPERATOR=shared node_test 40 --test-concurrency=$((2 * JOBS)) 'test/e2e/**/*.test.ts'; }
 # `account` installs the chart's admission policies for all namespaces, so it runs alone.
 integration() {
   local failed=0

@@ -14,10 +14,12 @@ export type AppFleet = {
   readonly source: 'ConfigMap' | 'Secret';
   /** The app watches its files, and is told nothing. */
   readonly watches?: boolean;
+  /** `handle.timeout`. The operator gives up on a silent sidecar 5 s after this time. */
+  readonly timeout?: string;
 };
 
 /** A fleet of test/support/reload-app.ts: told over HTTP or by its files, and asked over HTTP what it runs. */
-export function appFleet({ replicas, waves, maxUnavailable, reloadMs, source, watches = false }: AppFleet): Kind {
+export function appFleet({ replicas, waves, maxUnavailable, reloadMs, source, watches = false, timeout = '6s' }: AppFleet): Kind {
   const secret = source === 'Secret';
   return {
     replicas,
@@ -32,7 +34,7 @@ spec:
   handle:
     ${watches ? 'fileWatch: {}' : 'http: { port: 8080, path: /-/reload }'}
     verify: { http: { port: 8080, path: /version, jsonPath: $.version, equals: { source: web-config, key: version } } }
-    timeout: 6s
+    timeout: ${timeout}
     retries: 0
   waves: ${waves}
   maxUnavailable: ${maxUnavailable}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { appConfig } from './app-fleet.ts';
-import { pidOf } from './containers.ts';
+import { pidOf, restartsOf } from './containers.ts';
 import { counts, each, type Fleet, since, type Told } from './fleet.ts';
 import { until } from './until.ts';
 
@@ -77,4 +77,23 @@ export async function whileSilent(fleet: Fleet, names: readonly string[], act: (
   } finally {
     for (const pid of pids) process.kill(pid, 'SIGCONT');
   }
+}
+
+const REFUSED = /GET 127\.0\.0\.1:8080\/version answered "v\d" for 6s, not "v\d"; back on [0-9a-f]{16}; kubectl logs \S/;
+
+/** The canary of apps that watch their files kept its old config. It sees one swap for the candidate, and one for the way back. */
+export async function goesBack(fleet: Fleet, start: Start, canary: string): Promise<void> {
+  const reload = await fleet.ended(start.rollout);
+  assert.equal(reload.status?.outcome, 'RolledBack', reload.status?.message);
+  assert.match(reload.status?.message ?? '', REFUSED);
+  await fleet.whole(3);
+  await fleet.serves('v1');
+  assert.equal(since(start.old, fleet.told())[canary], 2);
+  assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
+}
+
+export async function killSidecar(fleet: Fleet, name: string): Promise<void> {
+  const restarts = restartsOf(fleet.pod(name), 'fleet-reload');
+  process.kill(pidOf(fleet.pod(name), 'fleet-reload'), 'SIGKILL');
+  await until('its sidecar is started again', () => restartsOf(fleet.pod(name), 'fleet-reload') > restarts);
 }
