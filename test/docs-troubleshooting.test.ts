@@ -92,7 +92,7 @@ test('every refusal of a stream has its row, and every end of one is named', () 
 });
 
 test('every Event is in the list, as it is written', () => {
-  const events = readFileSync('operator/report/events.ts', 'utf8') + readFileSync('operator/report/events.ts', 'utf8');
+  const events = readFileSync('operator/report/events.ts', 'utf8');
   const written = [...events.matchAll(/\b(?:(normal|warning)\(\s*(?:isHeld \? [^:]*: )?|reason: )'([A-Z]\w+)'/g)].map(
     ({ 2: reason = '' }) => reason,
   );
