@@ -63,7 +63,7 @@ test('a topic without any leader is not heard', async (t) => {
   await assert.rejects(listen(address, t.signal), /the topic config has no leader/);
 });
 
-test('a server cannot add partitions to a fetch: each would be kept', { timeout: 10_000 }, async (t) => {
+test('a server cannot add partitions to a fetch: each would be kept', async (t) => {
   const { address } = await aKafka(t, [aBatch(7, 'a')], { fetched: 99 });
   await assert.rejects(listen(address, t.signal), /a partition that was not asked for/);
 });

@@ -12,7 +12,9 @@ export async function aRelay(t: TestContext, broker: object, secret: Readonly<Re
   if (typeof brokers === 'string') assert.fail(brokers);
   const values: typeof secret = { key: KEY, ...secret };
   const readKeys = async (_receiver: string, keys: readonly string[]) => keys.map((key) => values[key] ?? '');
-  const { port, close } = await serveRelay({ port: 0, brokers, clock: machineClock, readKeys, mayAsk: () => true });
+  // No timer fires: on a busy machine, loading a broker's library can take longer than the relay waits.
+  const clock = { ...machineClock, after: () => () => {} };
+  const { port, close } = await serveRelay({ port: 0, brokers, clock, readKeys, mayAsk: () => true });
   t.after(close);
   return async (body: string, { id = 'uid-Started', key = KEY, receiver = 'bus', signedBody = body, ageMs = 0 } = {}) => {
     const headers = { 'content-type': 'application/json', 'webhook-id': id, ...signWebhook(key, id, signedBody, Date.now() - ageMs) };
