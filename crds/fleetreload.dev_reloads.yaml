@@ -142,6 +142,11 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: digest must be 16 hex digits
+                change:
+                  description: "The name of the edit: the policy's spec.change when the rollout began."
+                  type: string
+                  minLength: 1
+                  maxLength: 128
                 changedBy:
                   description: "Who changed the source: the field manager of the edit, such as kubectl-client-side-apply."
                   type: string
@@ -248,6 +253,8 @@ spec:
                   message: "spec.fromSources is a record and does not change: make a new Reload"
                 - rule: "(has(self.sources) ? has(oldSelf.sources) && self.sources == oldSelf.sources : !has(oldSelf.sources))"
                   message: "spec.sources is a record and does not change: make a new Reload"
+                - rule: "(has(self.change) ? has(oldSelf.change) && self.change == oldSelf.change : !has(oldSelf.change))"
+                  message: "spec.change is a record and does not change: make a new Reload"
                 - rule: "(has(self.changedBy) ? has(oldSelf.changedBy) && self.changedBy == oldSelf.changedBy : !has(oldSelf.changedBy))"
                   message: "spec.changedBy is a record and does not change: make a new Reload"
                 - rule: "(has(self.because) ? has(oldSelf.because) && self.because == oldSelf.because : !has(oldSelf.because))"

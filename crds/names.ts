@@ -26,6 +26,14 @@ export function dataKey(field: string) {
   );
 }
 
+/** The annotation of a source that repeats its policy's `spec.change`. */
+export const CHANGE = 'fleetreload.dev/change';
+export const CHANGE_MAX = 128;
+
+export function changeName() {
+  return z.string().min(1).max(CHANGE_MAX);
+}
+
 export const LABEL_KEY = /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
 export const LABEL_KEY_MAX = 317;
 const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;

@@ -1,6 +1,7 @@
 // The schema of a ReloadPolicy's status. Each `describe` text becomes the field's description in the CRD.
 
 import { z } from 'zod';
+import { changeName } from './names.ts';
 import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './status-fields.ts';
 import { GATES_MAX } from './gates/gates.ts';
 import {
@@ -174,6 +175,7 @@ const Gate = z.object({
 export type ReloadPolicyStatus = z.output<typeof ReloadPolicyStatus>;
 export const ReloadPolicyStatus = z.object({
   observedGeneration: count().optional().describe('The generation of the spec that this status was made from.'),
+  change: changeName().optional().describe('The spec.change of that generation.'),
   conditions: Conditions.optional().describe('Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them.'),
   phase: z
     .enum(['Healthy', 'Progressing', 'Paused', 'Degraded'])

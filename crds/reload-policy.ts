@@ -5,6 +5,7 @@ import { durationField } from './duration.ts';
 import { Gates } from './gates/gates.ts';
 import { Handle, HANDLES } from './handles/handle.ts';
 import { type Kind, objectOf } from './kind.ts';
+import { CHANGE, changeName } from './names.ts';
 import { Preflight } from './preflight.ts';
 import { ReloadPolicyStatus } from './reload-policy-status.ts';
 import { type Rule, ruled } from './rule.ts';
@@ -79,6 +80,11 @@ const SpecFields = z.object({
     .optional()
     .describe(
       'What happens when a Deployment gets another pod template. Canary: its first new pod has to prove itself, through the bake of the first wave and the gates, and the other new pods wait for it, for two minutes after it is Ready at most. If it fails, they wait until the release is undone. It needs strategy.rollingUpdate.maxUnavailable: 0. None, or left out: the Deployment replaces its pods at its own pace.',
+    ),
+  change: changeName()
+    .optional()
+    .describe(
+      `A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation ${CHANGE}, they also wait until it has the same value.`,
     ),
   paused: z.boolean().default(false).describe('Pause: no other pod gets an edit, and no wave opens.'),
   leave: z

@@ -4,11 +4,11 @@ import { z } from 'zod';
 import { AcknowledgedActions, actions, by } from './action.ts';
 import { type Kind, objectOf, type ObjectRule } from './kind.ts';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './status-fields.ts';
-import { objectName } from './names.ts';
+import { changeName, objectName } from './names.ts';
 import { Outcome, revisionName, RevisionSources, rolloutNumber, templateFields, TEMPLATES_MAX, WaveRecords } from './rollout.ts';
 import { type Rule, ruled } from './rule.ts';
 
-const IMMUTABLE_FIELDS = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'changedBy', 'because', 'by'];
+const IMMUTABLE_FIELDS = ['policy', 'revision', 'rollout', 'from', 'fromSources', 'sources', 'change', 'changedBy', 'because', 'by'];
 const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
 
 type Spec = { readonly rollout?: number | undefined } & Partial<Record<(typeof ACTIONS)[number], unknown>>;
@@ -71,6 +71,7 @@ export const ReloadSpec = ruled(
     from: revisionName('from').optional().describe('The stable revision that it came from. Absent for a first one.'),
     fromSources: RevisionSources.optional().describe('The sources of that revision. They are needed to go back to it.'),
     sources: RevisionSources.optional().describe('The sources of the revision. A request leaves this field out.'),
+    change: changeName().optional().describe("The name of the edit: the policy's spec.change when the rollout began."),
     changedBy: z
       .string()
       .max(253)

@@ -101,6 +101,8 @@ function dropUnneededKeywords(node: Json): Json {
     (keyword === 'additionalProperties' && value === false) ||
     // The other keyword already keeps all fields.
     (keyword === 'additionalProperties' && node['x-kubernetes-preserve-unknown-fields']) ||
+    // The API server drops an empty value. Argo CD would then find a difference for ever.
+    (keyword === 'properties' && Object.keys(value as Json).length === 0) ||
     (keyword === 'required' && (value as readonly string[]).length === 0);
   return Object.fromEntries(Object.entries(node).filter(([keyword, value]) => !isUnneeded(keyword, value)));
 }

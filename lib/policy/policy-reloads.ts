@@ -102,6 +102,7 @@ const SEALED_SPEC = [
   'sources',
   'from',
   'fromSources',
+  'change',
   'changedBy',
   'because',
   'by',

@@ -24,6 +24,7 @@ export function hasOtherDigestKey({ digestKey }: ReloadPolicyStatus, ownDigestKe
 export type StatusFacts = {
   readonly progress: Progress;
   readonly generation: number;
+  readonly change?: string | undefined;
   readonly epoch: number;
   readonly digestKey: string;
   readonly wakeAt: Millis | null;
@@ -56,6 +57,7 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
   const { progress, wakeAt, gates = [], files = 0, users = [], containerBounds = {}, exemptions = [] } = facts;
   return fitStatus({
     observedGeneration: facts.generation,
+    ...(facts.change !== undefined && { change: facts.change }),
     ...storeProgress(progress),
     ...(wakeAt !== null && { wakeAt: timeOf(wakeAt) }),
     revisions: facts.revisions.map(({ name, sources }) => ({

@@ -33,6 +33,18 @@ test('a fresh reading has the edit that the watch did not tell of yet', async ()
   kube.get = get;
 });
 
+test('a fresh reading finds a source that the watch does not know yet, with its change, and the next reading keeps it', async () => {
+  const { kube, read, reader } = start();
+  const metadata = { name: 'extra', namespace: 'shop', resourceVersion: '7', annotations: { 'fleetreload.dev/change': '4f1c' } };
+  const without = await read(extra);
+  kube.get = async <T>() => ({ metadata, data: { a: '2' } }) as T;
+  const fresh = await reader.read('shop/web', [extra], { isFresh: true });
+  assert.deepEqual(fresh.kind === 'present' && fresh.changes, ['4f1c']);
+  assert.equal(nameOf(await read(extra)), nameOf(fresh));
+  kube.get = async () => null;
+  assert.equal(nameOf(await read(extra)), nameOf(without));
+});
+
 test('another source, or other keys of the same one, make another revision', async () => {
   const { edit, read } = start();
   edit('web', { a: '1', b: '2' });

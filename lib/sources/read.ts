@@ -31,6 +31,8 @@ export type Reading = { readonly renewed?: readonly Renewed[] } & (
       readonly revision: RevisionContent;
       readonly observed: readonly Observed[];
       readonly changedBy: string | null;
+      /** The different values of the sources' annotation `fleetreload.dev/change`. */
+      readonly changes?: readonly string[];
       /** By `ConfigMap/web`: when the object was edited last. */
       readonly editedAt: ReadonlyMap<string, number>;
     }
@@ -145,7 +147,8 @@ async function buildReading(
 
   const revision = await makeRevision();
   if (typeof revision === 'string') return { kind: 'held', reason: 'SourceTooLarge', message: revision, observed };
-  return { kind: 'present', revision, observed, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
+  const changes = [...new Set(objects.flatMap((object) => object?.change || []))];
+  return { kind: 'present', revision, observed, changes, changedBy: changedBy(objects), editedAt: editTimes(sources, objects) };
 }
 
 /** The revision, or why it would be too large. The size is checked first: to digest 300,000 keys takes seconds. */

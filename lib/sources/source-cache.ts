@@ -1,14 +1,18 @@
+import { CHANGE, CHANGE_MAX } from '../../crds/names.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Kube } from '../kube/client.ts';
 import type { SourceFile } from './content.ts';
 import { editorOf, isRenewed, kinds, type SourceData } from './source-kinds.ts';
 import { pathOf } from '../kube/paths.ts';
+import { cut } from '../text/cut.ts';
 
 /** The cached part of a ConfigMap or Secret. */
 export type ReadObject = {
   readonly resourceVersion: string;
   readonly files: readonly SourceFile[];
   readonly lastEdit: Edit | null;
+  /** The annotation `fleetreload.dev/change`, or empty. */
+  readonly change: string;
   /** The files were dropped, because the namespace is over MAX_NAMESPACE_BYTES. */
   readonly isLeftOut: boolean;
   /** A controller, such as cert-manager, renews the object. */
@@ -75,11 +79,9 @@ export function createSourceCache(
     const sourceKey = keyOfSource(source);
     const version = versionOf(source.kind, namespace, source.name);
     const cached = cache.objects.get(sourceKey);
-    if (version === null) {
-      cache.objects.delete(sourceKey);
-      return null;
-    }
     if (isFresh) return await fetchObject(namespace, cache, source);
+    // A cached object that the watch lacks is read again: it was deleted, or a fresh read was quicker than the watch.
+    if (version === null && cached === undefined) return null;
     if (cached?.resourceVersion === version) return cached;
     // Concurrent reads share one request: many policies may name the object, and a new leader reconciles them all at once.
     const key = `${namespace}/${sourceKey} ${version}`;
@@ -92,10 +94,10 @@ export function createSourceCache(
   async function fetchObject(namespace: string, { objects }: NamespaceCache, { kind, name }: Source): Promise<ReadObject | null> {
     const { plural, filesOf } = kinds[kind];
     const raw = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name }));
-    if (raw === null) return null;
-    const { resourceVersion, managedFields = [] } = raw.metadata;
     const sourceKey = keyOfSource({ kind, name });
     objects.delete(sourceKey);
+    if (raw === null) return null;
+    const { resourceVersion, managedFields = [], annotations = {} } = raw.metadata;
     const files = filesOf(raw);
     const isLeftOut = [...objects.values()].reduce((sum, object) => sum + bytesOf(object.files), bytesOf(files)) > MAX_NAMESPACE_BYTES;
     const object = {
@@ -104,6 +106,7 @@ export function createSourceCache(
       lastEdit: latestEdit(
         managedFields.map((edit) => (edit.manager === undefined ? edit : { ...edit, manager: editorOf(edit.manager, raw.metadata) })),
       ),
+      change: cut(annotations[CHANGE] ?? '', CHANGE_MAX),
       isLeftOut,
       isRenewed: isRenewed(raw.metadata),
     };

@@ -40,7 +40,7 @@ export async function record(
   const activeRevisions = [progress.stable, progress.candidate];
   const facts: StatusFacts = {
     progress,
-    generation: policy.metadata.generation ?? 0,
+    ...observed.judged,
     epoch: context.lead.transitions(),
     digestKey: context.revisions.digestKey,
     // An immediate requeue is not shown in the status.

@@ -26,7 +26,7 @@ import { observeWorkloads, releasesUnderWay } from './observe-workloads.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
-import { heldBy, heldByPreflight, sourceOf, skippedReading, withSources } from './source-state.ts';
+import { heldBy, heldByPreflight, isNewChange, type Judged, judgedSpec, sourceOf, skippedReading, withSources } from './source-state.ts';
 import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
@@ -34,6 +34,8 @@ export type Observed = {
   readonly policy: ReloadPolicy;
   /** The status as it was read, even if `policy` has a reset status. */
   readonly statusRead: ReloadPolicy['status'];
+  /** The spec that the status will describe. */
+  readonly judged: Judged;
   readonly situation: Situation;
   readonly reading: Reading;
   readonly observedSources: readonly ObservedSource[];
@@ -70,9 +72,11 @@ export async function observe(key: string, context: Context): Promise<Observed |
     heldBy('RightMissing', missingRight(policy, context.sees));
   const recordedProgress = progressOf(policy.status);
   const workloads = await observeWorkloads(policy, recordedProgress, context);
-  // A new template's config was applied before the template, but the watch of the sources may lag. So the sources are read fresh.
+  // Config is applied before a new template or a new spec.change, but the watch of the sources may lag. So the sources are read fresh.
   const needsFreshRead =
-    recordedProgress !== null && unknownTemplates({ newest: workloads.newest, progress: recordedProgress, now: context.now() }).length > 0;
+    isNewChange(policy) ||
+    (recordedProgress !== null &&
+      unknownTemplates({ newest: workloads.newest, progress: recordedProgress, now: context.now() }).length > 0);
   const readOptions = { isRenewedApart: policy.spec.handle.restart !== undefined, isFresh: needsFreshRead };
   const read =
     holdBeforeRead === null
@@ -123,6 +127,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   return {
     policy,
     statusRead: newest.status,
+    judged: judgedSpec(policy, read),
     selected: workloads.selected,
     otherWorkloads: workloads.others,
     templates: workloads.templates,

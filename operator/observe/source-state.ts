@@ -82,6 +82,24 @@ export function skippedReading({ reason, message }: Held, { status }: ReloadPoli
   return { kind: 'held', reason, message, observed: status?.observedSources ?? [] };
 }
 
+export type Judged = { readonly generation: number; readonly change: string | undefined };
+
+export function isNewChange({ spec, status }: ReloadPolicy): boolean {
+  return spec.change !== undefined && spec.change !== status?.change;
+}
+
+/**
+ * Tools trust a status whose observedGeneration is the policy's generation. So a new `spec.change` counts only when the sources were read, and
+ * none is annotated with another change. Only the verdict waits for that: edits roll out, and go back, as always.
+ */
+export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
+  const { metadata, spec, status } = policy;
+  const isBehind = reading.kind === 'unknown' || (reading.kind === 'present' && reading.changes?.some((it) => it !== spec.change));
+  return isNewChange(policy) && isBehind
+    ? { generation: status?.observedGeneration ?? 0, change: status?.change }
+    : { generation: metadata.generation ?? 0, change: spec.change };
+}
+
 export function sourceOf(reading: Reading, isRenewal = false): Source {
   switch (reading.kind) {
     case 'present':

@@ -270,6 +270,30 @@ test('a policy that only observes writes nothing but its status, and says what a
   ]);
 });
 
+test('a new spec.change counts when the sources were read fresh, and none has another change', async () => {
+  const [metadata, spec] = [
+    { ...ENDING.metadata, generation: 2 },
+    { ...ENDING.spec, change: 'new' },
+  ];
+  const policy = ReloadPolicy.parse({ ...ENDING, metadata, spec, status: { ...ENDING.status, observedGeneration: 1, change: 'old' } });
+  const present = { kind: 'present', revision: r2, observed: [], changedBy: null, editedAt: new Map() };
+  let reading: object = present;
+  let wasFresh = false;
+  const read = async (_key: string, _sources: unknown, { isFresh }: { readonly isFresh: boolean }) => ((wasFresh = isFresh), reading);
+  const { pass, status } = open(policy, { sources: { read } });
+  for (const [given, expected] of [
+    [{ kind: 'unknown', message: 'no answer' }, [true, 1, 'old']],
+    [{ ...present, changes: ['new', 'old'] }, [true, 1, 'old']],
+    [{ ...present, changes: ['new'] }, [true, 2, 'new']],
+    // The ConfigMap of the next commit is there, and its policy is not yet.
+    [{ ...present, changes: ['next'] }, [false, 2, 'new']],
+  ] as const) {
+    reading = given;
+    await pass();
+    assert.deepEqual([wasFresh, status()?.observedGeneration, status()?.change], expected);
+  }
+});
+
 type Operation = { readonly op: string; readonly path: string; readonly value: unknown };
 
 function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object = {}) {

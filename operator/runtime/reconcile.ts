@@ -77,12 +77,13 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   return earliest([planned.wakeAt, requeueAt, holdAgainAt, tryAgainAt, exemptionPlan.wakeAt]);
 }
 
-function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, cache }: Context): void {
+function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, cache, reloads }: Context): void {
   if (traces === null) return;
-  const { uid } = policy.metadata;
+  const { uid, namespace, name } = policy.metadata;
+  const change = reloads.get(`${namespace}/${name}-${situation.progress?.rollout}`)?.spec.change;
   const stage = cache.stages.get(uid) ?? null;
   const replaced = cache.replaced.get(uid) ?? null;
-  traces.add(rolloutSpans({ policy: policy.metadata, situation, after: planned.progress, stage, replaced, pods }));
+  traces.add(rolloutSpans({ policy: policy.metadata, situation, after: planned.progress, stage, replaced, pods, change }));
   cache.stages.set(uid, stageOf(planned.progress, stage, situation.now));
   cache.replaced.set(uid, noteReplaced(replaced, planned, situation));
 }

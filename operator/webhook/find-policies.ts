@@ -79,7 +79,7 @@ export function createPolicyFinder({ known: watchedPolicies, list, clock }: Poli
 
 /** The operator has not reconciled the policy yet. */
 function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
-  return status?.observedGeneration === 0;
+  return status?.observedGeneration === 0 && status.phase === undefined;
 }
 
 function withLatestVersions(policies: readonly ReloadPolicy[], watchedPolicies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {

@@ -457,7 +457,6 @@ spec:
                     fileWatch:
                       description: The app watches its files itself, so it gets no signal or request. verify.http checks whether it runs them. Without verify.http, readiness and the gates decide.
                       type: object
-                      properties: {}
                     model:
                       description: "A model server: it loads the new version beside the old one, proves it, and swaps. The old version serves until then."
                       type: object
@@ -1072,7 +1071,6 @@ spec:
                           schema:
                             description: A JSON Schema, of draft 2020-12 where its $schema names no other one. It must hold all that it refers to.
                             type: object
-                            properties: {}
                             x-kubernetes-preserve-unknown-fields: true
                     command:
                       description: The app's own checker, or a trial start, in a separate pod. Needs the chart's value jobGate, since the operator makes a Job for it.
@@ -1564,12 +1562,10 @@ spec:
                             metadata:
                               description: The pod's labels and annotations.
                               type: object
-                              properties: {}
                               x-kubernetes-preserve-unknown-fields: true
                             spec:
                               description: The pod's spec, as in a Job.
                               type: object
-                              properties: {}
                               x-kubernetes-preserve-unknown-fields: true
                         timeout:
                           description: How long the Job may take. A duration from 10s to 24h.
@@ -1666,6 +1662,11 @@ spec:
                   enum:
                     - None
                     - Canary
+                change:
+                  description: "A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation fleetreload.dev/change, they also wait until it has the same value."
+                  type: string
+                  minLength: 1
+                  maxLength: 128
                 paused:
                   description: "Pause: no other pod gets an edit, and no wave opens."
                   type: boolean
@@ -1699,6 +1700,11 @@ spec:
                   description: The generation of the spec that this status was made from.
                   type: integer
                   minimum: 0
+                change:
+                  description: The spec.change of that generation.
+                  type: string
+                  minLength: 1
+                  maxLength: 128
                 conditions:
                   description: Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them.
                   type: array

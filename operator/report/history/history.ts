@@ -117,6 +117,9 @@ function reloadSpecOf({ policy: observedPolicy, reading, situation }: Observed, 
   const from = after.stable;
   const fromSources = from === null ? undefined : sourcesOf(from);
   const changedBy = editorOfRevision(reading, revision);
+  // Tools apply the sources before the policy, so an annotation may be newer than spec.change. An undo is not the edit that either one names.
+  const isLive = reading.kind === 'present' && reading.revision.name === revision;
+  const change = isLive ? (reading.changes?.find((it) => it !== policy.spec.change) ?? policy.spec.change) : undefined;
   return {
     policy: policy.metadata.name,
     rollout: after.rollout,
@@ -124,6 +127,7 @@ function reloadSpecOf({ policy: observedPolicy, reading, situation }: Observed, 
     ...(sources && { sources }),
     ...(from !== null && { from }),
     ...(fromSources && { fromSources }),
+    ...(change !== undefined && { change }),
     ...(changedBy !== null && { changedBy }),
     because: cut(sayStart(after.startedBy), MESSAGE_MAX),
     ...actionsIn(after),

@@ -24,6 +24,8 @@ export type Message = {
   readonly revision: string;
   /** The stable revision before the rollout. */
   readonly from?: string;
+  /** The name of the edit, from `spec.change`. It is the same in all clusters. */
+  readonly change?: string;
   readonly changedBy?: string;
   readonly because: string;
   /** For AwaitingApproval: the wave, and the command that approves it. */
@@ -89,12 +91,12 @@ function messageOf(
   cluster: string,
 ): Message {
   const { namespace, uid, creationTimestamp } = metadata;
-  const { policy, revision, from, changedBy } = spec;
+  const { policy, revision, from, change, changedBy } = spec;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
   const time = kind === 'Started' ? creationTimestamp : isApproval ? undefined : status.finishedAt;
   const because = oneLine((kind === 'Started' || isApproval ? undefined : status.message) ?? spec.because);
   const command = isApproval ? `kubectl reload approve ${policy} -n ${namespace} --wave ${wave}` : undefined;
-  const subject = `${cluster && `${cluster}: `}${namespace}/${policy}, rollout ${rollout}`;
+  const subject = `${cluster && `${cluster}: `}${namespace}/${policy}, rollout ${rollout}${change === undefined ? '' : ` (change ${oneLine(change)})`}`;
   return {
     id: `${uid}-${isApproval ? `${kind}-${wave}` : kind}`,
     kind,
@@ -105,6 +107,7 @@ function messageOf(
     rollout,
     revision,
     ...(from !== undefined && { from }),
+    ...(change !== undefined && { change: oneLine(change) }),
     ...(changedBy !== undefined && { changedBy: oneLine(changedBy) }),
     because,
     ...(isApproval && { wave }),

@@ -25,6 +25,7 @@ export const TEMPLATE_FIELDS: readonly string[] = [
   'rollout',
   'revision',
   'from',
+  'change',
   'changedBy',
   'because',
   'wave',

@@ -5,10 +5,10 @@ import { codeOf, sayReasons } from '../../plan/reasons.ts';
 import type { Millis, Progress, Situation } from '../../plan/situation.ts';
 import { createView } from '../../plan/view.ts';
 import { replaceSpans, type Replacing } from './pod-spans.ts';
-import { idsOf, type Named, NAMESPACE, type Part, type Rollout, type Span } from './traces.ts';
+import { idsOf, NAMESPACE, type Part, type Rollout, type Span } from './traces.ts';
 
 /** `stage` is the result of `stageOf` in the previous reconcile. */
-type SpanInput = Replacing & { readonly after: Progress; readonly stage: Stage | null };
+type SpanInput = Replacing & { readonly after: Progress; readonly stage: Stage | null; readonly change?: string | undefined };
 
 /** A period in which a rollout has one reason, such as Baking. `wave` is the open wave from 1, or 0 before the first. */
 export type Stage = { readonly rollout: number; readonly wave: number; readonly reason: string; readonly since: Millis };
@@ -43,7 +43,7 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
     ...(isRolloutOver && candidate === null && quarantineEntry !== undefined
       ? [{ ...idsOf(rolloutRef, 'way back', 'rollout'), name: 'way back', start: quarantineEntry.at, end: now, fields: {}, error: null }]
       : []),
-    ...(isRolloutOver ? [rolloutSpan(rolloutRef, policy, before, after, now)] : []),
+    ...(isRolloutOver ? [rolloutSpan(rolloutRef, input, before, now)] : []),
   ];
 }
 
@@ -59,7 +59,8 @@ function stageSpan(rolloutRef: Rollout, { wave, reason, since }: Stage, { reason
   };
 }
 
-function rolloutSpan(rolloutRef: Rollout, { namespace, name }: Named, before: Progress, after: Progress, now: Millis): Span {
+function rolloutSpan(rolloutRef: Rollout, { policy, after, change }: SpanInput, before: Progress, now: Millis): Span {
+  const { namespace, name } = policy;
   const isSuperseded = after.rollout !== before.rollout;
   const outcome = isSuperseded ? 'Superseded' : after.outcome;
   const revision = before.candidate ?? before.quarantined.findLast(({ rollout }) => rollout === before.rollout)?.revision;
@@ -75,6 +76,7 @@ function rolloutSpan(rolloutRef: Rollout, { namespace, name }: Named, before: Pr
       'fleetreload.policy': name,
       'fleetreload.rollout': before.rollout,
       'fleetreload.revision': revision,
+      ...(change !== undefined && { 'fleetreload.change': change }),
       'fleetreload.outcome': outcome ?? undefined,
       'fleetreload.because': message,
     },
