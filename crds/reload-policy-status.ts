@@ -64,7 +64,7 @@ const Quarantined = z.object({
 
 const ObservedSource = z.object({
   kind: SourceKind.describe('The kind of the source.'),
-  name: z.string().max(253).describe('The name of the source. It is shortened if the status would exceed 16 KiB.'),
+  name: z.string().max(253).describe('The name of the source.'),
   resourceVersion: z.string().max(64).describe('The resourceVersion that was read last: tells whether an edit has been seen.'),
 });
 
@@ -252,9 +252,7 @@ export const ReloadPolicyStatus = z.object({
     .array(Gate)
     .max(GATES_MAX)
     .optional()
-    .describe(
-      'The results of the measured gates in this bake, as many as fit into a status of 16 KiB. Updated only when the rollout changes its state.',
-    ),
+    .describe('The results of the measured gates in this bake. Updated only when the rollout changes its state.'),
   revisions: z.array(Revision).max(4).optional().describe('What the stable and the candidate revision are made of.'),
   quarantined: z
     .array(Quarantined)
@@ -266,7 +264,7 @@ export const ReloadPolicyStatus = z.object({
     .array(ObservedSource)
     .max(SOURCES_MAX)
     .optional()
-    .describe('The version of each source that was read last, in the order of spec.sources. Left out if the status would exceed 16 KiB.'),
+    .describe('The version of each source that was read last, in the order of spec.sources.'),
   files: z
     .int()
     .min(0)
@@ -302,11 +300,7 @@ export const ReloadPolicyStatus = z.object({
   containerBounds: ContainerBounds.optional().describe(
     'What the LimitRanges of the namespace demand of a container. The sidecars of new pods keep to it.',
   ),
-  offenders: z
-    .array(Offender)
-    .max(OFFENDERS_MAX)
-    .optional()
-    .describe('Pods that refused or failed: 20 of them, and fewer where the status would grow beyond 16 KiB.'),
+  offenders: z.array(Offender).max(OFFENDERS_MAX).optional().describe('Up to 20 pods that refused or failed.'),
   digestKey: z
     .string()
     .max(8)

@@ -32,7 +32,7 @@ export const RevisionSources = z.array(RevisionSource).max(SOURCES_MAX);
 export type Outcome = z.output<typeof Outcome>;
 export const Outcome = z.enum(['Succeeded', 'RolledBack', 'RollbackFailed', 'Superseded', 'Aborted']);
 
-/** The maximum length of an approver's name. This limit keeps the status under 16 KiB. */
+/** The maximum length of an approver's name. This limit keeps the status small. */
 export const APPROVED_BY_MAX = 128;
 
 /** The number of a rollout. It is part of the Reload's name, and has at most nine digits. */

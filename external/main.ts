@@ -1,6 +1,6 @@
 /** The entry point of `fleet-reload external`. It copies config from servers outside Kubernetes into ConfigMaps and Secrets. */
 
-import { connect, LIST_WEIGHT } from '../lib/kube/client.ts';
+import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { isUsage } from '../lib/process/flags.ts';
 import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
 import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
@@ -26,7 +26,7 @@ if (isUsage(parsed)) {
 async function run(options: ExternalOptions): Promise<void> {
   const shutdown = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => shutdown.abort());
-  const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined, listWeight: LIST_WEIGHT });
+  const kube = await connect({ version: VERSION, kubeconfig: options.kubeconfig ?? undefined, maxListSize: MAX_LIST_SIZE });
   const log = createLog(options.logLevel, options.podName);
   log.info({ version: VERSION }, 'the program for ExternalConfigs starts');
 

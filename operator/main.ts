@@ -1,7 +1,7 @@
 import { createCa } from './runtime/leader/ca.ts';
 import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
 import { type CaBundle, keepCaBundle, keepWebhookKeys, type WebhookKeys } from './runtime/leader/webhook-keys.ts';
-import { connect, LIST_WEIGHT } from '../lib/kube/client.ts';
+import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
 import { writeTerminationMessage, watchEndedProcesses } from './runtime/leader/own-pods.ts';
 import { createLead } from './runtime/leader/lead.ts';
@@ -40,7 +40,7 @@ async function run(options: Options): Promise<void> {
   const { signal } = shutdown;
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => shutdown.abort());
 
-  const clientOptions = { version: VERSION, kubeconfig: options.kubeconfig ?? undefined, listWeight: LIST_WEIGHT };
+  const clientOptions = { version: VERSION, kubeconfig: options.kubeconfig ?? undefined, maxListSize: MAX_LIST_SIZE };
   const kube = await connect(clientOptions);
   // The Lease has its own connections, so that busy reconciles cannot delay its renewal.
   const leaseKube = await connect(clientOptions);

@@ -66,7 +66,7 @@ async function measureMetrics(kube: Kube, policy: ReloadPolicy, spec: MetricsSpe
   // The CA is left out: the API server's proxy accepts any certificate of a Service.
   const gate = metricsGate(
     { ...spec, prometheus: { address, query } },
-    { kube, ask: createServiceProxy(kube), inTurn: (work) => work(), fewAtOnce: (work) => work(), podOf: podOf(pods) },
+    { kube, ask: createServiceProxy(kube), inTurn: (work) => work(), podOf: podOf(pods) },
   );
   const bounds = [spec.min === undefined ? [] : `at least ${spec.min}`, spec.max === undefined ? [] : `at most ${spec.max}`].flat();
   return await measureAndJudge(gate, policy, pods, (values) => `${values} now, where ${bounds.join(' and ')} is asked`);

@@ -11,7 +11,7 @@ import type { AssumeRole } from './aws-roles.ts';
 import { type Locate, talk } from './locate.ts';
 import { type KeyIn, originOf, type Reached, type Read, type Refused, refused, SEND_TO, type Server } from '../presets/preset.ts';
 import { TooManyValues } from '../presets/parse-answer.ts';
-import { OVER_BUDGET, type Reservation } from './budget.ts';
+import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
 
 export type ReadDependencies = {
   readonly kube: Pick<Kube, 'get'>;
@@ -20,6 +20,21 @@ export type ReadDependencies = {
   readonly assumeRole: AssumeRole;
   readonly fits?: Reservation['fits'];
 };
+
+/** The bytes of all answers that are in memory at once. Without a limit, 2 MiB for each of a thousand ExternalConfigs would crash the program. */
+const BYTES_IN_MEMORY = { perNamespace: 8 << 20, total: 32 << 20 };
+/** The first bytes of each answer do not count. Most answers are smaller than this. */
+const UNCOUNTED_BYTES = 64 * 1024;
+export const OVER_BUDGET = 'too much is read at this moment';
+
+/** Returns a function that reserves memory for one poll or one listener. The reservation counts bytes. */
+export function createBudget(): (namespace: string) => Reservation {
+  const limiter = createLimiter(BYTES_IN_MEMORY);
+  return (namespace) => {
+    const { fits, release } = limiter.reserve(namespace);
+    return { fits: (bytes) => fits(Math.max(0, bytes - UNCOUNTED_BYTES)), release };
+  };
+}
 
 const TIMEOUT_MS = 10_000;
 /** Consul answers in Base64, which is a third more. */

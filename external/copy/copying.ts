@@ -11,13 +11,13 @@ import type { Change } from '../../lib/kube/cache.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { backoffMs } from '../../lib/kube/errors.ts';
 import { createQueue } from '../../lib/kube/queue.ts';
-import { slotsByKey } from '../../lib/limits/limiters.ts';
+import { createLimiter } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { type Copied, type PollDependencies, poll, type LastPoll } from './poll.ts';
 import { createCircuitBreaker } from './circuit-breaker.ts';
 import { originOf, type Refused, refused } from '../presets/preset.ts';
 import { isWatched, openServer } from '../presets/table.ts';
-import { createBudget } from '../client/budget.ts';
+import { createBudget } from '../client/read-server.ts';
 import { configAt, targetOf } from './target.ts';
 import { MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../../lib/text/cut.ts';
@@ -44,8 +44,8 @@ const RECOVERY_SPREAD_MS = 5_000;
 /** The maximum number of concurrent polls. A long poll needs little more than a socket. */
 export const MAX_CONCURRENT_POLLS = 1_000;
 const MAX_POLLS_PER_NAMESPACE = 100;
-/** A long poll holds its worker for a minute. Only this share of the workers may wait: the rest is for new ExternalConfigs and webhooks. */
-const LONG_POLL_SHARE = 0.8;
+/** A long poll holds its worker for a minute. Only 80 % of the workers may wait: the rest is for new ExternalConfigs and webhooks. */
+const LONG_POLLS = { perNamespace: 0.8 * MAX_POLLS_PER_NAMESPACE, total: 0.8 * MAX_CONCURRENT_POLLS };
 
 /** The limit for concurrent writes. The API server gets at most 8 requests at once anyway. */
 const MAX_WRITES_PER_NAMESPACE = 4;
@@ -60,13 +60,12 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
   const runningPolls = new Map<string, AbortController>();
   const breaker = createCircuitBreaker();
   const budget = createBudget();
-  const writes = slotsByKey(MAX_WRITES_PER_NAMESPACE);
+  const writes = createLimiter({ perNamespace: MAX_WRITES_PER_NAMESPACE, total: Infinity });
   const lastStartedAt = new Map<string, number>();
-  /** The namespace of each running long poll, by the key of its ExternalConfig. */
-  const longPolls = new Map<string, string>();
+  const longPolls = createLimiter(LONG_POLLS);
   const queue = createQueue({
     workers: MAX_CONCURRENT_POLLS,
-    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: MAX_POLLS_PER_NAMESPACE },
+    perNamespace: MAX_POLLS_PER_NAMESPACE,
     restMs: (key) => (lastStartedAt.get(key) ?? 0) + MIN_POLL_INTERVAL_MS - performance.now(),
     work: pollAndReschedule,
     onError: (key, error) => log.error({ externalConfig: key, err: error }, 'the poll failed: retrying'),
@@ -100,8 +99,8 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
     const abortController = new AbortController();
     const reservation = budget(config.metadata.namespace);
-    const mayLongPoll = isWatched(config.spec.from) && hasLongPollSlot(config.metadata.namespace);
-    if (mayLongPoll && (lastPoll?.since ?? null) !== null) longPolls.set(key, config.metadata.namespace);
+    const longPoll = longPolls.reserve(config.metadata.namespace);
+    const mayLongPoll = isWatched(config.spec.from) && longPoll.fits(1);
     // Without `since`, a server that can be watched answers at once.
     const pollFrom = lastPoll !== null && isWatched(config.spec.from) && !mayLongPoll ? { ...lastPoll, since: null } : lastPoll;
     runningPolls.set(key, abortController);
@@ -114,7 +113,7 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
         (await poll(
           config,
           pollFrom,
-          { ...dependencies, fits: reservation.fits, inWriteSlot: (write) => writes(config.metadata.namespace, write) },
+          { ...dependencies, fits: reservation.fits, inWriteSlot: (write) => writes.run(config.metadata.namespace, write) },
           abortController.signal,
         ));
       if (abortController.signal.aborted) return;
@@ -139,14 +138,9 @@ export function createCopying({ configs, log, ...dependencies }: Options): Copyi
       if (!abortController.signal.aborted) throw error;
     } finally {
       runningPolls.delete(key);
-      longPolls.delete(key);
-      reservation.leave();
+      longPoll.release();
+      reservation.release();
     }
-  }
-
-  function hasLongPollSlot(namespace: string): boolean {
-    if (longPolls.size >= MAX_CONCURRENT_POLLS * LONG_POLL_SHARE) return false;
-    return [...longPolls.values()].filter((each) => each === namespace).length < MAX_POLLS_PER_NAMESPACE * LONG_POLL_SHARE;
   }
 
   function logResult(config: ExternalConfig, result: Copied | Refused, failures: number): void {

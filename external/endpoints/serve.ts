@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { createListener, type Limits, stopReadingAfter } from '../../lib/http/listener.ts';
+import { createListener, type Limits } from '../../lib/http/listener.ts';
 import type { Clock } from '../../lib/process/process.ts';
 
 export type Served = { readonly port: number; readonly close: () => void };
@@ -23,7 +23,7 @@ export async function serve(port: number, clock: Clock, reply: (request: Incomin
     const answer = ([status, text]: Reply) => response.writeHead(status, { connection: 'close' }).end(`${text}\n`);
     reply(request).then(answer, () => answer([503, 'the request cannot be checked now']));
   });
-  stopReadingAfter(server, (_, requestNumber) => requestNumber > 1);
+  server.maxRequestsPerSocket = 1;
   const acceptSocket = (socket: Socket) => {
     server.emit('connection', socket);
     socket.resume();

@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import { extname } from 'node:path';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import { OVER_BUDGET } from '../client/budget.ts';
+import { OVER_BUDGET } from '../client/read-server.ts';
 import type { SocketAddress } from '../client/locate.ts';
 import { type Endpoint, MessageRefused, type Report, type RunJob, type Start, weigh } from './event.ts';
 

@@ -6,8 +6,7 @@ import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from './broker-worker.ts';
 import type { EventKind } from './event.ts';
 import { findBroker } from './table.ts';
-import { type ReadDependencies, reach, readServer } from '../client/read-server.ts';
-import { createBudget } from '../client/budget.ts';
+import { createBudget, type ReadDependencies, reach, readServer } from '../client/read-server.ts';
 import { toSocketAddress } from '../client/locate.ts';
 
 export type Listening = { readonly onChange: (change: Change<ExternalConfig>) => void; readonly stop: () => void };
@@ -94,7 +93,9 @@ export function createListening({ log, clock, pollNow, ...dependencies }: Option
           },
           read: async (httpServer, last) => {
             const reservation = budget(namespace);
-            return readServer(httpServer, last, namespace, { ...dependencies, fits: reservation.fits }, signal).finally(reservation.leave);
+            return readServer(httpServer, last, namespace, { ...dependencies, fits: reservation.fits }, signal).finally(
+              reservation.release,
+            );
           },
           runJob,
           onMessage,
@@ -109,7 +110,7 @@ export function createListening({ log, clock, pollNow, ...dependencies }: Option
         const fields = { namespace, server: address, message: reasonOf(error) };
         if (failures === 0) log.warn(fields, 'cannot listen to the broker: changes wait for the next refresh');
       } finally {
-        bufferReservation.leave();
+        bufferReservation.release();
       }
       await new Promise<void>((resolve) => {
         const wake = () => {

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { Tree } from '../../crds/external/fields.ts';
-import { weighJson } from '../../lib/kube/json-weight.ts';
+import { sizeOfJson } from '../../lib/limits/limiters.ts';
 import { type Refused, refused } from './preset.ts';
 
 /** Converts the paths and values of a key-value store into the data of a ConfigMap. `a/b` becomes the key `a.b`. */
@@ -30,8 +30,8 @@ function decoded(base64: string): string | null {
   }
 }
 
-/** The memory limit for the parsed values of an answer, without their text. 7,000 keys of Consul fit. Each schema error takes 1 KB. */
-const MAX_WEIGHT = 4 << 20;
+/** The size cap of an answer, in bytes by `sizeOfJson`. 7,000 keys of Consul fit. */
+const MAX_SIZE = 6 << 20;
 
 export class TooManyValues extends Error {}
 
@@ -39,9 +39,8 @@ export class TooManyValues extends Error {}
  * Parses JSON with a schema. Returns null if it is invalid, or has another shape. Throws TooManyValues.
  * Numbers reach the schema as their original text, because a double would change 1234567890123456789 and 1.10.
  */
-export function parseJson<Schema extends z.ZodType>(schema: Schema, body: string, maxWeight = MAX_WEIGHT): z.output<Schema> | null {
-  const bytes = Buffer.from(body);
-  if (weighJson(bytes) - bytes.length > maxWeight) throw new TooManyValues('answered JSON with too many values');
+export function parseJson<Schema extends z.ZodType>(schema: Schema, body: string, maxSize = MAX_SIZE): z.output<Schema> | null {
+  if (sizeOfJson(Buffer.from(body)) > maxSize) throw new TooManyValues('answered JSON with too many values');
   try {
     return schema.safeParse(JSON.parse(body, numberAsText)).data ?? null;
   } catch {

@@ -62,8 +62,6 @@ export type GateContext = {
   readonly ask: Ask;
   /** Runs CPU-heavy work, such as parsing, in the namespace's turn. So one namespace cannot block the others. */
   readonly inTurn: InTurn;
-  /** Limits the measurements of a namespace that run at once. Gates use it if they keep a large answer in memory until `inTurn` runs. */
-  readonly fewAtOnce: InTurn;
   /** Makes that pod's sidecar send a request to its app. Resolves to what is wrong with the answer, or null. */
   readonly askPod: AskPod;
 };

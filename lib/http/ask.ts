@@ -32,8 +32,6 @@ export type HttpRequest = {
   readonly maxBytes: number;
   /** Overrides the `mayAsk` of `createAsk`. */
   readonly mayAsk?: MayAsk;
-  /** The lookup of the name waits for a slot here. A lookup cannot be cancelled, so it may take longer than its request. */
-  readonly inLookupSlot?: InTurn;
   /** Called with the headers of the answer: lower-case names. */
   readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
   /** Called with the size so far, before more bytes are kept. False ends the request. */
@@ -98,20 +96,19 @@ export function createAsk(clock: Clock, mayAsk: MayAsk = isAllowedAddress, maxCo
 }
 
 async function sendRequest(
-  { origin, path, method, headers, body, tls, timeoutMs, maxBytes, onHeaders, onBody, fits, isEnough, inLookupSlot }: HttpRequest,
+  { origin, path, method, headers, body, tls, timeoutMs, maxBytes, onHeaders, onBody, fits, isEnough }: HttpRequest,
   mayAsk: MayAsk,
   signal: AbortSignal,
 ): Promise<HttpAnswer> {
   assertMayAsk(origin, mayAsk);
-  const lookup = lookupOf(mayAsk);
   const connect = buildConnector({
     ...tls,
     allowH2: false,
     timeout: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
-    lookup: inLookupSlot ? lookupInSlot(lookup, inLookupSlot, () => client.destroyed) : lookup,
+    lookup: lookupOf(mayAsk),
   });
   // A chunked body takes more bytes on the wire, so half of `maxBytes` is allowed on top.
-  const client: Client = new Client(origin, { allowH2: false, connect: limitBytesRead(connect, 1.5 * maxBytes + FRAMING_BYTES) });
+  const client = new Client(origin, { allowH2: false, connect: limitBytesRead(connect, 1.5 * maxBytes + FRAMING_BYTES) });
   try {
     const response = await client.request({
       path,
@@ -234,14 +231,6 @@ export function lookupOf(mayAsk: MayAsk): LookupFunction {
       if (first === undefined || !found.every(({ address }) => mayAsk(address))) return done(neverAsked(name), '');
       return options.all ? done(null, found) : done(null, first.address, first.family);
     });
-}
-
-/** If the request has ended while it waited for a slot, nothing is looked up. */
-function lookupInSlot(lookup: LookupFunction, inSlot: InTurn, isOver: () => boolean): LookupFunction {
-  return (name, options, done) =>
-    void inSlot(async () => {
-      if (!isOver()) await new Promise<void>((resolve) => lookup(name, options, (...found) => (resolve(), done(...found))));
-    }).catch((error: Error) => done(error, ''));
 }
 
 function neverAsked(host: string): NodeJS.ErrnoException {

@@ -1,10 +1,10 @@
 /** The small HTTP server for /metrics, /healthz and /readyz. */
 
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../process/process.ts';
-import { createListener, type Limits, stopReadingAfter } from './listener.ts';
+import { createListener, type Limits } from './listener.ts';
+import { readHead, sendAnswer } from './request-head.ts';
 
 /** The response of an endpoint. `type` is its content type. */
 export type Endpoint = { readonly status: number; readonly type: string; readonly body: string };
@@ -77,18 +77,15 @@ function isSameSecret(a: string, b: string): boolean {
 export async function serveHttp(port: number, endpoints: Endpoints, limits: Limits, clock: Clock): Promise<HttpServer> {
   const notFound = `there is ${Object.keys(endpoints).join(' and ')}\n`;
   const answer = async (path: string, authorization?: string): Promise<Endpoint> =>
-    (await endpoints[path]?.(authorization)) ?? { status: 404, type: 'text/plain', body: notFound };
-  const server = createServer((request, response) => {
-    answer((request.url ?? '').replace(/\?.*/, ''), request.headers.authorization).then(
-      ({ status, type, body }) => response.writeHead(status, { 'content-type': type, connection: 'close' }).end(body),
-      (error: unknown) => response.writeHead(500, { connection: 'close' }).end(`${String(error)}\n`),
-    );
-  });
-  stopReadingAfter(server);
-  const enter = (socket: Socket) => {
-    server.emit('connection', socket);
-    socket.resume();
-  };
+    (Object.hasOwn(endpoints, path) ? await endpoints[path]?.(authorization) : null) ?? { status: 404, type: 'text/plain', body: notFound };
+  const enter = (socket: Socket) =>
+    readHead(socket, (head) => {
+      if (typeof head === 'string') return sendAnswer(socket, { status: 400, body: `the request is ${head}\n` });
+      answer(head.url.replace(/\?.*/, ''), head.headers.authorization).then(
+        (reply) => sendAnswer(socket, reply),
+        (error: unknown) => sendAnswer(socket, { status: 500, body: `${String(error)}\n` }),
+      );
+    });
   const listener = await createListener({ port, limits, clock, enter });
   return { port: listener.port, close: () => void listener.close() };
 }

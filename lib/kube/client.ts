@@ -14,8 +14,8 @@ export type ConnectOptions = {
   readonly server?: string | undefined;
   /** The timeout of one request, from the first to the last byte. Default: 10 s. */
   readonly timeoutMs?: number | undefined;
-  /** The default memory limit of a list's answer, in bytes. Set it in a program that reads the objects of all tenants. */
-  readonly listWeight?: number | undefined;
+  /** The default size cap of a list's answer, in bytes. Set it in a program that reads the objects of all tenants. */
+  readonly maxListSize?: number | undefined;
 };
 
 /** A thin client for the API server. Objects stay plain JSON, so unknown fields survive a read and replace. All methods throw KubeError. */
@@ -72,7 +72,7 @@ export function connectAs(credentials: Credentials, options: ConnectOptions): Ku
     namespace: credentials.namespace,
     get: (path, callOptions) => call<never>('GET', path, callOptions).catch(nullIfNotFound),
     list: async <T>(path: string, callOptions?: CallOptions) => {
-      const list = await requestJson<List<T>>(transport, withTimeout({ maxWeight: options.listWeight, ...callOptions }), {
+      const list = await requestJson<List<T>>(transport, withTimeout({ maxSize: options.maxListSize, ...callOptions }), {
         method: 'GET',
         path,
         as: 'PartialObjectMetadataList',
@@ -97,11 +97,11 @@ function nullIfNotFound(error: unknown): null {
   throw error;
 }
 
-/** The memory limit of one list, in bytes by `weighJson`. 500 usual pods fit. 50 objects of a hostile tenant can take a gigabyte. */
-export const LIST_WEIGHT = 32 << 20;
+/** The size cap of one list, in bytes by `sizeOfJson`. 500 usual pods fit. 50 objects of a hostile tenant can take a gigabyte. */
+export const MAX_LIST_SIZE = 32 << 20;
 
 /**
- * Lists a collection in pages of at most `max` objects. A page that is too heavy is requested again with fewer objects. A single object is
+ * Lists a collection in pages of at most `max` objects. A page that is too large is requested again with fewer objects. A single object is
  * always read.
  */
 export async function* listInPages<T>(
@@ -114,7 +114,9 @@ export async function* listInPages<T>(
   let continueToken: string | undefined;
   for (;;) {
     const query = { ...options.query, limit, continue: continueToken };
-    const page = await kube.list<T>(path, { ...options, query, maxWeight: limit === 1 ? Infinity : LIST_WEIGHT }).catch(nullIfTooHeavy);
+    const page = await kube
+      .list<T>(path, { ...options, query, maxSize: limit === 1 ? Infinity : MAX_LIST_SIZE })
+      .catch(nullIfAnswerTooLarge);
     limit = page === null ? Math.ceil(limit / 8) : Math.min(max, limit * 2);
     if (page === null) continue;
     yield page;
@@ -123,7 +125,7 @@ export async function* listInPages<T>(
   }
 }
 
-function nullIfTooHeavy(error: unknown): null {
-  if (isKube(error, 'TooHeavy')) return null;
+function nullIfAnswerTooLarge(error: unknown): null {
+  if (isKube(error, 'AnswerTooLarge')) return null;
   throw error;
 }

@@ -11,8 +11,8 @@ export type ErrorReason =
   | 'Gone'
   | 'TooManyRequests'
   | 'Timeout'
-  /** Our own: the answer is over `maxWeight`. */
-  | 'TooHeavy'
+  /** Our own: the answer is over `maxSize`. */
+  | 'AnswerTooLarge'
   | (string & {});
 
 /** The API server's body of an error response, or of an ERROR line in a watch. */

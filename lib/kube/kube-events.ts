@@ -32,7 +32,7 @@ export const EVENT_POLL_MS = 10_000;
 const MAX_EVENT_AGE_MS = 600_000;
 const MAX_CACHED = 1_000;
 /** A controller repeats one Event, so a small list is enough. A tenant could write thousands, of a megabyte each. */
-const LIST_LIMITS = { limit: 50, maxWeight: 1 << 20 };
+const LIST_LIMITS = { limit: 50, maxSize: 1 << 20 };
 
 /** Whether a StatefulSet or DaemonSet should have created another pod by now. A StatefulSet waits until its other pods are Ready. */
 export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
@@ -63,7 +63,7 @@ export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Dat
     try {
       const { items } = await kube.list<FailedCreateEvent>(pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace }), {
         query: { fieldSelector, limit: LIST_LIMITS.limit },
-        maxWeight: LIST_LIMITS.maxWeight,
+        maxSize: LIST_LIMITS.maxSize,
       });
       const all = items.map((it) => ({ at: Date.parse(it.lastTimestamp ?? '') || 0, why: stuckFor(it.message, it.firstTimestamp) }));
       return all.toSorted((a, b) => b.at - a.at)[0] ?? null;

@@ -84,7 +84,7 @@ export async function watchOnce<R extends KubeObject, T>(run: Run<R, T>): Promis
     const start = state.version === null ? WATCH_LIST : { resourceVersion: state.version };
     const query = { ...run.query, ...start, allowWatchBookmarks: true, timeoutSeconds: timeoutSeconds(run.tuning) };
     const body = await run.kube.watch(path, { query, metadataOnly: run.metadataOnly, signal: watchdog.signal });
-    for await (const event of eventsOf<R>(`WATCH ${path}`, body, run.metadataOnly)) {
+    for await (const event of eventsOf<R>(`WATCH ${path}`, body)) {
       watchdog.reset();
       state.lastHeardAt = Date.now();
       state.failing = null;

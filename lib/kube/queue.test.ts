@@ -51,24 +51,13 @@ test('no more keys than workers are worked on at once', async () => {
   assert.deepEqual(started, ['a', 'b', 'c']);
 });
 
-const groups = { of: (key: string) => key[0] ?? '', most: 3 };
-
-test('one group never has all workers: a key of another one begins at once', async () => {
-  const { queue, started } = open({ workers: 4, groups });
-  for (let i = 0; i < 1_000; i++) queue.add(`a${i}`);
+test('one namespace never has all workers: a key of another one begins at once', async () => {
+  const { queue, started } = open({ workers: 4, perNamespace: 3 });
+  for (let i = 0; i < 1_000; i++) queue.add(`a/${i}`);
   await turn();
-  assert.deepEqual(started, ['a0', 'a1', 'a2']);
-  queue.add('b0');
+  queue.add('b/0');
   await turn();
-  assert.equal(started.at(-1), 'b0');
-});
-
-test('groups have their turns: a thousand keys of one keep a key of another waiting for one of them at most', async () => {
-  const { queue, started, finish } = open({ workers: 1, groups });
-  for (let i = 0; i < 1_000; i++) queue.add(`a${i}`);
-  for (const key of ['b0', 'b1', 'c0']) queue.add(key);
-  for (const key of ['a0', 'a1', 'b0', 'c0', 'a2', 'b1']) await finish(key);
-  assert.deepEqual(started, ['a0', 'a1', 'b0', 'c0', 'a2', 'b1', 'a3']);
+  assert.deepEqual(started, ['a/0', 'a/1', 'a/2', 'b/0']);
 });
 
 test('of several times for a key the earliest wins', async () => {
@@ -223,25 +212,7 @@ test('how many are due is told, and how long each of them waited for a worker', 
   assert.equal(queue.depth(), 0);
 });
 
-test('a group that is at work all the time rests between, and one that was quiet begins at once', async () => {
-  const allowance = { share: 0.5, burstMs: 100 };
-  const { queue, started, finish, pass } = open({ workers: 1, groups: { ...groups, allowance } });
-  for (const key of ['a0', 'a1', 'a2']) queue.add(key);
-  await turn();
-  await pass(60);
-  await finish('a0');
-  assert.deepEqual(started, ['a0'], 'at its share, it would have taken 120 ms, and 100 are free');
-  queue.add('b0');
-  await turn();
-  assert.deepEqual(started, ['a0', 'b0']);
-  await finish('b0');
-  await pass(19);
-  assert.deepEqual(started, ['a0', 'b0']);
-  await pass(1);
-  assert.deepEqual(started, ['a0', 'b0', 'a1']);
-});
-
-function open({ workers = 4, ...more }: Partial<Pick<QueueOptions, 'workers' | 'restMs' | 'groups'>>) {
+function open({ workers = 4, ...more }: Partial<Pick<QueueOptions, 'workers' | 'restMs' | 'perNamespace'>>) {
   const started: string[] = [];
   const waits: number[] = [];
   const waited: number[] = [];

@@ -1,6 +1,7 @@
-/** A work queue like client-go's, with backoff after errors. It also shares the workers fairly between groups, such as namespaces. */
+/** A work queue like client-go's, with backoff after errors. It also shares the workers fairly between namespaces. */
 
 import { setImmediate } from 'node:timers/promises';
+import { createLimiter } from '../limits/limiters.ts';
 import { backoffMs, KubeError } from './errors.ts';
 
 export type QueueOptions = {
@@ -14,14 +15,8 @@ export type QueueOptions = {
   readonly onStart?: (waitedMs: number) => void;
   /** Keys that are worked on at once. */
   readonly workers: number;
-  /** Groups share the workers, so that a busy group does not keep others waiting. Default: all keys are one group. */
-  readonly groups?: {
-    readonly of: (key: string) => string;
-    /** The most keys of one group that are worked on at once. */
-    readonly most: number;
-    /** Default: a group never rests. */
-    readonly allowance?: TimeShare;
-  };
+  /** For keys of the form `namespace/name`: the most workers for one namespace. Default: all. */
+  readonly perNamespace?: number;
   readonly time?: Time;
   readonly random?: () => number;
 };
@@ -61,25 +56,24 @@ const MIN_RETRY_MS = 1_000;
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 export function createQueue(options: QueueOptions): Queue {
-  const { work, onError, restMs = () => 0, onStart = () => {}, workers, groups, time = REAL_TIME, random = Math.random } = options;
-  const groupOf = groups?.of ?? (() => '');
-  const ready = createGroupQueues(groupOf, groups?.most ?? workers);
-  const allowances = groups?.allowance === undefined ? null : createAllowances(groups.allowance);
+  const { work, onError, restMs = () => 0, onStart = () => {}, workers, time = REAL_TIME, random = Math.random } = options;
+  const limiter = createLimiter({ perNamespace: options.perNamespace ?? workers, total: workers });
+  /** Keys that are due, and since when. */
+  const ready = new Map<string, number>();
+  /** Keys that wait in the limiter, or are being worked on. */
   const running = new Map<string, Promise<void>>();
   const timers = new Map<string, { readonly at: number; readonly cancel: () => void }>();
   /** Keys that must wait: after `times` failures in a row, or to rest. */
   const delayed = new Map<string, { readonly times: number; readonly until: number }>();
   let stopped = false;
-  /** Cancels the timer that `wakeAfter` has set. */
-  let cancelWake = (): void => {};
 
   const add = (key: string): void => {
     const delayMs = (delayed.get(key)?.until ?? 0) - time.now();
     if (delayMs > 0) return addAfter(key, delayMs);
     if (stopped) return;
     cancelTimer(key);
-    ready.add(key, time.now());
-    startWorkers();
+    if (!ready.has(key)) ready.set(key, time.now());
+    if (!running.has(key)) start(key);
   };
 
   const addAfter = (key: string, ms: number): void => {
@@ -105,46 +99,25 @@ export function createQueue(options: QueueOptions): Queue {
     timers.delete(key);
   };
 
-  const startWorkers = (): void => {
-    let shortestRestMs = Number.POSITIVE_INFINITY;
-    const isResting = (group: string): boolean => {
-      const ms = allowances?.restMs(group, time.now()) ?? 0;
-      if (ms > 0) shortestRestMs = Math.min(shortestRestMs, ms);
-      return ms > 0;
-    };
-    while (running.size < workers) {
-      const next = ready.next(running, isResting);
-      if (next === null) return wakeAfter(shortestRestMs);
-      const { key, since } = next;
-      running.set(
-        key,
-        // Some work does no I/O. Without this pause, such work would keep the Lease from being renewed.
-        (time.letOthersRun?.() ?? Promise.resolve()).then(() => {
-          if (stopped) return void running.delete(key);
-          onStart(time.now() - since);
-          return runKey(key);
-        }),
-      );
-    }
-  };
-
-  /** Calls `startWorkers` again when the first resting group may work. */
-  const wakeAfter = (ms: number): void => {
-    cancelWake();
-    cancelWake = Number.isFinite(ms) ? time.after(Math.ceil(ms), startWorkers) : () => {};
+  const start = (key: string): void => {
+    const namespace = key.slice(0, key.indexOf('/') + 1);
+    const turn = limiter.run(namespace, () => runKey(key));
+    const ended = turn.finally(() => (ready.has(key) ? start(key) : running.delete(key)));
+    running.set(key, ended);
   };
 
   const runKey = async (key: string): Promise<void> => {
-    const startedAt = time.now();
+    // Some work does no I/O. Without this pause, such work would keep the Lease from being renewed.
+    if (!stopped) await time.letOthersRun?.();
+    const since = ready.get(key);
+    if (since === undefined) return;
+    ready.delete(key);
+    onStart(time.now() - since);
     try {
       await work(key);
       rest(key);
     } catch (error) {
       retry(key, error);
-    } finally {
-      running.delete(key);
-      allowances?.took(groupOf(key), time.now() - startedAt, time.now());
-      startWorkers();
     }
   };
 
@@ -156,7 +129,7 @@ export function createQueue(options: QueueOptions): Queue {
     const ms = restMs(key);
     if (ms <= 0) return;
     delayed.set(key, { times: 0, until: now + ms });
-    if (ready.remove(key)) addAfter(key, ms);
+    if (ready.delete(key)) addAfter(key, ms);
   };
 
   /** After a failure: the key runs again after its backoff, or sooner if it is added meanwhile. Retry-After is never shortened. */
@@ -166,7 +139,7 @@ export function createQueue(options: QueueOptions): Queue {
     const waitMs = retryAfterMs || backoffMs(times, { ...BACKOFF, random });
     const delayMs = retryAfterMs || Math.min(waitMs, MIN_RETRY_MS);
     delayed.set(key, { times, until: time.now() + delayMs });
-    const wasAdded = ready.remove(key);
+    const wasAdded = ready.delete(key);
     addAfter(key, wasAdded ? delayMs : waitMs);
     onError(key, error, waitMs);
   };
@@ -174,12 +147,11 @@ export function createQueue(options: QueueOptions): Queue {
   return {
     add,
     addAfter,
-    depth: ready.size,
+    depth: () => ready.size,
     addAt: (key, at) => addAfter(key, at - time.wall()),
     stop: async () => {
       stopped = true;
       ready.clear();
-      cancelWake();
       for (const { cancel } of timers.values()) cancel();
       timers.clear();
       await Promise.all(running.values());
@@ -196,104 +168,3 @@ const REAL_TIME: Time = {
     return () => clearTimeout(timer);
   },
 };
-
-/** Keys that wait for a worker, in a line for each group, such as the policies of a namespace. */
-type GroupQueues = {
-  readonly has: (key: string) => boolean;
-  /** `since`: when the key was due. A key that waits already keeps its place. */
-  readonly add: (key: string, since: number) => void;
-  readonly remove: (key: string) => boolean;
-  /** Takes out the next key; null where none may begin. */
-  readonly next: (
-    running: ReadonlyMap<string, unknown>,
-    isResting?: (group: string) => boolean,
-  ) => { readonly key: string; readonly since: number } | null;
-  readonly size: () => number;
-  readonly clear: () => void;
-};
-
-/**
- * The next key comes from the group with the fewest running keys. In a tie, the group that has waited longest wins.
- * So a group with a thousand keys does not block the others. `max`: the most keys of one group that run at once.
- */
-function createGroupQueues(groupOf: (key: string) => string, max: number): GroupQueues {
-  const queues = new Map<string, Map<string, number>>();
-  const remove = (key: string): boolean => {
-    const group = groupOf(key);
-    const queue = queues.get(group);
-    const wasThere = queue?.delete(key) ?? false;
-    if (queue?.size === 0) queues.delete(group);
-    return wasThere;
-  };
-
-  return {
-    has: (key) => queues.get(groupOf(key))?.has(key) === true,
-    add: (key, since) => {
-      const group = groupOf(key);
-      const queue = queues.get(group) ?? new Map<string, number>();
-      if (!queue.has(key)) queues.set(group, queue.set(key, since));
-    },
-    remove,
-    next: (running, isResting = () => false) => {
-      const runningByGroup = new Map<string, number>();
-      for (const key of running.keys()) runningByGroup.set(groupOf(key), (runningByGroup.get(groupOf(key)) ?? 0) + 1);
-      let [fewest, chosen] = [max, null as { readonly key: string; readonly since: number } | null];
-      for (const [group, queue] of queues) {
-        const count = runningByGroup.get(group) ?? 0;
-        if (count >= fewest || isResting(group)) continue;
-        for (const [key, since] of queue) {
-          // A key that is being worked on waits until that has ended.
-          if (running.has(key)) continue;
-          [fewest, chosen] = [count, { key, since }];
-          break;
-        }
-        if (fewest === 0) break;
-      }
-      if (chosen === null) return null;
-      remove(chosen.key);
-      // The group goes behind the others.
-      const group = groupOf(chosen.key);
-      const remaining = queues.get(group);
-      if (remaining !== undefined && queues.delete(group)) queues.set(group, remaining);
-      return chosen;
-    },
-    size: () => {
-      let size = 0;
-      for (const queue of queues.values()) size += queue.size;
-      return size;
-    },
-    clear: () => queues.clear(),
-  };
-}
-
-/** How much of the workers' time a group may take. */
-export type TimeShare = {
-  /** The part of one worker's time: 0.5 is half of it. */
-  readonly share: number;
-  /** A group that was quiet may work for `burstMs * share` before it has to rest. */
-  readonly burstMs: number;
-};
-
-type Allowances = {
-  /** Counts the time that the group's work took. */
-  readonly took: (group: string, ms: number, now: number) => void;
-  /** For how long the group rests from now on; 0 where it may begin. */
-  readonly restMs: (group: string, now: number) => number;
-};
-
-/** A group never rests longer: its work may have taken long because the API server was away. */
-const LONGEST_REST_MS = 1_000;
-
-/** A group that works all the time has to rest. So others find free workers, and a free API server. */
-function createAllowances({ share, burstMs }: TimeShare): Allowances {
-  /** For each group, when its work would have ended if it had kept to its share. Past times are deleted. */
-  const dueAt = new Map<string, number>();
-  return {
-    took: (group, ms, now) => {
-      for (const [other, at] of dueAt) if (at <= now) dueAt.delete(other);
-      const at = Math.max(dueAt.get(group) ?? now, now) + ms / share;
-      dueAt.set(group, Math.min(at, now + burstMs + LONGEST_REST_MS));
-    },
-    restMs: (group, now) => Math.max(0, (dueAt.get(group) ?? now) - burstMs - now),
-  };
-}

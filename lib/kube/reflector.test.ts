@@ -97,7 +97,7 @@ for (const [how, error] of [
     assert.deepEqual([store.isSynced(), waits], [true, []]);
   });
 
-test('a page that is too heavy is asked for again with fewer objects', async (t) => {
+test('a page that is too large is asked for again with fewer objects', async (t) => {
   const { server, store } = start(t, { streaming: false });
   server.maxItems = 10;
   server.pages = [{ metadata: { resourceVersion: '5' }, items: [object('a', '1')] }];
@@ -297,7 +297,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
       watch,
       list: async (_: string, { query }: CallOptions = {}) => {
         listed.push(query ?? {});
-        if (Number(query?.['limit']) > server.maxItems) throw new KubeError('too heavy', { status: null, reason: 'TooHeavy' });
+        if (Number(query?.['limit']) > server.maxItems) throw new KubeError('too large', { status: null, reason: 'AnswerTooLarge' });
         return server.pages.shift() ?? assert.fail('no page is left');
       },
     } as Pick<Kube, 'list' | 'watch'>,

@@ -44,7 +44,7 @@ test('a StatefulSet is stuck for the reason in its newest Event, unless it has m
   const fieldSelector = 'involvedObject.kind=StatefulSet,involvedObject.name=db,reason=FailedCreate';
   assert.deepEqual(
     asked,
-    [['/api/v1/namespaces/shop/events', { query: { fieldSelector, limit: 50 }, maxWeight: 1 << 20 }]],
+    [['/api/v1/namespaces/shop/events', { query: { fieldSelector, limit: 50 }, maxSize: 1 << 20 }]],
     'asked once in 10 s, and for little',
   );
   now += 600_000;

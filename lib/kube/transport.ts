@@ -2,7 +2,7 @@ import { Agent, type Dispatcher } from 'undici';
 import type { Credential, Credentials, Tls } from './credentials.ts';
 import type { Readable } from 'node:stream';
 import { KubeError, outageOf, refusalOf, type ApiStatus } from './errors.ts';
-import { createWeighing } from './json-weight.ts';
+import { sizeOfJson } from '../limits/limiters.ts';
 
 export type RawRequest = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -98,8 +98,8 @@ export type CallOptions = {
   readonly metadataOnly?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly timeoutMs?: number | undefined;
-  /** In bytes, by `weighJson`. A heavier answer is not parsed: KubeError 'TooHeavy'. */
-  readonly maxWeight?: number | undefined;
+  /** In bytes, by `sizeOfJson`. A larger answer is not parsed: KubeError 'AnswerTooLarge'. */
+  readonly maxSize?: number | undefined;
 };
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -123,21 +123,23 @@ export async function requestJson<T>(transport: Transport, options: TimedCallOpt
       over: 'call',
       signal,
     });
-    const text = await (options.maxWeight === undefined ? response.body.text() : readUpTo(options.maxWeight, response.body, label));
+    const text = await (options.maxSize === undefined ? response.body.text() : readUpTo(options.maxSize, response.body, label));
     if (response.statusCode >= 400) throw refusalOf(label, response.statusCode, statusOf(text), headerOf(response.headers['retry-after']));
     return parsed<T>(label, text);
   });
 }
 
-async function readUpTo(maxWeight: number, body: AsyncIterable<Buffer>, label: string): Promise<string> {
+async function readUpTo(maxSize: number, body: AsyncIterable<Buffer>, label: string): Promise<string> {
   const pieces: Buffer[] = [];
-  const weigh = createWeighing();
+  let bytes = 0;
   for await (const piece of body) {
-    if (weigh(piece) > maxWeight)
-      throw new KubeError(`${label}: the answer needs more than ${maxWeight} bytes of memory`, { status: null, reason: 'TooHeavy' });
     pieces.push(piece);
+    bytes += piece.length;
+    if (bytes > maxSize) break;
   }
-  return Buffer.concat(pieces).toString();
+  const json = Buffer.concat(pieces);
+  if (sizeOfJson(json) <= maxSize) return json.toString();
+  throw new KubeError(`${label}: the answer is larger than ${maxSize} bytes`, { status: null, reason: 'AnswerTooLarge' });
 }
 
 /** Opens a watch, and returns its body when the headers have come. Throws KubeError. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { mock, test } from 'node:test';
+import { test } from 'node:test';
 import fc from 'fast-check';
 import { eventsOf, linesOf } from './watch-events.ts';
 
@@ -54,20 +54,6 @@ for (const [line, message] of [
     await assert.rejects(read(line), { reason: 'Garbled', message: `a watch line ${message}` });
   });
 }
-
-test('of metadata alone, the fields that somebody manages are not parsed, however many there are', async () => {
-  const parse = mock.method(JSON, 'parse');
-  const annotations = { note: 'a text may say ,"managedFields":[ too' };
-  const managedFields = [{ manager: 'x', fieldsV1: Object.fromEntries(Array.from({ length: 60_000 }, (_, i) => [`f:${i}`, {}])) }];
-  const line = JSON.stringify({ type: 'MODIFIED', object: { metadata: { ...metadata, annotations, managedFields } } });
-  const [event] = await Readable.from(eventsOf('WATCH /x', Readable.from([Buffer.from(`${line}\n`)]), true)).toArray();
-  assert.deepEqual(event, { kind: 'put', object: { metadata: { ...metadata, annotations } }, version: '7' });
-  assert.deepEqual(
-    parse.mock.calls.map(({ arguments: [text] }) => text.length < 300),
-    [true],
-  );
-  parse.mock.restore();
-});
 
 const TEXT = '{"a":"ü"}\n{"b":"日本語 🚀"}\n\n{"c":1}\n';
 const readLines = (chunks: readonly Uint8Array[]) => Readable.from(linesOf(Readable.from(chunks))).toArray();

@@ -22,27 +22,16 @@ export type WatchEvent<R> =
 
 /**
  * Parses the events of a watch. Throws KubeError with the reason 'Garbled', or with the reason of an ERROR line, such as 'Expired'.
- * `requestLabel` names the request in messages. With `metadataOnly`, managedFields are left out.
+ * `requestLabel` names the request in messages.
  */
 export async function* eventsOf<R extends KubeObject>(
   requestLabel: string,
   body: AsyncIterable<Uint8Array>,
-  metadataOnly = false,
 ): AsyncGenerator<WatchEvent<R> | { readonly kind: 'too long' }> {
   for await (const line of linesOf(body)) {
     if (line === null) yield { kind: 'too long' };
-    else if (line.trim() !== '') yield eventOf<R>(requestLabel, metadataOnly ? withoutManagedFields(line) : line);
+    else if (line.trim() !== '') yield eventOf<R>(requestLabel, line);
   }
-}
-
-/**
- * Cuts managedFields off before the line is parsed: of a ConfigMap with 60,000 keys they are a megabyte, and would take 40 ms at each edit.
- * The API server writes them last in the metadata. Within a string each quote has a backslash, so no string can look like them.
- */
-function withoutManagedFields(line: string): string {
-  const from = line.indexOf(',"managedFields":[');
-  // The three braces close the metadata, the object and the event.
-  return from === -1 ? line : `${line.slice(0, from)}}}}`;
 }
 
 type Line = { readonly type?: string; readonly object?: { readonly metadata?: Meta } };

@@ -1,6 +1,115 @@
-/** Limits on the rate of events, and on work that runs at the same time. */
+/** The limiter for the work of each namespace, the size of JSON input, and limits on the rate of events. */
 
+import { setImmediate } from 'node:timers/promises';
+import pLimit from 'p-limit';
 import type { Clock } from '../process/process.ts';
+
+/** The most units in use at once: by one namespace, and by all together. A unit is one piece of work, or one byte. */
+export type Limit = { readonly perNamespace: number; readonly total: number };
+
+/** Shares something between namespaces, so that one namespace cannot take all of it. */
+export type Limiter = {
+  /** Runs work as soon as one unit is free. Waiting namespaces take turns, and the work of one namespace starts in order. */
+  readonly run: <T>(namespace: string, work: () => Promise<T>) => Promise<T>;
+  /** For work that is refused at the limit, and does not wait. The reservation begins with no units. */
+  readonly reserve: (namespace: string) => Reservation;
+};
+
+export type Reservation = {
+  /** Sets the reservation to that many units. Returns false, and changes nothing, if they are over the limit. */
+  readonly fits: (units: number) => boolean;
+  readonly release: () => void;
+};
+
+export function createLimiter({ perNamespace, total }: Limit): Limiter {
+  const used = new Map<string, number>();
+  /** The first namespace has the next turn. */
+  const waiting = new Map<string, (() => void)[]>();
+  let usedInTotal = 0;
+
+  /** Negative `units` are given back. */
+  const take = (namespace: string, units: number): boolean => {
+    const after = (used.get(namespace) ?? 0) + units;
+    if (after > perNamespace || usedInTotal + units > total) return false;
+    usedInTotal += units;
+    if (after === 0) used.delete(namespace);
+    else used.set(namespace, after);
+    return true;
+  };
+
+  const startWaiting = (): void => {
+    for (const [namespace, line] of waiting) {
+      if (usedInTotal >= total) return;
+      if (!take(namespace, 1)) continue;
+      line.shift()?.();
+      // The namespace goes to the end, where this loop comes to it again.
+      waiting.delete(namespace);
+      if (line.length > 0) waiting.set(namespace, line);
+    }
+  };
+
+  return {
+    run: async (namespace, work) => {
+      await new Promise<void>((start) => {
+        const line = waiting.get(namespace) ?? [];
+        line.push(start);
+        waiting.set(namespace, line);
+        startWaiting();
+      });
+      try {
+        return await work();
+      } finally {
+        take(namespace, -1);
+        startWaiting();
+      }
+    },
+    reserve: (namespace) => {
+      let reserved = 0;
+      const fits = (units: number) => {
+        if (!take(namespace, units - reserved)) return false;
+        reserved = units;
+        startWaiting();
+        return true;
+      };
+      return { fits, release: () => void fits(0) };
+    },
+  };
+}
+
+/** Runs at most `max` pieces of work at once, in the order they came. Work starts in a later microtask, even if a slot is free. */
+export function slots(max: number): <T>(work: () => Promise<T>) => Promise<T> {
+  return pLimit(max);
+}
+
+const BATCH_SIZE = 100;
+
+/** Iterates over a long list. After each 100 items it yields to the event loop, so that the Lease is renewed meanwhile. */
+export async function* inBatches<T>(items: Iterable<T>): AsyncGenerator<T> {
+  let count = 0;
+  for (const item of items) {
+    yield item;
+    if (++count % BATCH_SIZE === 0) await setImmediate();
+  }
+}
+
+const BYTES_PER_VALUE = 64;
+const [OBJECT, LIST, COMMA, COLON, QUOTE, BACKSLASH] = Buffer.from('{[,:"\\');
+
+/**
+ * The size of a JSON text for a size cap, in bytes: its length, or 64 for each key and value if that is more.
+ * So a cap of 4 MiB also allows at most 65,536 keys and values. A megabyte of `{},` is much larger than a megabyte when it is parsed.
+ */
+export function sizeOfJson(json: Uint8Array): number {
+  let values = 0;
+  let isInString = false;
+  for (let at = 0; at < json.length; at++) {
+    const byte = json[at];
+    if (byte === BACKSLASH) at += 1;
+    else if (byte === QUOTE) isInString = !isInString;
+    else if (!isInString && (byte === OBJECT || byte === LIST || byte === COMMA || byte === COLON)) values += 1;
+  }
+  return Math.max(json.length, values * BYTES_PER_VALUE);
+}
 
 const KIB = 1024;
 
@@ -130,28 +239,5 @@ export function createExpiring<T>(max: number, now: () => number): Expiring<T> {
     get size() {
       return entries.size;
     },
-  };
-}
-
-import pLimit from 'p-limit';
-
-/** Runs at most `max` pieces of work at once, in the order they came. Work starts in a later microtask, even if a slot is free. */
-export function slots(max: number): <T>(work: () => Promise<T>) => Promise<T> {
-  return pLimit(max);
-}
-
-/** `slots` for each key. A key without work is forgotten. */
-export function slotsByKey(max: number): <T>(key: string, work: () => Promise<T>) => Promise<T> {
-  const limiters = new Map<string, { readonly inSlot: ReturnType<typeof slots>; users: number }>();
-  return async (key, work) => {
-    const limiter = limiters.get(key) ?? { inSlot: slots(max), users: 0 };
-    limiters.set(key, limiter);
-    limiter.users += 1;
-    try {
-      return await limiter.inSlot(work);
-    } finally {
-      limiter.users -= 1;
-      if (limiter.users === 0) limiters.delete(key);
-    }
   };
 }

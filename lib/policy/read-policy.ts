@@ -6,15 +6,15 @@ import type { KubeObject } from '../kube/watch-events.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Kube } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
-import { weighJson } from '../kube/json-weight.ts';
+import { sizeOfJson } from '../limits/limiters.ts';
 import { pathIn, POLICIES } from '../kube/paths.ts';
 
 /** A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for example. */
 export type PolicyEntry =
   /**
-   * `refused` tells the user why the spec is not served. `policy.spec` then selects no pod. `weight`: the spec's memory, by `weighJson`.
+   * `refused` tells the user why the spec is not served. `policy.spec` then selects no pod. `size`: the spec's size, by `sizeOfJson`.
    */
-  | { readonly kind: 'policy'; readonly policy: ReloadPolicy; readonly refused?: string; readonly weight?: number }
+  | { readonly kind: 'policy'; readonly policy: ReloadPolicy; readonly refused?: string; readonly size?: number }
   | { readonly kind: 'unreadable'; readonly message: string };
 
 export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {
@@ -26,10 +26,10 @@ export function policyWithUid(entries: readonly PolicyEntry[], uid: string): Rel
 export const MAX_SPEC_BYTES = 64 * 1024;
 /** The most labels, expressions and values in a selector. Each pod is compared with every policy of its namespace. */
 export const MAX_CONDITIONS = 100;
-/** The memory for all specs of one namespace, in each replica. About 5,000 usual policies fit. */
+/** The size cap for all specs of one namespace together. About 5,000 usual policies fit. */
 const MAX_NAMESPACE_MIB = 16;
 /** Limits the list that an admission review waits for. Any user can make the webhook list ten times a second. */
-const LIST_OPTIONS = { query: { limit: 50 }, maxWeight: 2 << 20 };
+const LIST_OPTIONS = { query: { limit: 50 }, maxSize: 2 << 20 };
 
 /**
  * Parses a policy. A policy that is too large is kept without its spec, and its status says so.
@@ -44,7 +44,7 @@ export function readPolicy(
   const { spec, metadata } = raw as KubeObject & { readonly spec?: unknown; readonly metadata: { readonly generation?: number } };
   const isSpecUnchanged =
     before?.kind === 'policy' && metadata.generation !== undefined && before.policy.metadata.generation === metadata.generation;
-  const { refused, weight = 0 } = isSpecUnchanged
+  const { refused, size = 0 } = isSpecUnchanged
     ? before
     : admitSpec(
         spec,
@@ -57,15 +57,15 @@ export function readPolicy(
     return { kind: 'unreadable', message };
   }
   const policy = stripPolicy(isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data);
-  return { kind: 'policy', policy, weight, ...(refused !== undefined && { refused }) };
+  return { kind: 'policy', policy, size, ...(refused !== undefined && { refused }) };
 }
 
-function admitSpec(spec: unknown, others: readonly PolicyEntry[]): { readonly refused?: string; readonly weight?: number } {
+function admitSpec(spec: unknown, others: readonly PolicyEntry[]): { readonly refused?: string; readonly size?: number } {
   const refused = tooLarge(spec);
   if (refused !== undefined) return { refused };
-  const weight = weighJson(Buffer.from(JSON.stringify(spec ?? null)));
-  const namespaceWeight = others.reduce((sum, entry) => sum + (entry.kind === 'policy' ? (entry.weight ?? 0) : 0), weight);
-  if (namespaceWeight <= MAX_NAMESPACE_MIB << 20) return { weight };
+  const size = sizeOfJson(Buffer.from(JSON.stringify(spec ?? null)));
+  const namespaceSize = others.reduce((sum, entry) => sum + (entry.kind === 'policy' ? (entry.size ?? 0) : 0), size);
+  if (namespaceSize <= MAX_NAMESPACE_MIB << 20) return { size };
   return {
     refused: `the policies of this namespace need more than ${MAX_NAMESPACE_MIB} MiB of memory: shorten or delete others, then delete this one and apply it again`,
   };
@@ -104,7 +104,7 @@ export async function listPolicies(
       return entry.kind === 'policy' ? entry.policy : [];
     });
   } catch (error) {
-    if (isKube(error, 'TooHeavy')) return null;
+    if (isKube(error, 'AnswerTooLarge')) return null;
     throw error;
   }
 }

@@ -2,7 +2,6 @@ import { LISTED_MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
 import { EXEMPTIONS_MAX, OFFENDERS_MAX, OTHER_WORKLOADS_MAX, type ReloadPolicyStatus, USERS_MAX } from '../../crds/reload-policy-status.ts';
 import { buildConditions, type LeftOut } from './conditions.ts';
-import { fitStatus } from './fit-status.ts';
 import { storeProgress } from './stored-progress.ts';
 import type { ContainerBounds } from '../kube/namespace-limits.ts';
 import type { Exemption } from '../../operator/plan/exemptions.ts';
@@ -52,10 +51,10 @@ export type StatusFacts = {
   readonly now: Millis;
 };
 
-/** Builds the status that a reconcile writes. `fitStatus` shortens it to 16 KiB. */
+/** Builds the status that a reconcile writes. Each list and text is cut to its limit in the CRD. */
 export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
   const { progress, wakeAt, gates = [], files = 0, users = [], containerBounds = {}, exemptions = [] } = facts;
-  return fitStatus({
+  return {
     observedGeneration: facts.generation,
     ...(facts.change !== undefined && { change: facts.change }),
     ...storeProgress(progress),
@@ -83,7 +82,7 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
     digestKey: facts.digestKey,
     epoch: facts.epoch,
     conditions: buildConditions(facts, before?.conditions ?? []),
-  });
+  };
 }
 
 type PodFacts = Pick<StatusFacts, 'pods' | 'assignments' | 'progress'>;

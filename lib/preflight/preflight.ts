@@ -51,8 +51,6 @@ type Entry = {
 const WORKERS = 4;
 /** A namespace with many checks, or slow ones, must not block the others. */
 const WORKERS_PER_NAMESPACE = 2;
-/** JSON Schemas take CPU and memory here, so that one namespace is judged at a time. After 5 s of work, a namespace gets a quarter of the time. */
-const SCHEMA_ALLOWANCE = { share: 0.25, burstMs: 20_000 };
 const POLL_MS = 1_000;
 /** A failed check is run again where its Job was deleted, and where the workload has another image by now. */
 const FAILED_POLL_MS = 10_000;
@@ -65,14 +63,13 @@ const RUNNING: CheckVerdict = { kind: 'running' };
 /** Content is first checked against its JSON Schemas. If it passes, the checker's Job runs. Each step has its own queue. */
 export function createChecks({ kube, onNews, log, judgeSchemas = validateInChildProcess, time }: ChecksOptions): Checks {
   const byUid = new Map<string, Entry>();
-  const namespaceOf = (key: string) => key.slice(0, key.indexOf('/'));
   const onError = (key: string, error: unknown) => {
     const { namespace, name } = entryAt(key)?.policy.metadata ?? {};
     log.warn({ namespace, policy: name, err: error }, 'a preflight check could not be polled; trying again');
   };
   const schemaQueue = createQueue({
+    // A schema check takes much CPU and memory, so only one runs at a time. Namespaces take turns.
     workers: 1,
-    groups: { of: namespaceOf, most: 1, allowance: SCHEMA_ALLOWANCE },
     ...(time !== undefined && { time }),
     work: async (key) => {
       const entry = entryAt(key);
@@ -90,7 +87,7 @@ export function createChecks({ kube, onNews, log, judgeSchemas = validateInChild
   });
   const commandQueue = createQueue({
     workers: WORKERS,
-    groups: { of: namespaceOf, most: WORKERS_PER_NAMESPACE },
+    perNamespace: WORKERS_PER_NAMESPACE,
     ...(time !== undefined && { time }),
     work: async (key) => {
       const entry = entryAt(key);

@@ -180,8 +180,6 @@ export function createDetached(context: DetachedContext, time?: Time): Detached 
   const { pods, log, lead } = context;
   const queue = createQueue({
     workers: 1,
-    // Any tenant can create pods that look detached, so namespaces take turns.
-    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: 1 },
     ...(time !== undefined && { time }),
     work: async (key) => {
       const pod = pods.get(key);

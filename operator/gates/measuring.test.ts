@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { turnedClock } from '../link/testing/turned-clock.ts';
 import type { Measure, Measurement } from '../plan/situation.ts';
 import { type Bake, type Gate, type Outcome } from '../../lib/gates/gate.ts';
-import { keepMeasuring } from './measuring.ts';
+import { createGates, keepMeasuring } from './measuring.ts';
 import { aBake, SINCE } from '../../lib/gates/testing/a-bake.ts';
 
 const HTTP = { http: [{ name: 'health', port: 80, path: '/health' }] };
@@ -23,6 +23,22 @@ test('a gate is measured at once, then at its interval, and each measurement is 
     { kind: 'values', values: [2], at: SINCE + 10_000 },
   ]);
   assert.deepEqual(news, ['shop/web', 'shop/web']);
+});
+
+test('only 16 gates of a namespace measure at once, and other namespaces do not wait for them', async () => {
+  const clock = turnedClock(SINCE);
+  const read: unknown[] = [];
+  const hang = (path: string, options?: object) => new Promise<never>(() => read.push([path.split('/')[4], options]));
+  const kube = { get: hang, list: hang, create: hang, remove: hang };
+  const gates = createGates({ kube, podOf: () => undefined, askPod: hang, onNews: () => {}, clock, log: { warn: () => {} } });
+  const prometheus = { address: 'https://prometheus', query: 'up', ca: { secret: { name: 'ca', key: 'ca.crt' } } };
+  const { policy, measure } = aBake({ gates: { metrics: [{ name: 'up', prometheus, min: 1 }] } });
+  for (const [i, namespace] of [...Array<string>(100).fill('large'), 'shop'].entries())
+    gates.keep({ ...policy, metadata: { ...policy.metadata, uid: `${i}`, namespace } }, measure);
+  clock.turn(60_000);
+  await settled();
+  const capped = { maxSize: 2 << 20 };
+  assert.deepEqual(read, [...Array.from({ length: 16 }, () => ['large', capped]), ['shop', capped]]);
 });
 
 test('to say the same again changes nothing', async () => {

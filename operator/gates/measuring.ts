@@ -5,14 +5,14 @@
 
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
-import { type Ask, createAsk, isAllowedAddress } from '../../lib/http/ask.ts';
+import { createAsk, isAllowedAddress } from '../../lib/http/ask.ts';
 import { type Bake, type GateContext, type Gate, type Outcome, unknown } from '../../lib/gates/gate.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Measure, Measured, Measurement } from '../plan/situation.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { setImmediate } from 'node:timers/promises';
-import { slots, slotsByKey } from '../../lib/limits/limiters.ts';
+import { createLimiter } from '../../lib/limits/limiters.ts';
 
 type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> & {
   /** Called when the policy `namespace/name` has a new measurement, and needs a reconcile. */
@@ -21,14 +21,39 @@ type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> & {
   readonly log: Pick<Log, 'warn'>;
 };
 
+/** The most measurements in flight. Each may keep 4 MB. There is no total: a measurement of silent pods holds its slot for a minute. */
+const MEASUREMENTS = { perNamespace: 16, total: Infinity };
+/** The most HTTP requests in flight. Pods that never answer can block only the share of their namespace. */
+const REQUESTS = { perNamespace: 32, total: 128 };
+/** The size cap for a login or CA, in bytes by `sizeOfJson`. The largest ConfigMap with few keys fits. */
+const MAX_OBJECT_SIZE = 2 << 20;
+
 /** Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader measures from the start. */
 export function createGates(options: GatesOptions): Gates {
-  const shareOf = createShares(createAsk(options.clock, isAllowedAddress, REQUESTS.ofAll), options.clock);
-  const kubeOf = createReads(options.kube);
+  const ask = createAsk(options.clock, isAllowedAddress, REQUESTS.total);
+  const [measurements, requests, cpu] = [
+    createLimiter(MEASUREMENTS),
+    createLimiter(REQUESTS),
+    createLimiter({ perNamespace: 1, total: 1 }),
+  ];
+  const contextOf = (namespace: string): GateContext => ({
+    ...options,
+    kube: { ...options.kube, get: (path, callOptions) => options.kube.get(path, { maxSize: MAX_OBJECT_SIZE, ...callOptions }) },
+    ask: (request, signal) => requests.run(namespace, () => ask(request, signal)),
+    // The operator does its other work between two turns.
+    inTurn: (work) => cpu.run(namespace, () => setImmediate().then(work)),
+  });
+  const withLimit = (gate: Gate, namespace: string): Gate => ({
+    ...gate,
+    measure: (bake, signal) =>
+      measurements.run(namespace, async () => {
+        signal.throwIfAborted();
+        return await gate.measure(bake, signal);
+      }),
+  });
   return keepMeasuring({
     ...options,
-    gatesOf: (spec, namespace) =>
-      mapGates(spec, (kind, entry) => kind.measure(entry, { ...options, ...shareOf(namespace), kube: kubeOf(namespace) })),
+    gatesOf: (spec, namespace) => mapGates(spec, (kind, entry) => withLimit(kind.measure(entry, contextOf(namespace)), namespace)),
   });
 }
 
@@ -194,62 +219,4 @@ function isRunning(measurement: Measurement | undefined): boolean {
 /** Limits a delay to 0..max, so that a clock that was set back delays a round by at most one interval. */
 function clampDelay(ms: number, max: number): number {
   return Math.min(Math.max(ms, 0), max);
-}
-
-/** The most requests of gates in flight. Pods that never answer can block only the share of their namespace. */
-export const REQUESTS = { ofAll: 128, ofNamespace: 32 };
-/** The most DNS lookups of one namespace in flight. A lookup can block a thread for seconds, and the chart gives lookups 16 threads. */
-const MAX_DNS_LOOKUPS = 2;
-/** The most large measurements of one namespace in flight. Each may keep 4 MB. */
-const MAX_LARGE_MEASUREMENTS = 16;
-/** After slow work, such as an expression, the namespace pauses nine times as long. So it gets at most a tenth of the leader's time. */
-const PAUSE_FACTOR = 9;
-const SLOW_MS = 5;
-/** The pause is limited, because the clock may have jumped. */
-const MAX_PAUSE_MS = 10_000;
-
-/**
- * Limits the gates of each namespace, so that one tenant cannot slow down the others.
- * - `ask` sends an HTTP request.
- * - `fewAtOnce` runs a measurement that needs much memory.
- * - `inTurn` runs CPU-heavy work, such as an expression, one piece at a time.
- */
-export function createShares(
-  ask: Ask,
-  clock: Pick<Clock, 'now' | 'after'>,
-): (namespace: string) => Pick<GateContext, 'ask' | 'inTurn' | 'fewAtOnce'> {
-  const [requests, turns, withGlobalSlot] = [slotsByKey(REQUESTS.ofNamespace), slotsByKey(1), slots(1)];
-  const [lookups, measurements] = [slotsByKey(MAX_DNS_LOOKUPS), slotsByKey(MAX_LARGE_MEASUREMENTS)];
-  return (namespace) => ({
-    ask: (question, signal) => requests(namespace, () => ask({ ...question, inLookupSlot: (work) => lookups(namespace, work) }, signal)),
-    fewAtOnce: (work) => measurements(namespace, work),
-    inTurn: (work) =>
-      turns(namespace, async () => {
-        const { result, tookMs } = await withGlobalSlot(async () => {
-          // The operator does its other work between two expressions.
-          await setImmediate();
-          const startedAt = clock.now();
-          return { result: await work(), tookMs: clock.now() - startedAt };
-        });
-        if (tookMs > SLOW_MS) await new Promise<void>((resolve) => clock.after(Math.min(tookMs * PAUSE_FACTOR, MAX_PAUSE_MS), resolve));
-        return result;
-      }),
-  });
-}
-
-/** The limit for one object, in bytes of memory as `weighJson` counts. The largest ConfigMap with few keys fits. */
-const MAX_WEIGHT = 2 << 20;
-
-/**
- * Gives the gates of each namespace one request to the API server at a time.
- * Gates read logins and CAs in each round, and a tenant can make these large.
- * An object over MAX_WEIGHT is not parsed: `get` throws the KubeError 'TooHeavy'.
- */
-export function createReads(kube: GateContext['kube']): (namespace: string) => GateContext['kube'] {
-  const reads = slotsByKey(1);
-  return (namespace) => ({
-    ...kube,
-    get: (path, options) => reads(namespace, () => kube.get(path, { maxWeight: MAX_WEIGHT, ...options })),
-    list: (path, options) => reads(namespace, () => kube.list(path, options)),
-  });
 }

@@ -1,13 +1,14 @@
-import type { IncomingMessage } from 'node:http';
-import { createServer as createHttpsServer } from 'node:https';
-import type { Duplex } from 'node:stream';
+import { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { createServer } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { type Authenticate, linkAddress, type LinkPod } from './authenticate.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Refusal, REFUSALS } from './counters.ts';
-import { createListener, type Limits, LISTENER_LIMITS, stopReadingAfter } from '../../lib/http/listener.ts';
+import { createListener, type Limits, LISTENER_LIMITS } from '../../lib/http/listener.ts';
+import { readHead, type RequestHead, sendAnswer } from '../../lib/http/request-head.ts';
 import { MAX_FRAME_BYTES } from './sidecar-frames.ts';
 import { createBucket, createBuckets } from '../../lib/limits/limiters.ts';
 
@@ -46,22 +47,16 @@ export const GROUPS = 'X25519:P-256';
 export async function accept(options: AcceptOptions): Promise<Acceptor> {
   const { counters } = options;
   const logRefusal = createRefusalLog(options.log, options.clock);
-  // ALPN is off: Node would keep its nine bytes for each stream, and with them the 64 KiB buffer that contains them.
-  const tls = { minVersion: 'TLSv1.2', ecdhCurve: options.groups ?? GROUPS, ALPNProtocols: undefined } as const;
-  const https = createHttpsServer({ ...tls, ...options.serving }, (_request, response) => {
-    counters.refused('bad_request');
-    response.writeHead(REFUSALS.bad_request.status, { connection: 'close' }).end(`${REFUSALS.bad_request.says}\n`);
-  });
-  stopReadingAfter(https);
-  https.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-    // The connection was reset, or has its answer already.
-    if (!socket.writable) return void socket.destroy();
-    // Headers that are too long count as a token that is too long.
-    const reason = error.code === 'HPE_HEADER_OVERFLOW' ? 'no_token' : 'bad_request';
-    counters.refused(reason);
-    sendRefusal(socket, reason);
-  });
-  https.on('tlsClientError', (_error, socket) => socket.destroy());
+  const tls = { minVersion: 'TLSv1.2', ecdhCurve: options.groups ?? GROUPS } as const;
+  const server = createServer({ ...tls, ...options.serving }, (socket) =>
+    readHead(socket, (head) => {
+      // Headers that are too long count as a token that is too long.
+      if (typeof head === 'string') return refuse(socket, head === 'too large' ? 'no_token' : 'bad_request');
+      // `authenticate` rejects if the API server does not answer the TokenReview. The sidecar gets 503, and connects again.
+      upgrade(head, socket).catch(() => refuse(socket, 'review_failed'));
+    }),
+  );
+  server.on('tlsClientError', (_error, socket) => socket.destroy());
   const webSocketServer = new WebSocketServer({
     noServer: true,
     clientTracking: false,
@@ -71,56 +66,53 @@ export async function accept(options: AcceptOptions): Promise<Acceptor> {
     handleProtocols: () => SUBPROTOCOL,
   });
 
-  const upgrade = async (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    socket.on('error', destroySocket);
-    const from = addressOf(request.socket);
-    const refuse = (reason: Refusal, pod?: LinkPod) => {
-      counters.refused(reason);
-      logRefusal(reason, from, pod);
-      sendRefusal(socket, reason);
-    };
+  const refuse = (socket: Socket, reason: Refusal, pod?: LinkPod) => {
+    counters.refused(reason);
+    logRefusal(reason, addressOf(socket), pod);
+    sendAnswer(socket, { status: REFUSALS[reason].status, reason, body: `${REFUSALS[reason].says}\n` });
+  };
+
+  const upgrade = async (request: RequestHead, socket: Socket) => {
+    const from = addressOf(socket);
     const container = containerIn(request);
-    if (container === undefined) return refuse('bad_request');
-    if (!options.isLeading()) return refuse('not_leader');
+    if (container === undefined) return refuse(socket, 'bad_request');
+    if (!options.isLeading()) return refuse(socket, 'not_leader');
     const verdict = await options.authenticate(request.headers.authorization);
-    if (verdict.kind === 'refused') return refuse(verdict.reason, verdict.pod);
+    if (verdict.kind === 'refused') return refuse(socket, verdict.reason, verdict.pod);
     // A pod can have several sidecars. Then the container's name is added to the uid, to tell them apart.
     const pod = container === null ? verdict.pod : { ...verdict.pod, uid: linkAddress(verdict.pod.uid, container) };
     const refusal = options.objection(pod, from);
-    if (refusal !== null) return refuse(refusal, pod);
-    webSocketServer.handleUpgrade(request, socket, head, (stream) => {
-      listener.entered(request.socket);
+    if (refusal !== null) return refuse(socket, refusal, pod);
+    // A sidecar sends nothing before our answer, so the bytes so far are only its request.
+    socket.read();
+    webSocketServer.handleUpgrade(Object.assign(new IncomingMessage(socket), request), socket, Buffer.alloc(0), (stream) => {
+      listener.entered(socket);
       options.onStream(stream, pod, from);
+      socket.resume();
     });
   };
-  https.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    // `authenticate` rejects if the API server does not answer the TokenReview. The sidecar gets 503, and connects again.
-    upgrade(request, socket, head).catch(() => {
-      counters.refused('review_failed');
-      sendRefusal(socket, 'review_failed');
-    });
-  });
 
   const listener = await createListener({
     port: options.port,
     host: options.host,
     limits: options.limits ?? LISTENER_LIMITS,
     clock: options.clock,
-    enter: (socket) => https.emit('connection', socket),
+    enter: (socket) => server.emit('connection', socket),
     onBusy: () => counters.refused('busy'),
   });
   return {
     port: listener.port,
-    serve: (serving) => https.setSecureContext({ ...tls, ...serving }),
+    serve: (serving) => server.setSecureContext({ ...tls, ...serving }),
     shut: listener.shut,
     close: listener.close,
   };
 }
 
 /** The sidecar's container, from the request's path. Null if the path names none. Undefined if the request is not for the link. */
-function containerIn({ method, url = '', headers }: IncomingMessage): string | null | undefined {
+function containerIn({ method, url, headers }: RequestHead): string | null | undefined {
   const offeredProtocols = (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
-  if (method !== 'GET' || !offeredProtocols.includes(SUBPROTOCOL) || !url.startsWith(LINK_PATH)) return undefined;
+  const isUpgrade = method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket';
+  if (!isUpgrade || !offeredProtocols.includes(SUBPROTOCOL) || !url.startsWith(LINK_PATH)) return undefined;
   const rest = url.slice(LINK_PATH.length);
   return rest === '' ? null : /^\/([-a-z0-9]{1,63})$/.exec(rest)?.[1];
 }
@@ -128,19 +120,6 @@ function containerIn({ method, url = '', headers }: IncomingMessage): string | n
 /** The client's IP address. A server that listens on all addresses sees IPv4 addresses with an IPv6 prefix. */
 function addressOf({ remoteAddress = '' }: { readonly remoteAddress?: string | undefined }): string {
   return remoteAddress.replace(/^::ffff:/, '');
-}
-
-/** This is not a closure in `upgrade`, because a closure would keep the request and its token in memory as long as the stream. */
-function destroySocket(this: Duplex): void {
-  this.destroy();
-}
-
-function sendRefusal(socket: Duplex, reason: Refusal): void {
-  const { status, says } = REFUSALS[reason];
-  const body = `${says}\n`;
-  const head = ['connection: close', 'content-type: text/plain', `content-length: ${body.length}`].join('\r\n');
-  socket.once('finish', () => socket.destroy());
-  socket.end(`HTTP/1.1 ${status} ${reason}\r\n${head}\r\n\r\n${body}`);
 }
 
 /** Logs a refused connection. `pod` is given only if its token is valid: the claims of a bad token are not logged. */

@@ -89,7 +89,7 @@ export type LinkOptions = {
 export type SeenPod = Omit<LinkPod, 'uid'> & { readonly managed: boolean; readonly phase?: string; readonly ip?: string | null };
 
 /** The most pods that receive files at once. For each, one frame of 256 KiB waits in memory. */
-const MAX_CONCURRENT_TRANSFERS = { ofAll: 256, ofNamespace: 64 };
+const MAX_CONCURRENT_TRANSFERS = { total: 256, perNamespace: 64 };
 
 /** Listens at once, and accepts no stream until `lead`. */
 export async function createLink(options: LinkOptions): Promise<Link> {

@@ -4,7 +4,7 @@ import { createTransferTurns } from './send-files.ts';
 import { aPod } from './testing/a-link.ts';
 
 test('turns are given in order, and no more than there are', async () => {
-  const turn = createTransferTurns({ ofAll: 1, ofNamespace: 1 });
+  const turn = createTransferTurns({ total: 1, perNamespace: 1 });
   const order: string[] = [];
   const first = await turn(aPod('a'));
   const second = turn(aPod('b')).then((done) => {
@@ -30,7 +30,7 @@ test('turns are given in order, and no more than there are', async () => {
 });
 
 test('who has a turn waits for its own end before it has another, and others do not wait for it', async () => {
-  const turn = createTransferTurns({ ofAll: 2, ofNamespace: 2 });
+  const turn = createTransferTurns({ total: 2, perNamespace: 2 });
   const order: string[] = [];
   const stalled = await turn(aPod('a'));
   const again = turn(aPod('a')).then((done) => {
@@ -45,7 +45,7 @@ test('who has a turn waits for its own end before it has another, and others do 
 });
 
 test('pods that stall hold the turns of their own namespace, and of no other', async () => {
-  const turn = createTransferTurns({ ofAll: 3, ofNamespace: 2 });
+  const turn = createTransferTurns({ total: 3, perNamespace: 2 });
   const begun: string[] = [];
   const pods = [...['a', 'b', 'c'].map((uid) => ({ uid, namespace: 'stalling' })), aPod('d')];
   for (const pod of pods) void turn(pod).then(() => begun.push(pod.uid));

@@ -7,7 +7,7 @@ import { hash } from 'node:crypto';
 import type { WebSocket } from 'ws';
 import { type Assign, CHUNK_BYTES, type FileEntry, inOrder } from '../../lib/protocol/protocol.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { slots, slotsByKey } from '../../lib/limits/limiters.ts';
+import { createLimiter, type Limit } from '../../lib/limits/limiters.ts';
 
 export type BytesOf = (file: FileEntry) => Promise<Buffer> | Buffer;
 
@@ -117,11 +117,9 @@ export type TransferTurn = (pod: { readonly uid: string; readonly namespace: str
  * Gives turns in the order of the requests. A pod has one turn at a time, however often it dials. A namespace has fewer turns than all together, so pods
  * that stall do not hold up other namespaces.
  */
-export function createTransferTurns({ ofAll, ofNamespace }: { readonly ofAll: number; readonly ofNamespace: number }): TransferTurn {
-  const [withPodSlot, withNamespaceSlot, withGlobalSlot] = [slotsByKey(1), slotsByKey(ofNamespace), slots(ofAll)];
+export function createTransferTurns(limit: Limit): TransferTurn {
+  const [pods, namespaces] = [createLimiter({ perNamespace: 1, total: Infinity }), createLimiter(limit)];
+  // The turn lasts until the innermost promise resolves. The caller gets its `resolve` as the function that ends the turn.
   return ({ uid, namespace }) =>
-    new Promise((grantTurn) => {
-      // The three slots are held until the innermost promise resolves. The caller gets its `resolve` as the function that ends the turn.
-      void withPodSlot(uid, () => withNamespaceSlot(namespace, () => withGlobalSlot(() => new Promise<void>(grantTurn))));
-    });
+    new Promise((grantTurn) => void pods.run(uid, () => namespaces.run(namespace, () => new Promise<void>(grantTurn))));
 }

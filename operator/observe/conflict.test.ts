@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
-import { createYielder } from '../runtime/leader/loop.ts';
 import { findConflict, reloadedIn, sourcesOfYounger } from './other-policies.ts';
 
 type Look = { source?: string; handle?: object; born?: string; labels?: Record<string, string>; deleted?: boolean };
@@ -36,7 +35,6 @@ const mine = aPolicy('mine', { born: '2026-01-01T12:00:00Z' });
 const pods = [{ name: 'web-1', labels: { app: 'web', tier: 'front' }, refersTo: ['ConfigMap/web'] } as unknown as Pod];
 const against = (other: PolicyEntry) =>
   findConflict(mine, pods, {
-    createYielder,
     policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: mine }, other] },
   });
 const policy = (...look: Parameters<typeof aPolicy>): PolicyEntry => ({ kind: 'policy', policy: aPolicy(...look) });
@@ -63,7 +61,7 @@ test('of two that were born in the same second, the first by name has the pods',
 
 test('a policy that names no sources takes those of a policy that leaves: nobody reloads them any more', async () => {
   const reloaded = (other: ReloadPolicy) =>
-    reloadedIn(pods, 'shop', { createYielder, policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: other }] } });
+    reloadedIn(pods, 'shop', { policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: other }] } });
   assert.deepEqual([...(await reloaded(mine))], ['ConfigMap/web']);
   const left = { ...mine, spec: { ...mine.spec, leave: true }, status: { reasons: [{ reason: 'Left' }] } };
   assert.deepEqual([...(await reloaded(left))], []);
@@ -78,7 +76,6 @@ test('of two policies that replace the same pods, the older one rolls out the so
     aPolicy('hot', { source: 'flags', born: '2026-01-02T00:00:00Z' }),
   ];
   const context = {
-    createYielder,
     policies: { get: () => undefined, list: () => all.map((it) => ({ kind: 'policy' as const, policy: it })) },
   };
   const namesFor = async (one: ReloadPolicy) => (await sourcesOfYounger(one, pods, context)).map(({ name }) => name);

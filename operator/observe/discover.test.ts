@@ -79,7 +79,6 @@ function aNamespace(first: object | null, others: Readonly<Record<string, object
     kube,
     () => (state.object === null ? null : '1'),
     { secrets: () => true },
-    () => async () => {},
     () => state.now,
   );
   return state;

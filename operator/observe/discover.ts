@@ -9,7 +9,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { controllerUid, LONGEST_NAME } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { createExpiring } from '../../lib/limits/limiters.ts';
+import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
 import { isRenewed, kinds, type Marked } from '../../lib/sources/source-kinds.ts';
 import { absentIn, isPin, isPinOf, KEPT_LABEL, pinPrefixOf, SOURCE_ANNOTATION, withoutDigest } from '../../lib/sources/revisions.ts';
@@ -58,7 +58,6 @@ export function createDiscovery(
   kube: Pick<Kube, 'get'>,
   versionOf: (kind: Source['kind'], namespace: string, name: string) => string | null,
   sees: Pick<Sees, 'secrets'>,
-  createYielder: () => () => Promise<void>,
   now: () => number = Date.now,
 ): Discovery {
   /** The key is `kind/namespace/name`. */
@@ -70,28 +69,22 @@ export function createDiscovery(
     sourcesFor: async (policy, pods, expected, workloadUids = new Set()) => {
       const { namespace } = policy.metadata;
       const previousSources = sourcesOfPolicy(policy);
-      // A thousand pods may have 256 references each, so every loop yields to the event loop.
-      const yieldIfDue = createYielder();
       const pinned = new Map(previousSources.toReversed().map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]));
-      for (const references of [expected, ...new Set(pods.map(({ refersTo = [] }) => refersTo))]) {
+      for await (const references of inBatches([expected, ...new Set(pods.map(({ refersTo = [] }) => refersTo))]))
         await addPinnedEarlier(pinned, namespace, references);
-        await yieldIfDue();
-      }
       /** The source behind a reference: a pinned pod refers to a copy with another name. */
       const sourceIn = (ref: string) => (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref;
       const required = new Set([...expected].map(sourceIn));
       const [refs, readAtStartup] = [new Set(required), new Set<string>()];
-      for (const { refersTo = [], startsOn = [], optional = [] } of pods) {
+      for await (const { refersTo = [], startsOn = [], optional = [] } of inBatches(pods)) {
         for (const ref of refersTo) refs.add(sourceIn(ref));
         for (const ref of startsOn) readAtStartup.add(sourceIn(ref));
         for (const ref of new Set(refersTo).difference(new Set(optional))) required.add(sourceIn(ref));
-        await yieldIfDue();
       }
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0) for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
       const sources: Source[] = [];
-      for (const ref of [...refs].toSorted()) {
-        await yieldIfDue();
+      for await (const ref of inBatches([...refs].toSorted())) {
         const [kind, name] = ref.split('/') as [Source['kind'], string];
         if (CLUSTER_CONFIG_MAPS.has(name) || (kind === 'Secret' && !sees.secrets(namespace))) continue;
         const last = previousSources.find((it) => it.kind === kind && it.name === name);

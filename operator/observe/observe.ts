@@ -118,11 +118,9 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const renewed = reading.renewed?.filter(({ source }) => !restless.includes(source.replace('/', ' ')));
   const hasConflict = conflict !== null;
   const podInput = { policy, planned: plannerPolicy, progress, workloads, reading, contents, hasConflict, now };
-  const { addresses, isReplacing, situation } = context.cache.cpuCosts.count(uid, () => observePods(podInput, context));
+  const { addresses, isReplacing, situation } = observePods(podInput, context);
   const { restart, restartOn } = policy.spec.handle;
-  const releases = hasConflict
-    ? undefined
-    : context.cache.cpuCosts.count(uid, () => releasesUnderWay(policy, workloads, { contents, stable: progress?.stable ?? null }));
+  const releases = hasConflict ? undefined : releasesUnderWay(policy, workloads, { contents, stable: progress?.stable ?? null });
   const isKept = (revision: string | null) => contents.some((it) => it.name === revision);
   return {
     policy,

@@ -5,6 +5,7 @@ import { type Source, sourcesOf } from '../../crds/source.ts';
 import { conflictWith, isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
+import { inBatches } from '../../lib/limits/limiters.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
@@ -19,12 +20,10 @@ import type { Turns } from '../runtime/leader-cache.ts';
 export async function findConflict(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
+  { policies }: Pick<Context, 'policies'>,
 ): Promise<string | null> {
-  const yieldIfDue = createYielder();
   // A namespace with 1,000 policies and 1,000 pods has a million pairs.
-  for (const entry of policies.list(policy.metadata.namespace)) {
-    await yieldIfDue();
+  for await (const entry of inBatches(policies.list(policy.metadata.namespace))) {
     if (entry.kind !== 'policy' || !isOlder(entry.policy, policy)) continue;
     const message = conflictWith(entry.policy, policy, pods);
     if (message !== null) return message;
@@ -36,12 +35,10 @@ export async function findConflict(
 export async function sourcesOfYounger(
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
+  { policies }: Pick<Context, 'policies'>,
 ): Promise<readonly Source[]> {
-  const yieldIfDue = createYielder();
   const found: Source[] = [];
-  for (const entry of policies.list(policy.metadata.namespace)) {
-    await yieldIfDue();
+  for await (const entry of inBatches(policies.list(policy.metadata.namespace))) {
     if (entry.kind !== 'policy' || !isReplacing(entry.policy) || takesNoPods(entry.policy) || !isOlder(policy, entry.policy)) continue;
     const { targets, sources } = entry.policy.spec;
     if (pods.some(({ labels }) => matches(targets.selector, labels))) found.push(...sourcesOf(sources));
@@ -53,12 +50,10 @@ export async function sourcesOfYounger(
 export async function reloadedIn(
   pods: readonly Pod[],
   namespace: string,
-  { policies, createYielder }: Pick<Context, 'policies' | 'createYielder'>,
+  { policies }: Pick<Context, 'policies'>,
 ): Promise<ReadonlySet<string>> {
-  const yieldIfDue = createYielder();
   const reloaded = new Set<string>();
-  for (const entry of policies.list(namespace)) {
-    await yieldIfDue();
+  for await (const entry of inBatches(policies.list(namespace))) {
     if (entry.kind !== 'policy' || isReplacing(entry.policy) || takesNoPods(entry.policy)) continue;
     const { metadata, spec } = entry.policy;
     if (metadata.deletionTimestamp !== undefined) continue;

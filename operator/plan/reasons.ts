@@ -171,7 +171,6 @@ const REASONS = {
   RevisionsTooLarge: reason(['text'], ({ text }) => text),
   RightMissing: reason(['text'], ({ text }) => text),
   PolicyTooLarge: reason(['text'], ({ text }) => text),
-  PolicyTooCostly: reason([], () => 'the operator reconciles this policy less often, since each reconcile takes more than 200 ms of CPU'),
   RevisionGone: reason(['text'], ({ text }) => text),
   RevisionNotKept: reason(['text'], ({ text }) => text),
   PolicyConflict: reason(['text'], ({ text }) => text),

@@ -73,8 +73,6 @@ export type Context = {
   readonly traces: Pick<Traces, 'add'> | null;
   readonly log: Log;
   readonly now: () => Millis;
-  /** Returns a function to await in each round of a long loop. It yields to the event loop, so one large policy does not block the others. */
-  readonly createYielder: () => () => Promise<void>;
   /** The current leadership. */
   readonly lead: {
     /** The Lease's `leaseTransitions`. It is the first number of the epoch, by which sidecars recognize and refuse an old leader. */

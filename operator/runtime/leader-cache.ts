@@ -4,7 +4,6 @@ import { type RecentlyCreated, createRecentlyCreated } from '../../lib/kube/cach
 import type { Burst, Changes } from '../observe/edits.ts';
 import type { KnownWindows } from '../../lib/policy/windows.ts';
 import type { Millis } from '../plan/situation.ts';
-import { type CpuCosts, createCpuCosts } from './cpu-costs.ts';
 import type { TurnedPods } from '../report/history/reload-status.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Replaced } from '../report/traces/pod-spans.ts';
@@ -54,8 +53,6 @@ export type LeaderCache = {
   readonly replaced: Map<string, Replaced | null>;
   /** Decides which policy goes first when several policies read the same edit. */
   readonly turns: Turns;
-  /** The CPU time that reconciles take. */
-  readonly cpuCosts: CpuCosts;
   readonly forget: (policyUid: string) => void;
 };
 
@@ -85,7 +82,6 @@ export function createLeaderCache(): LeaderCache {
     turnedPods: new Map<string, TurnedPods>(),
     stages: new Map<string, Stage | null>(),
     replaced: new Map<string, Replaced | null>(),
-    cpuCosts: createCpuCosts(),
   };
   return {
     content: (uid, revision) => contents.get(uid)?.get(revision),

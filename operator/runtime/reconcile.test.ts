@@ -9,7 +9,7 @@ import { ALL_RIGHTS, SEES_ALL } from '../observe/rights.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
-import { createLoop, createYielder } from './leader/loop.ts';
+import { createLoop } from './leader/loop.ts';
 import type { Context } from './context.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
@@ -363,7 +363,6 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     },
     log: { debug() {}, info() {}, warn() {}, error() {} },
     now: () => NOW,
-    createYielder,
     scales: { workloadFor: async () => null },
     isLabelled: () => false,
     refusals: { completed: async (workload: unknown) => workload },

@@ -42,10 +42,10 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const observedWithoutLogs = await observe(key, context);
   if (observedWithoutLogs === null) return null;
   const observed = await withAppLogs(observedWithoutLogs, context);
-  const planned = withCpuCost(observed, await planAndStoreRevisions(observed, context), context);
+  const planned = await planAndStoreRevisions(observed, context);
   const hasLeft = hasPolicyLeft(planned);
   // An exemption lets a workload create pods without the sidecar or the pinned revision, if its pods fail to start with them.
-  const exemptionPlan = context.cache.cpuCosts.count(observed.policy.metadata.uid, () => planExemptions(observed, planned, context));
+  const exemptionPlan = planExemptions(observed, planned, context);
 
   // This process may have been frozen since the reconcile began, and another replica may lead by now.
   if (!context.lead.isLeading()) return null;
@@ -122,8 +122,8 @@ function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): bo
  * Plans, and stores stable and the candidate as objects before any pod runs them. An edit that cannot be stored is held.
  * In a burst of edits, only the edit that starts a rollout is stored.
  */
-async function planAndStoreRevisions({ policy, contents, situation }: Observed, { revisions, cache }: Context): Promise<Plan> {
-  const planned = cache.cpuCosts.count(policy.metadata.uid, () => plan(situation));
+async function planAndStoreRevisions({ policy, contents, situation }: Observed, { revisions }: Context): Promise<Plan> {
+  const planned = plan(situation);
   if (hasPolicyLeft(planned)) return planned;
   const { stable, candidate } = planned.progress;
   for (const content of contents) {
@@ -132,15 +132,6 @@ async function planAndStoreRevisions({ policy, contents, situation }: Observed, 
     if (message !== null) return plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', message } });
   }
   return planned;
-}
-
-/** Adds the reason PolicyTooCostly while the policy's reconciles are delayed for their CPU time, and removes it afterwards. */
-function withCpuCost({ policy }: Observed, planned: Plan, { cache }: Context): Plan {
-  const { progress } = planned;
-  const isDelayed = cache.cpuCosts.settle(policy.metadata.uid, progress);
-  const otherReasons = progress.reasons.filter(({ reason }) => reason !== 'PolicyTooCostly');
-  if (!isDelayed && otherReasons.length === progress.reasons.length) return planned;
-  return { ...planned, progress: { ...progress, reasons: isDelayed ? [...otherReasons, { reason: 'PolicyTooCostly' }] : otherReasons } };
 }
 
 /** Called right after the record: the next reconcile does not see this change any more, and so would not count it. */

@@ -1,7 +1,7 @@
 import { copyOf } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pods.ts';
-import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
+import { createBucket, createExpiring, createLimiter } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { policiesSelecting, isReplacing } from '../../lib/inject/claim.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
@@ -132,23 +132,20 @@ export type BoundedWait = (namespace: string, subject: string, deadline: number,
 
 const POLL_MS = 50;
 /** Each wait blocks one of the API server's connections, and other reviews need some too. */
-const MAX_CONCURRENT_WAITS = { ofAll: 64, ofNamespace: 32 };
+const MAX_CONCURRENT_WAITS = { perNamespace: 32, total: 64 };
 const TIMEOUT_CACHE = { most: 10_000, forMs: 3_600_000 };
 /** A real namespace and name fit in this length. Only a forged review has longer ones. */
 const MAX_KEY_LENGTH = 512;
 
 export function createBoundedWait(clock: Pick<Clock, 'now' | 'after'>): BoundedWait {
   const timedOut = createExpiring<true>(TIMEOUT_CACHE.most, clock.now);
-  const waitingNamespaces: string[] = [];
-  const isFull = (namespace: string) =>
-    waitingNamespaces.length >= MAX_CONCURRENT_WAITS.ofAll ||
-    waitingNamespaces.filter((it) => it === namespace).length >= MAX_CONCURRENT_WAITS.ofNamespace;
+  const limiter = createLimiter(MAX_CONCURRENT_WAITS);
   return async (namespace, subject, deadline, isDone) => {
     const key = `${namespace}/${subject}`;
-    if (isDone() || isFull(namespace) || key.length > MAX_KEY_LENGTH || timedOut.get(key)) return;
-    waitingNamespaces.push(namespace);
+    const slot = limiter.reserve(namespace);
+    if (isDone() || key.length > MAX_KEY_LENGTH || timedOut.get(key) || !slot.fits(1)) return;
     while (clock.now() < deadline && !isDone()) await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
-    waitingNamespaces.splice(waitingNamespaces.indexOf(namespace), 1);
+    slot.release();
     // `subject` may be a slice of a long string. Without a copy, the whole string would stay in memory.
     if (!isDone()) timedOut.set(copyOf(key), true, clock.now() + TIMEOUT_CACHE.forMs);
   };

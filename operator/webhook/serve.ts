@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { createWeighing } from '../../lib/kube/json-weight.ts';
+import { sizeOfJson } from '../../lib/limits/limiters.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { type Limits, createListener } from '../../lib/http/listener.ts';
@@ -124,7 +124,7 @@ export type Body =
   | { readonly kind: 'whole'; readonly text: string; readonly isHurried: boolean }
   | { readonly kind: 'refused'; readonly status: 413 | 503; readonly message: string };
 
-/** The limit for one body, in bytes of memory as `weighJson` counts. A pod with 3,000 variables needs about 1 MiB. */
+/** The limit for one body, in bytes by `sizeOfJson`. A pod with 3,000 variables needs about 1 MiB. */
 const MAX_BODY_BYTES = 4 << 20;
 /** The limit for all bodies in memory. Any client can send some, and a body stays while its answer waits for the leader. */
 const MAX_TOTAL_BYTES = 16 << 20;
@@ -154,23 +154,32 @@ export function createBodyReader(maxBodyBytes = MAX_BODY_BYTES, maxTotalBytes = 
 
   async function read(request: IncomingMessage): Promise<Body> {
     const chunks: Buffer[] = [];
-    const weigh = createWeighing();
     let size = 0;
     for await (const chunk of request as AsyncIterable<Buffer>) {
-      size = weigh(chunk);
-      if (size > maxBodyBytes)
-        return { kind: 'refused', status: 413, message: `a review may take at most ${maxBodyBytes} bytes of memory` };
-      bodies.set(request, { isRead: false, size });
-      // An API server sends a body within a few ms, so the slowest upload is dropped first.
-      while (totalBytes() > maxTotalBytes) {
-        const [slowest] = [...bodies].find(([, { isRead }]) => !isRead) ?? [request];
-        bodies.delete(slowest);
-        if (slowest === request) return { kind: 'refused', status: 503, message: 'too many reviews at once' };
-        slowest.destroy();
-      }
       chunks.push(chunk);
+      size += chunk.length;
+      const refusal = admit(request, size);
+      if (refusal !== null) return refusal;
     }
+    const json = Buffer.concat(chunks);
+    size = sizeOfJson(json);
+    const refusal = admit(request, size);
+    if (refusal !== null) return refusal;
     bodies.set(request, { isRead: true, size });
-    return { kind: 'whole', text: Buffer.concat(chunks).toString('utf8'), isHurried: totalBytes() > maxTotalBytes / 2 };
+    return { kind: 'whole', text: json.toString('utf8'), isHurried: totalBytes() > maxTotalBytes / 2 };
+  }
+
+  /** Counts the request's body with that size. Returns the refusal if there is no memory for it. */
+  function admit(request: IncomingMessage, size: number): Body | null {
+    if (size > maxBodyBytes) return { kind: 'refused', status: 413, message: `a review may take at most ${maxBodyBytes} bytes of memory` };
+    bodies.set(request, { isRead: false, size });
+    // An API server sends a body within a few ms, so the slowest upload is dropped first.
+    while (totalBytes() > maxTotalBytes) {
+      const [slowest] = [...bodies].find(([, { isRead }]) => !isRead) ?? [request];
+      bodies.delete(slowest);
+      if (slowest === request) return { kind: 'refused', status: 503, message: 'too many reviews at once' };
+      slowest.destroy();
+    }
+    return null;
   }
 }

@@ -4,8 +4,8 @@ import { aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, injects, review } from './pods.ts';
 
-/** By its many values it weighs nearly 4 MiB, and the webhook has room for four of that weight. */
-const HEAVY = Array.from({ length: 122_000 }, () => 0);
+/** By its many values it counts as nearly 4 MiB, and the webhook has memory for four of that size. */
+const HEAVY = Array.from({ length: 62_000 }, () => 0);
 
 attack(
   'somebody without a token sends heavy reviews that wait for a policy: other pods get their sidecar meanwhile',

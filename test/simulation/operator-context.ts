@@ -108,7 +108,6 @@ export function contextOf(
     log: logOf(context, self) as unknown as OperatorContext['log'],
     now: context.wall,
     // A reconcile that yields by the clock of this machine would make another story of the same seed.
-    createYielder: () => async () => {},
     get lead() {
       return {
         transitions: () => self().epoch,

@@ -2145,7 +2145,7 @@ spec:
                   type: string
                   maxLength: 253
                 gates:
-                  description: The results of the measured gates in this bake, as many as fit into a status of 16 KiB. Updated only when the rollout changes its state.
+                  description: The results of the measured gates in this bake. Updated only when the rollout changes its state.
                   type: array
                   maxItems: 17
                   items:
@@ -2305,7 +2305,7 @@ spec:
                       type: integer
                       minimum: 0
                 observedSources:
-                  description: The version of each source that was read last, in the order of spec.sources. Left out if the status would exceed 16 KiB.
+                  description: The version of each source that was read last, in the order of spec.sources.
                   type: array
                   maxItems: 64
                   items:
@@ -2322,7 +2322,7 @@ spec:
                           - ConfigMap
                           - Secret
                       name:
-                        description: The name of the source. It is shortened if the status would exceed 16 KiB.
+                        description: The name of the source.
                         type: string
                         maxLength: 253
                       resourceVersion:
@@ -2452,7 +2452,7 @@ spec:
                           type: integer
                           minimum: 0
                 offenders:
-                  description: "Pods that refused or failed: 20 of them, and fewer where the status would grow beyond 16 KiB."
+                  description: Up to 20 pods that refused or failed.
                   type: array
                   maxItems: 20
                   items:

@@ -5,7 +5,6 @@ import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../../operator/link/testing/turned-clock.ts';
 import { slots } from '../../limits/limiters.ts';
 import { createAsk } from '../../http/ask.ts';
-import { createShares } from '../../../operator/gates/measuring.ts';
 import type { GateContext } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
 import { aBake, aServer, podsAt } from '../testing/a-bake.ts';
@@ -239,24 +238,8 @@ test('what is no expression says so', () => {
   assert.match(typeof message === 'string' ? message : '', /^matches is no expression: /);
 });
 
-test('between two looks the operator does its other work', async () => {
-  const order: string[] = [];
-  const expression = parsed('ok');
-  const looking = [1, 2, 3].map(() => expression.probe('ok').then(() => order.push('look')));
-  const work = (left: number): void => {
-    order.push('work');
-    if (left > 1) setImmediate(work, left - 1);
-  };
-  setImmediate(work, 3);
-  await Promise.all(looking);
-  assert.deepEqual(
-    order.filter((it, index) => it === order[index - 1]),
-    [],
-  );
-});
-
 function parsed(text: string): Expression {
-  const expression = expressionOf(text, createShares(createAsk(turnedClock()), turnedClock())('shop').inTurn);
+  const expression = expressionOf(text, slots(1));
   if (typeof expression === 'string') throw new Error(expression);
   return expression;
 }

@@ -45,15 +45,6 @@ for (const [title, query, measure, expected] of queries) {
   });
 }
 
-test('a measurement keeps its place until its answer is read, and the next one asks only then', async (t) => {
-  const { address, server } = await aPrometheus(t);
-  const askedBeforeRead: number[] = [];
-  const inTurn: InTurn = async (work) => (askedBeforeRead.push(server.asked.length), await work());
-  const { measure } = gate({ address }, aKube(null), inTurn);
-  await Promise.all([1, 2, 3].map(() => measure(aBake(), never)));
-  assert.deepEqual(askedBeforeRead, [1, 2, 3]);
-});
-
 test('a token and a CA come from a Secret, over TLS that is checked', async (t) => {
   const authority = await makeAuthority(Date.now());
   const tls = await issue(authority, ['127.0.0.1'], Date.now());
@@ -193,7 +184,7 @@ function gate(prometheus: object, kube: Pick<GateContext, 'kube'>['kube'] = aKub
   const { policy } = aBake({ gates: { metrics: [{ name: 'errors', prometheus: { query: 'vector(1)', ...prometheus }, max: 1 }] } });
   const [spec] = policy.spec.gates.metrics ?? [];
   assert.ok(spec);
-  return metricsGate(spec, { kube, ask: createAsk(turnedClock(), () => true), inTurn, fewAtOnce: slots(1), podOf: podsAt(null) });
+  return metricsGate(spec, { kube, ask: createAsk(turnedClock(), () => true), inTurn, podOf: podsAt(null) });
 }
 
 /** It has one Secret, which may be sent to that origin, or fails. */

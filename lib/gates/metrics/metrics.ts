@@ -30,10 +30,7 @@ export const metrics: GateRunner<MetricsSpec> = {
 };
 
 /** Queries Prometheus. The first query waits for one interval, because Prometheus has no data of the bake before that. */
-export function metricsGate(
-  spec: MetricsSpec,
-  { kube, ask, inTurn, fewAtOnce, podOf }: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'fewAtOnce' | 'podOf'>,
-): Gate {
+export function metricsGate(spec: MetricsSpec, { kube, ask, inTurn, podOf }: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>): Gate {
   const { address, query, token, ca } = spec.prometheus;
   const base = new URL(address);
   return {
@@ -41,11 +38,10 @@ export function metricsGate(
     spec,
     firstMs: millis(spec.interval),
     everyMs: millis(spec.interval),
-    measure: (bake, signal) => fewAtOnce(() => askPrometheus(bake, signal)),
+    measure: askPrometheus,
   };
 
   async function askPrometheus({ policy, measure }: Parameters<Gate['measure']>[0], signal: AbortSignal): Promise<Outcome> {
-    signal.throwIfAborted();
     const { namespace } = policy.metadata;
     const [bearer, certificates] = await Promise.all([readSecretFor(base.origin, kube, namespace, token), readSecret(kube, namespace, ca)]);
     if (typeof bearer === 'string') return mistake(bearer);

@@ -110,7 +110,6 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
       messages,
       log,
       now: time.now,
-      createYielder: () => async () => {},
       lead: { isLeading: leads },
       policies: { get: () => undefined, list: () => [] },
       reloads: { get: (key) => reloads.get(key), list: () => [...reloads.values()] },

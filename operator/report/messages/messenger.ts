@@ -4,6 +4,7 @@
  */
 
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
+import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { Ask } from '../../../lib/http/ask.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
@@ -81,7 +82,7 @@ export function createMessenger(context: MessengerContext, time?: Time): Messeng
   };
 }
 
-export type MessengerContext = Pick<Context, 'reloads' | 'policies' | 'createYielder' | 'now' | 'log'> & {
+export type MessengerContext = Pick<Context, 'reloads' | 'policies' | 'now' | 'log'> & {
   readonly kube: Pick<Kube, 'list' | 'patch'>;
   readonly lead: Pick<Context['lead'], 'isLeading'>;
   readonly messages: Messages;
@@ -124,11 +125,9 @@ async function deliver(
   signal: AbortSignal,
 ): Promise<Away | null> {
   const { kube, lead, messages, onAnswer, now, log } = context;
-  const yieldIfDue = context.createYielder();
   const due: Reload[] = [];
   const stillRefused = new Set<string>();
-  for (const reload of context.reloads.list()) {
-    await yieldIfDue();
+  for await (const reload of inBatches(context.reloads.list())) {
     // A rollout is tried now unless the receiver refused its newest message, and the backoff still runs.
     const last = messagesOf(reload).at(-1);
     if (last === undefined) continue;

@@ -8,6 +8,7 @@ import type { Election } from '../../../lib/kube/lease.ts';
 import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
+import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { LinkPod } from '../../link/authenticate.ts';
 import { type Log, machineClock } from '../../../lib/process/process.ts';
 import type { Link } from '../../link/link.ts';
@@ -32,7 +33,7 @@ import { policyWithUid } from '../../../lib/policy/read-policy.ts';
 import type { Rights } from '../../observe/rights.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from './epoch.ts';
-import { createChangedPods, createLoop, createYielder } from './loop.ts';
+import { createChangedPods, createLoop } from './loop.ts';
 import { createLeaderCache } from '../leader-cache.ts';
 import { createWebhookPods } from './own-pods.ts';
 
@@ -118,7 +119,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
     isLabelled: watches.isLabelled,
     scales: createScales(kube),
     refusals: createRefusals(kube),
-    discovery: createDiscovery(kube, watches.versionOf, watches.sees, createYielder),
+    discovery: createDiscovery(kube, watches.versionOf, watches.sees),
     slots,
     gates,
     checks,
@@ -132,7 +133,6 @@ export function createLeadership(options: LeadershipOptions): Leadership {
     traces: options.traces,
     log,
     now: Date.now,
-    createYielder,
     lead: {
       transitions: epoch.value,
       since: Date.now(),
@@ -248,11 +248,9 @@ export function createLeadership(options: LeadershipOptions): Leadership {
 
   /** Forgets sidecars that no policy claims any more, so that an old assignment does not reach them later. */
   async function forgetUnclaimed(namespace: string): Promise<void> {
-    const yieldIfDue = createYielder();
-    for (const pod of watches.pods.list(namespace)) {
+    for await (const pod of inBatches(watches.pods.list(namespace))) {
       const claimed = new Set(watches.policiesOf(pod).map((key) => sidecarIn(pod, key)));
       for (const { container, address } of sidecarsIn(pod)) if (!claimed.has(container)) link.forget(address);
-      await yieldIfDue();
     }
   }
 

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { isKube, KubeError } from '../../../lib/kube/errors.ts';
 import { createQueue, type Queue } from '../../../lib/kube/queue.ts';
+import { inBatches } from '../../../lib/limits/limiters.ts';
 import { reconcile } from '../reconcile.ts';
 import type { Context } from '../context.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
@@ -21,8 +22,6 @@ export type Loop = {
 const WORKERS = 8;
 /** The limit for one namespace, so that endless edits there cannot occupy all workers or the API server. */
 const WORKERS_PER_NAMESPACE = 2;
-/** A namespace may use its workers fully for a burst, and half a worker after that. Each reconcile makes about six requests. */
-const NAMESPACE_WORKER_BUDGET = { share: 0.5, burstMs: 60_000 };
 /** Changes within this time share one reconcile. */
 const DEBOUNCE_MS = 20;
 /** A reconcile of 10,000 pods takes about 100 ms. Without a pause, their acks would cause one reconcile after another. */
@@ -42,7 +41,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
   };
   const queue: Queue = createQueue({
     workers: WORKERS,
-    groups: { of: (key) => key.slice(0, key.indexOf('/')), most: WORKERS_PER_NAMESPACE, allowance: NAMESPACE_WORKER_BUDGET },
+    perNamespace: WORKERS_PER_NAMESPACE,
     onStart: metrics.waited,
     work: async (key) => {
       const startedAt = performance.now();
@@ -61,9 +60,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
     },
     restMs: (key) => {
       const entry = context.policies.get(key);
-      if (entry?.kind !== 'policy') return 0;
-      const { metadata, status } = entry.policy;
-      return Math.max(restMs(status?.pods?.total ?? 0, now() - context.lead.since), context.cache.cpuCosts.awayMs(metadata.uid));
+      return entry?.kind === 'policy' ? restMs(entry.policy.status?.pods?.total ?? 0, now() - context.lead.since) : 0;
     },
     onError: (key, error, retryDelayMs) => {
       const [namespace, policy] = key.split('/');
@@ -84,22 +81,6 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
   return { touch: (key) => queue.addAfter(key, DEBOUNCE_MS), stop: queue.stop };
 }
 
-/** A long loop may block the event loop for this long. Then the Lease, sidecars and other namespaces get their turn. */
-const YIELD_AFTER_MS = 10;
-
-/** Returns a function to await in each round of a long loop. It yields to the event loop every 10 ms. */
-export function createYielder(
-  now: () => number = () => performance.now(),
-  yieldToEventLoop: () => Promise<void> = setImmediate,
-): () => Promise<void> {
-  let lastYieldAt = now();
-  return async () => {
-    if (now() - lastYieldAt < YIELD_AFTER_MS) return;
-    await yieldToEventLoop();
-    lastYieldAt = now();
-  };
-}
-
 /**
  * Collects pods whose sidecars reported a change, and calls `touchPolicies` for them a moment later.
  * Finding a pod's policies can take milliseconds, and thousands of sidecars may report at once.
@@ -118,13 +99,7 @@ export function createChangedPods(touchPolicies: (pod: Pod) => void): (pod: Pod)
 
   async function drain(namespace: string, pods: Map<Pod['labels'], Pod>): Promise<void> {
     await setImmediate();
-    const yieldIfDue = createYielder();
-    // The loop also meets pods that are added while it waits.
-    for (const [labels, pod] of pods) {
-      pods.delete(labels);
-      touchPolicies(pod);
-      await yieldIfDue();
-    }
     byNamespace.delete(namespace);
+    for await (const pod of inBatches(pods.values())) touchPolicies(pod);
   }
 }

@@ -4,14 +4,15 @@
  */
 
 import { timingSafeEqual } from 'node:crypto';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer } from 'node:https';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:tls';
 import type { z } from 'zod';
 import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './ask-slot.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
-import { createListener, type Limits, stopReadingAfter } from '../../../lib/http/listener.ts';
-import { createBuckets, createExpiring } from '../../../lib/limits/limiters.ts';
+import { createListener, type Limits } from '../../../lib/http/listener.ts';
+import { readHead, sendAnswer } from '../../../lib/http/request-head.ts';
+import { createBuckets, createExpiring, createLimiter } from '../../../lib/limits/limiters.ts';
 import type { Slots } from './slots.ts';
 
 type SlotPortOptions = {
@@ -48,7 +49,7 @@ const LIMITS: Limits = {
 /** The rate of questions for each namespace. A controller creates about 20 pods a second, so only a flood reaches this limit. */
 const QUESTION_RATE = { perSecond: 200, burst: 2_000 };
 /** The most questions of one namespace that may wait for a reconcile. Each one blocks one of the webhook's 64 connections. */
-const MAX_WAITING = 32;
+const MAX_WAITING = { perNamespace: 32, total: Infinity };
 /** The namespace of a policy is cached, because a lookup searches all policies. */
 const NAMESPACE_CACHE = { most: 10_000, forMs: 60_000 };
 /** The largest valid question has 18 KB. */
@@ -60,25 +61,32 @@ type Reply = { readonly status: number; readonly body: string };
 /** Serves the leader's side of `POST /place` (a SlotQuestion) and `POST /hold` (a HoldQuestion). Only the webhook may call them. */
 export async function serveSlots({ port, serving, token, slots, namespaceOf, clock }: SlotPortOptions): Promise<SlotPort> {
   const mayAsk = createBuckets(QUESTION_RATE, clock);
-  const waitingByNamespace = new Map<string, number>();
+  const waiting = createLimiter(MAX_WAITING);
   const namespaceByPolicy = createExpiring<string>(NAMESPACE_CACHE.most, clock.now);
-  const isWebhook = ({ headers }: IncomingMessage) => isEqualInConstantTime(headers.authorization, `Bearer ${token}`);
   const tls = { minVersion: 'TLSv1.2', handshakeTimeout: 2_000 } as const;
-  const server = createServer({ ...TIMEOUTS, ...tls, ...serving, maxHeaderSize: 4096 }, (request, response) => {
+  const server = createServer(TIMEOUTS, (request, response) => {
     answer(request).then(
       (reply) => respond(request, response, reply),
       // The client closed the connection in the middle of the body.
       () => response.destroy(),
     );
   });
-  stopReadingAfter(server, (request) => !isWebhook(request));
-  server.on('tlsClientError', (_error, socket) => socket.destroy());
+  const tlsServer = createTlsServer({ ...tls, ...serving }, (socket) =>
+    readHead(socket, (head) => {
+      if (typeof head === 'string' || !isEqualInConstantTime(head.headers.authorization, `Bearer ${token}`))
+        return sendAnswer(socket, { status: 401, body: 'the token is not that of the webhook' });
+      // The connection is the webhook's, so the HTTP server gets it with all its requests.
+      server.emit('connection', socket);
+      socket.resume();
+    }),
+  );
+  tlsServer.on('tlsClientError', (_error, socket) => socket.destroy());
   // The server does not listen itself, and only this event starts its timers.
   server.emit('listening');
-  const listener = await createListener({ port, limits: LIMITS, clock, enter: (socket) => server.emit('connection', socket) });
+  const listener = await createListener({ port, limits: LIMITS, clock, enter: (socket) => tlsServer.emit('connection', socket) });
   return {
     port: listener.port,
-    serve: (next) => server.setSecureContext({ ...tls, ...next }),
+    serve: (next) => tlsServer.setSecureContext({ ...tls, ...next }),
     close: async () => {
       server.close();
       await listener.close();
@@ -86,7 +94,6 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   };
 
   async function answer(request: IncomingMessage): Promise<Reply> {
-    if (!isWebhook(request)) return { status: 401, body: 'the token is not that of the webhook' };
     const isHold = request.url === HOLD_PATH;
     if (request.method !== 'POST' || (!isHold && request.url !== SLOT_PATH))
       return { status: 404, body: `there is POST ${SLOT_PATH} and POST ${HOLD_PATH}` };
@@ -121,14 +128,11 @@ export async function serveSlots({ port, serving, token, slots, namespaceOf, clo
   ): Promise<Reply> {
     const namespace = namespaceByPolicy.get(policy) ?? findNamespace(policy);
     if (!mayAsk(namespace)) return { status: 429, body: 'too many questions of this namespace' };
-    const alreadyWaiting = waitingByNamespace.get(namespace) ?? 0;
-    waitingByNamespace.set(namespace, alreadyWaiting + 1);
+    const slot = waiting.reserve(namespace);
     try {
-      return { status: 200, body: JSON.stringify(await decide(isHurried || alreadyWaiting >= MAX_WAITING)) };
+      return { status: 200, body: JSON.stringify(await decide(isHurried || !slot.fits(1))) };
     } finally {
-      const stillWaiting = (waitingByNamespace.get(namespace) ?? 1) - 1;
-      if (stillWaiting > 0) waitingByNamespace.set(namespace, stillWaiting);
-      else waitingByNamespace.delete(namespace);
+      slot.release();
     }
   }
 
