@@ -10,13 +10,17 @@ export type Kind = {
   readonly plural: string;
   readonly singular: string;
   readonly shortName: string;
+  /** Left out: the kind is namespaced. */
+  readonly scope?: 'Cluster';
   readonly description: string;
   /** The maximum length of an object's name, in bytes. Null keeps Kubernetes' limit of 253. */
   readonly nameMax: number | null;
   /** Rules for the whole object. Rules for single fields are in `spec` and `status`. */
   readonly rules: readonly ObjectRule[];
   readonly spec: z.ZodType;
-  readonly status: z.ZodType;
+  /** Fields of the spec, such as `gates.readiness`, whose defaults stay out of the CRD. A stored default would hide the value of a class. */
+  readonly inherited?: readonly string[];
+  readonly status?: z.ZodType;
   readonly columns: readonly Column[];
 };
 

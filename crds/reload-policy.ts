@@ -6,6 +6,7 @@ import { Gates } from './gates/gates.ts';
 import { Handle, HANDLES } from './handles/handle.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { CHANGE, changeName } from './names.ts';
+import { objectName } from './names.ts';
 import { Preflight } from './preflight.ts';
 import { ReloadPolicyStatus } from './reload-policy-status.ts';
 import { type Rule, ruled } from './rule.ts';
@@ -15,7 +16,23 @@ import { Sources, sourcesOf } from './source.ts';
 import { UNWRITTEN } from './structural.ts';
 import { Trigger, Waves, Windows } from './schedule.ts';
 
-const Targets = z.object({ selector: Selector.describe("Selects pods in the policy's own namespace.") });
+export type WorkloadRef = z.output<typeof WorkloadRef>;
+const WorkloadRef = z.object({
+  kind: z.enum(['Deployment', 'StatefulSet', 'DaemonSet']).describe('The kind of the workload.'),
+  name: objectName('name').describe('The name of the workload.'),
+});
+
+const Targets = ruled(
+  z.object({
+    workload: WorkloadRef.optional().describe("Selects the pods of one workload in the policy's own namespace."),
+    selector: Selector.optional().describe("Selects pods in the policy's own namespace by their labels."),
+  }),
+  {
+    cel: 'has(self.workload) != has(self.selector)',
+    message: 'targets must have exactly one of workload and selector',
+    holds: ({ workload, selector }) => (workload === undefined) !== (selector === undefined),
+  },
+);
 
 /** `bake` is the wait before the next wave. The first one is long enough to catch an app that crashes a minute after a bad edit. */
 const DEFAULT_WAVES = [
@@ -30,6 +47,12 @@ const SpecFields = z.object({
     'Up to 64 ConfigMaps and Secrets. One revision spans all of them: cert and config arrive together or not at all. Left out, with restart: those that the pods refer to.',
   ),
   targets: Targets.describe('The pods that get the config.'),
+  className: z
+    .string()
+    .min(1)
+    .max(253)
+    .optional()
+    .describe("The ReloadClass that gives this policy its waves, gates and limits. The policy's own fields win. Left out: no class."),
   handle: Handle.prefault({ restart: {} })
     .meta({ [UNWRITTEN]: true })
     .describe(`How the app of a pod gets another revision: exactly one of restart, ${Object.keys(HANDLES).join(', ')}. Left out: restart.`),
@@ -70,10 +93,10 @@ const SpecFields = z.object({
       'What an edit during a rollout does. Supersede: the rollout ends, and a new one begins. Finish: the new one begins when the old one has ended.',
     ),
   mode: z
-    .enum(['Observe'])
+    .enum(['Enforce', 'Observe'])
     .optional()
     .describe(
-      'Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Left out: edits are rolled out.',
+      'Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Enforce, or left out: edits are rolled out.',
     ),
   releases: z
     .enum(['None', 'Canary'])
@@ -137,6 +160,42 @@ const liveSourcesNeedRestart: Rule<z.output<typeof SpecFields>> = {
 export type ReloadPolicySpec = z.output<typeof ReloadPolicySpec>;
 export const ReloadPolicySpec = ruled(SpecFields, verifiedSourceIsListed, reloadsNeedSources, liveSourcesNeedRestart);
 
+export type ReloadClassSpec = z.output<typeof ReloadClassSpec>;
+export const ReloadClassSpec = SpecFields.pick({
+  preflight: true,
+  trigger: true,
+  waves: true,
+  gates: true,
+  maxUnavailable: true,
+  maxFailures: true,
+  deadline: true,
+  windows: true,
+  onFailure: true,
+  onNewRevision: true,
+  mode: true,
+  releases: true,
+  revisionHistoryLimit: true,
+});
+
+/** A policy inherits these fields entry by entry: its `gates.http` does not drop the `gates.metrics` of its class. Other fields win as a whole. */
+export const MERGED_FIELDS = ['gates', 'preflight'] as const;
+
+export const reloadClassKind: Kind = {
+  kind: 'ReloadClass',
+  plural: 'reloadclasses',
+  singular: 'reloadclass',
+  shortName: 'rlc',
+  scope: 'Cluster',
+  description: 'A ReloadClass has the waves, gates and limits for all ReloadPolicies that name it in spec.className.',
+  nameMax: null,
+  rules: [],
+  spec: ReloadClassSpec.describe('The fields that policies inherit. They mean the same as in a ReloadPolicy.'),
+  columns: [
+    { name: 'Mode', type: 'string', jsonPath: '.spec.mode' },
+    { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+  ],
+};
+
 export const reloadPolicyKind: Kind = {
   kind: 'ReloadPolicy',
   plural: 'reloadpolicies',
@@ -147,6 +206,10 @@ export const reloadPolicyKind: Kind = {
   nameMax: 63,
   rules: [],
   spec: ReloadPolicySpec.describe('The desired behaviour.'),
+  inherited: [
+    ...Object.keys(ReloadClassSpec.shape),
+    ...MERGED_FIELDS.flatMap((field) => Object.keys(SpecFields.shape[field].unwrap().shape).map((entry) => `${field}.${entry}`)),
+  ],
   // Without this default, kstatus would report a new policy as ready before the operator has seen it.
   status: ReloadPolicyStatus.default({ observedGeneration: 0 }).describe(
     'The progress of rollouts. The operator writes it, and keeps no other state.',

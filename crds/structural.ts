@@ -107,22 +107,45 @@ function dropUnneededKeywords(node: Json): Json {
   return Object.fromEntries(Object.entries(node).filter(([keyword, value]) => !isUnneeded(keyword, value)));
 }
 
+/** Drops the defaults of these fields, such as `gates.readiness`. `prefix` is the path of `schema`, such as `gates.`. */
+function withoutDefaults(schema: Structural, fields: readonly string[], prefix = ''): Structural {
+  if (schema.properties === undefined) return schema;
+  const properties = Object.entries(schema.properties).map(([name, property]): readonly [string, Structural] => {
+    const { default: _default, ...rest } = property;
+    return [name, fields.includes(prefix + name) ? withoutDefaults(rest, fields, `${prefix}${name}.`) : property];
+  });
+  return { ...schema, properties: Object.fromEntries(properties) };
+}
+
 /** The CustomResourceDefinition of a kind. */
-export function definition({ kind, plural, singular, shortName, description, nameMax, rules, spec, status, columns }: Kind) {
+export function definition({
+  kind,
+  plural,
+  singular,
+  shortName,
+  scope,
+  description,
+  nameMax,
+  rules,
+  spec,
+  inherited,
+  status,
+  columns,
+}: Kind) {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: { name: `${plural}.${GROUP}` },
     spec: {
       group: GROUP,
-      scope: 'Namespaced',
+      scope: scope ?? 'Namespaced',
       names: { kind, listKind: `${kind}List`, plural, singular, shortNames: [shortName] },
       versions: [
         {
           name: VERSION,
           served: true,
           storage: true,
-          subresources: { status: {} },
+          ...(status && { subresources: { status: {} } }),
           additionalPrinterColumns: columns,
           schema: {
             openAPIV3Schema: {
@@ -133,8 +156,8 @@ export function definition({ kind, plural, singular, shortName, description, nam
                 apiVersion: { type: 'string' },
                 kind: { type: 'string' },
                 metadata: { type: 'object', ...(nameMax ? { properties: { name: { type: 'string', maxLength: nameMax } } } : {}) },
-                spec: structural(spec, 'spec'),
-                status: structural(status, 'status'),
+                spec: withoutDefaults(structural(spec, 'spec'), inherited ?? []),
+                ...(status && { status: structural(status, 'status') }),
               },
               ...(rules.length > 0 && {
                 'x-kubernetes-validations': rules.map(({ cel, message, fieldPath }) => ({ rule: cel, message, fieldPath })),

@@ -16,7 +16,9 @@ import type { Serving } from '../lib/pki/certificates.ts';
 import { keepHeapSmall, machineClock, createLog, VERSION } from '../lib/process/process.ts';
 import { createWebhookMetrics } from './report/metrics/registry.ts';
 import { METRICS_LIMITS, metricsEndpoints, PROBE_LIMITS, probeEndpoints, serveHttp } from '../lib/http/endpoints.ts';
-import { listPolicies, type PolicyEntry, readPolicy } from '../lib/policy/read-policy.ts';
+import { CLASS_WATCH, type ClassEntry } from '../lib/policy/classes.ts';
+import type { Copy } from '../lib/kube/reflector.ts';
+import { inheritAgain, listPolicies, type PolicyEntry, readPolicy } from '../lib/policy/read-policy.ts';
 import { createReflectors } from '../lib/kube/reflectors.ts';
 import { parseWebhookOptions, type WebhookOptions } from './webhook-options.ts';
 
@@ -57,11 +59,15 @@ async function run(options: WebhookOptions): Promise<void> {
   log.info({ version: VERSION, namespace }, 'the webhook starts');
 
   const reflectors = createReflectors({ kube, log, signal });
+  const classes: Copy<ClassEntry> = reflectors.watch({
+    ...CLASS_WATCH,
+    onChange: ({ key }) => inheritAgain(policies.list(), key, classes.get),
+  });
   const policies = reflectors.watch<KubeObject, PolicyEntry>({
     name: POLICIES.plural,
     in: options.namespaces ?? [null],
     at: (scope) => ({ path: pathIn(POLICIES, scope) }),
-    strip: (raw, before): PolicyEntry => readPolicy(raw, before, policies.list),
+    strip: (raw, before): PolicyEntry => readPolicy(raw, before, policies.list, classes.get),
     onChange: () => {},
   });
   metrics.watches({ policies });
@@ -114,7 +120,7 @@ async function run(options: WebhookOptions): Promise<void> {
     inject: (pod, selecting) => injectEach(pod, selecting, sidecarOptions),
     policiesFor: createPolicyFinder({
       known: knownPolicies,
-      list: (policyNamespace) => listPolicies(kube, policyNamespace, LIST_TIMEOUT_MS),
+      list: (policyNamespace) => listPolicies(kube, policyNamespace, LIST_TIMEOUT_MS, classes.get),
       clock,
     }),
     pin: createPinning({ askSlot, newSlot: randomUUID }),

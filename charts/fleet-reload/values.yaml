@@ -88,14 +88,20 @@ messages:
   # Who is told of rollouts, such as [{name: team, kind: Slack, secret: slack-team}]. The Secret, in the operator's namespace, has the keys url and key. See docs/messages.md.
   receivers: []
 
+defaultClass:
+  # Creates the ReloadClass default. Policies of protected namespaces use it, unless an annotation names another class. It stays after an uninstall.
+  create: true
+  # Its spec, such as {mode: Observe}.
+  spec: {}
+
 crds:
-  # The definitions of ReloadPolicy and Reload come, and are upgraded, with the release.
+  # The definitions of ReloadPolicy, ReloadClass and Reload come, and are upgraded, with the release.
   install: true
   # They stay when the release is uninstalled, and with them all policies. false: all policies and Reloads are deleted with them.
   keep: true
 
 roles:
-  # Aggregates our kinds to the roles view, edit and admin, and makes a role for who approves, pauses, promotes, aborts and retries.
+  # Aggregates our kinds to the roles view, edit and admin, and makes a role for who approves, pauses, promotes, aborts and retries. Lets every user read ReloadClasses.
   create: true
 
 serviceAccount:

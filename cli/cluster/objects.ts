@@ -3,19 +3,19 @@
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { CLASSES, pathOf, POLICIES, RELOADS } from '../../lib/kube/paths.ts';
+import type { KubeObject } from '../../lib/kube/watch-events.ts';
+import { type ClassLookup, inherit, overlay, readClass, splitOwnSpec } from '../../lib/policy/classes.ts';
 import type { Cluster } from './cluster.ts';
 import { suggestName } from '../terminal/nearest.ts';
 
-const POLICIES = { apiVersion: API_VERSION, plural: 'reloadpolicies' };
-const RELOADS = { apiVersion: API_VERSION, plural: 'reloads' };
-
-/** The API server fills in most defaults, but not `handle`. A CRD that is older than the plugin lacks more defaults. */
+/** The API server fills in no defaults for `handle`, and for fields that a class may give. */
 const DEFAULTS = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'any' } } } });
 
 export async function listPolicies({ kube, namespace }: Cluster, { everywhere = false } = {}): Promise<readonly ReloadPolicy[]> {
   const { items } = await kube.list<ReloadPolicy>(pathOf(POLICIES, everywhere ? {} : { namespace }));
-  return items.map((item) => withDefaults({ ...item, apiVersion: API_VERSION, kind: 'ReloadPolicy' as const }));
+  const classOf = await readClasses(kube, items);
+  return items.map((item) => withEffectiveSpec({ ...item, apiVersion: API_VERSION, kind: 'ReloadPolicy' as const }, classOf));
 }
 
 /** Throws a message for the user if the policy does not exist. */
@@ -29,12 +29,20 @@ export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadP
 
 export async function findPolicy({ kube, namespace }: Cluster, name: string): Promise<ReloadPolicy | null> {
   const policy = await kube.get<ReloadPolicy>(policyPath(namespace, name));
-  return policy && withDefaults(policy);
+  return policy && withEffectiveSpec(policy, await readClasses(kube, [policy]));
 }
 
-/** Unknown fields are kept, so that `get -o yaml` shows them. */
-export function withDefaults(policy: ReloadPolicy): ReloadPolicy {
-  return { ...policy, spec: { ...DEFAULTS, ...policy.spec } };
+/** Adds the defaults and the fields of the class to a stored policy. Unknown fields are kept, so that `get -o yaml` shows them. */
+export function withEffectiveSpec(policy: ReloadPolicy, classOf: ClassLookup): ReloadPolicy {
+  return { ...policy, spec: inherit(splitOwnSpec(overlay(DEFAULTS, policy.spec), policy.spec), classOf).spec };
+}
+
+/** Lists the classes, if one of the policies names a class. The chart lets every user read them. */
+export async function readClasses(kube: Cluster['kube'], policies: readonly ReloadPolicy[]): Promise<ClassLookup> {
+  const isNeeded = policies.some(({ spec }) => spec.className !== undefined);
+  const { items } = isNeeded ? await kube.list<KubeObject>(pathOf(CLASSES)) : { items: [] };
+  const classes = new Map(items.map((item) => [item.metadata.name, readClass(item)]));
+  return (name) => classes.get(name);
 }
 
 export function policyPath(namespace: string, name: string): string {

@@ -8,7 +8,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
 import { describeError } from '../terminal/outcome.ts';
 import type { Cluster } from './cluster.ts';
@@ -29,7 +29,7 @@ const MAX_LOG_BYTES = 256 * 1024;
 
 /** Lists the policy's pods, as `selectPods` filters and sorts them. */
 export async function listPods({ kube }: Cluster, { metadata: { namespace }, spec }: ReloadPolicy): Promise<readonly Pod[]> {
-  const { matchLabels = {} } = spec.targets.selector;
+  const { matchLabels = {} } = spec.targets.selector ?? {};
   const labelSelector = Object.entries(matchLabels)
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
@@ -40,10 +40,10 @@ export async function listPods({ kube }: Cluster, { metadata: { namespace }, spe
   );
 }
 
-/** The pods that match the selector, sorted by name. Ended, terminating and Job pods are left out. */
+/** The pods that the policy selects, sorted by name. Ended, terminating and Job pods are left out. */
 export function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec']): readonly Pod[] {
   return pods
-    .filter(({ labels, phase, terminating, isJob }) => matches(targets.selector, labels) && phase !== 'ended' && !terminating && !isJob)
+    .filter((pod) => selects(targets, pod) && pod.phase !== 'ended' && !pod.terminating && !pod.isJob)
     .toSorted((a, b) => a.name.localeCompare(b.name));
 }
 

@@ -5,13 +5,14 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { pathIn, POLICIES, RELOADS } from '../../lib/kube/paths.ts';
+import { CLASSES, pathIn, POLICIES, RELOADS } from '../../lib/kube/paths.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { byAge } from '../../lib/policy/policy-reloads.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { withDefaults } from '../cluster/objects.ts';
+import { readClass } from '../../lib/policy/classes.ts';
+import { withEffectiveSpec } from '../cluster/objects.ts';
 import { isReady, managedBy, reportFromPin, selectPods, type ObservedPod, readSidecarReport } from '../cluster/pods.ts';
 import { withoutRequest } from '../terminal/outcome.ts';
 import { createGateLines } from './gate-lines.ts';
@@ -49,7 +50,9 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
   };
   const watch = <R extends KubeObject, T>(resource: typeof PODS, strip: (object: R, before?: T) => T): Store<T> =>
     reflect<R, T>({ kube, path: pathIn(resource, namespace), strip, onChange, onRefused: onChange, signal, log: SILENT });
-  const policies = watch<ReloadPolicy, ReloadPolicy>(POLICIES, withDefaults);
+  const classes = reflect({ kube, path: pathIn(CLASSES, null), strip: readClass, onChange, signal, log: SILENT });
+  const policies = watch<ReloadPolicy, ReloadPolicy>(POLICIES, (policy) => policy);
+  const effectivePolicies = () => policies.list().map((policy) => withEffectiveSpec(policy, classes.get));
   const reloads = watch<Reload, Reload>(RELOADS, (reload) => reload);
   const pods = watch<RawPod, Pod>(PODS, stripPod);
   // A failed list is ignored here: `watchFailure` reports it.
@@ -57,7 +60,8 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
 
   const logs = createReportCache(kube);
   const charts = createGateLines(kube);
-  const targets = () => policies.list().map((policy) => ({ policy, pods: selectPods(pods.list(policy.metadata.namespace), policy.spec) }));
+  const targets = () =>
+    effectivePolicies().map((policy) => ({ policy, pods: selectPods(pods.list(policy.metadata.namespace), policy.spec) }));
   const pollLogsAndCharts = async () => {
     while (!signal.aborted) {
       if (isPageOpen() && pods.isSynced()) {
@@ -85,7 +89,7 @@ export function watchCluster(kube: Kube, namespace: string | null, signal: Abort
         .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)),
       failing: watchFailure(policies) ?? watchFailure(reloads),
     }),
-    policies: () => policies.list(),
+    policies: effectivePolicies,
     reloads: (reloadNamespace) => reloads.list(reloadNamespace).toSorted(byAge),
     changed: () => nextChange.promise,
   };

@@ -49,7 +49,7 @@ test('nor of one whose native sidecar is signalled, and runs as the user of ours
 });
 
 for (const [pod, policies, report, says, message] of [
-  [{ ...POD, metadata: {} }, [POLICY], WORDS, /^none does: give it the labels/, 'no policy selects it'],
+  [{ ...POD, metadata: {} }, [POLICY], WORDS, /^none does: see spec.targets/, 'no policy selects it'],
   [
     POD,
     [POLICY, aPolicy(healthy, 'too')],

@@ -3,7 +3,7 @@
 
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { policiesSelecting, provingPolicy, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
+import { identify, policiesSelecting, provingPolicy, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
 import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
@@ -26,10 +26,10 @@ export function checkPod(
   getReport: (sidecar: string) => PodReport | string,
   isNamespaceLabelled: boolean | null = null,
 ): readonly Finding[] {
-  const selectingPolicies = policiesSelecting(pod.metadata?.labels ?? {}, policies);
+  const selectingPolicies = policiesSelecting(identify(pod.metadata), policies);
   const selectedTitle = 'a policy selects the pod';
   if (selectingPolicies.length === 0)
-    return [{ title: selectedTitle, problem: `none does: give it the labels of a policy's spec.targets.selector` }];
+    return [{ title: selectedTitle, problem: `none does: see spec.targets of the policies, and kubectl reload status` }];
   const strippedPod = stripPod(pod as unknown as RawPod);
   const policyFindings = selectingPolicies.flatMap((policy, i) => {
     const { name } = policy.metadata;
@@ -48,7 +48,7 @@ export function checkPod(
   });
   // A scheduling gate holds the pod until the first pod of a new pod template (a release) has passed. The pod does not run yet.
   if (strippedPod.isHeld) {
-    const name = provingPolicy(pod.metadata?.labels ?? {}, policies)?.metadata.name ?? selectingPolicies[0]?.metadata.name;
+    const name = provingPolicy(identify(pod.metadata), policies)?.metadata.name ?? selectingPolicies[0]?.metadata.name;
     const problem = `it waits for the first pod of its release: see until when, and what to do, by get ${name}`;
     return [
       { title: selectedTitle, problem: null },

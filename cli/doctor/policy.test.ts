@@ -34,7 +34,7 @@ for (const [status, says, unknown, title] of [
   ],
   [
     { ...healthy, pods: { ...all, total: 0, managed: 0, connected: 0 } },
-    /^its selector matches no pod: compare spec\.targets\.selector with the labels of the pods$/,
+    /^it selects no pod: compare spec\.targets with the workloads, or the labels of the pods$/,
     true,
     'one without pods',
   ],
@@ -67,7 +67,7 @@ const workload = (labels: Readonly<Record<string, string>>, annotations: Readonl
 const WAVE = { 'wave.pusher.com/update-on-config-change': 'true' };
 
 test('a workload that another tool restarts, too, is named with what to do', () => {
-  const { matchLabels = {} } = aPolicy({}).spec.targets.selector;
+  const { matchLabels = {} } = aPolicy({}).spec.targets.selector ?? {};
   assert.match(
     findOtherRestarts([aPolicy({})], [workload(matchLabels, WAVE)]) ?? '',
     /^wave restarts those of Deployment web: remove its annotations/,

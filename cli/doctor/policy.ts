@@ -1,6 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { findToolSetups } from '../migrate/migrate.ts';
@@ -30,7 +30,7 @@ type Counts = { readonly total: number; readonly managed: number; readonly conne
 
 function describeMissingPods(name: string, { total, managed, connected }: Counts): string | null {
   const hint = `see which by get ${name}, and why by doctor with its name`;
-  if (total === 0) return 'its selector matches no pod: compare spec.targets.selector with the labels of the pods';
+  if (total === 0) return 'it selects no pod: compare spec.targets with the workloads, or the labels of the pods';
   if (managed < total) return `${total - managed} of ${total} pods ${total - managed === 1 ? 'takes' : 'take'} no part: ${hint}`;
   return connected < managed
     ? `${managed - connected} of ${managed} sidecars ${managed - connected === 1 ? 'is' : 'are'} not connected: ${hint}`
@@ -52,7 +52,7 @@ export async function checkOtherTools(cluster: Cluster): Promise<readonly Findin
 /** Names the policies' workloads that another tool also restarts, or returns null. With such a tool, an edit reaches all pods without waves. */
 export function findOtherRestarts(policies: readonly ReloadPolicy[], objects: readonly AnnotatedObject[]): string | null {
   const workloads = objects.filter((it) =>
-    policies.some(({ spec }) => matches(spec.targets.selector, it.spec?.template?.metadata?.labels ?? {})),
+    policies.some(({ spec }) => selects(spec.targets, { labels: it.spec?.template?.metadata?.labels ?? {}, owner: nameOf(it) })),
   );
   const restarted = workloads.flatMap((workload) =>
     findToolSetups(workload, objects).map(({ tool }) => `${tool} restarts those of ${nameOf(workload)}`),

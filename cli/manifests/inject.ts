@@ -83,6 +83,7 @@ function injectObject(object: unknown, policies: readonly ReloadPolicy[], option
     template.pod,
     policies.filter(({ metadata }) => metadata.namespace === '' || namespace === undefined || metadata.namespace === namespace),
     options,
+    label,
   );
   // Each injection builds on the one before, so the last one has all sidecars.
   const injected = injections.findLast(({ kind }) => kind === 'injected');

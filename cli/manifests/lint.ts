@@ -2,7 +2,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { isReplacing, replacesPods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/windows.ts';
 import { provesEdits } from '../cluster/proof.ts';
 import { type Outcome, describeError } from '../terminal/outcome.ts';
@@ -92,10 +92,11 @@ function windowMistakes({ location, policy }: LocatedPolicy): readonly string[] 
 
 function selectorMistakes({ location, policy }: LocatedPolicy, { templates }: Files): readonly string[] {
   const templatesInNamespace = templates.filter(({ template }) => sameNamespace(policy, template.namespace));
-  if (templatesInNamespace.length === 0 || templatesInNamespace.some(({ template }) => selects(policy, template))) return [];
-  return [
-    `${location}: ReloadPolicy ${policy.metadata.name}: spec.targets.selector selects none of the pods in the files: give it labels of a pod template`,
-  ];
+  if (templatesInNamespace.length === 0 || templatesInNamespace.some(({ template }) => selectsTemplate(policy, template))) return [];
+  const mistake = policy.spec.targets.selector
+    ? 'spec.targets.selector selects none of the pods in the files: give it labels of a pod template'
+    : `spec.targets.workload is none of the workloads in the files: they have ${templatesInNamespace.map(({ template }) => template.label).join(', ')}`;
+  return [`${location}: ReloadPolicy ${policy.metadata.name}: ${mistake}`];
 }
 
 function sourceMistakes({ location, policy }: LocatedPolicy, { sources }: Files): readonly string[] {
@@ -126,10 +127,10 @@ type Source = {
 function templateMistakes({ location, template }: LocatedTemplate, { policies }: Files): readonly string[] {
   const selectingPolicies = policies
     .map(({ policy }) => policy)
-    .filter((policy) => sameNamespace(policy, template.namespace) && selects(policy, template));
+    .filter((policy) => sameNamespace(policy, template.namespace) && selectsTemplate(policy, template));
   if (selectingPolicies.length === 0) return [];
   const replacing = selectingPolicies.filter(replacesPods).map(({ metadata }) => metadata.name);
-  const refused = injectEach(template.pod, selectingPolicies, PLACEHOLDER_OPTIONS).flatMap((it) =>
+  const refused = injectEach(template.pod, selectingPolicies, PLACEHOLDER_OPTIONS, template.label).flatMap((it) =>
     it.kind === 'refused' ? [`${location}: ${template.label} is refused by policy ${it.policy}: ${it.message}`] : [],
   );
   return replacing.length > 1
@@ -137,8 +138,8 @@ function templateMistakes({ location, template }: LocatedTemplate, { policies }:
     : refused;
 }
 
-function selects({ spec }: ReloadPolicy, { pod }: PodTemplateRef): boolean {
-  return matches(spec.targets.selector, pod.metadata?.labels ?? {});
+function selectsTemplate({ spec }: ReloadPolicy, { pod, label }: PodTemplateRef): boolean {
+  return selects(spec.targets, { labels: pod.metadata?.labels ?? {}, owner: label });
 }
 
 /** An object without a namespace matches every namespace. */

@@ -2,9 +2,10 @@ import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { findPolicy, getPolicy } from '../cluster/objects.ts';
+import { findPolicy, getPolicy, readClasses } from '../cluster/objects.ts';
 import { parseObjects, type LocatedObject, readFiles } from '../manifests/files.ts';
 import { parsePolicy } from '../manifests/policies.ts';
+import { inherit, splitOwnSpec } from '../../lib/policy/classes.ts';
 import { Misuse } from '../terminal/outcome.ts';
 
 /** The input of `plan`. `present` is the policy in the cluster, or null if the policy is new. */
@@ -28,7 +29,7 @@ export async function readProposal(
     return { policy, present: policy, edits: requireSourceEdits(parseObjects(readFiles(editedFiles)), policy) };
   }
   const objects = parseObjects(readFiles(filename));
-  const policyInFile = choosePolicy(policiesAmong(objects), name);
+  const policyInFile = choosePolicy(await policiesAmong(objects, cluster), name);
   const policyNamespace = policyInFile.metadata.namespace || cluster.namespace;
   if (namespace !== undefined && policyNamespace !== namespace)
     throw new Misuse(`${policyInFile.metadata.name} is of the namespace ${policyNamespace}, and --namespace says ${namespace}`);
@@ -41,12 +42,18 @@ export async function readProposal(
   };
 }
 
-function policiesAmong(objects: readonly LocatedObject[]): readonly ReloadPolicy[] {
-  return objects.flatMap(({ location, value }) => {
+/** Each policy has the fields of its class in the cluster. */
+async function policiesAmong(objects: readonly LocatedObject[], { kube }: Cluster): Promise<readonly ReloadPolicy[]> {
+  const policies = objects.map(async ({ location, value }) => {
     const { policy = null, problems = [] } = parsePolicy(value) ?? {};
     if (problems.length > 0) throw new Misuse(problems.map((it) => `${location}: ${it}`).join('\n'));
-    return policy ?? [];
+    if (policy === null) return [];
+    const own = splitOwnSpec(policy.spec, (value as { readonly spec: unknown }).spec);
+    const { spec, classFault } = inherit(own, await readClasses(kube, [policy]));
+    if (classFault !== undefined) throw new Misuse(`${location}: ${classFault}`);
+    return [{ ...policy, spec }];
   });
+  return (await Promise.all(policies)).flat();
 }
 
 function choosePolicy(policies: readonly ReloadPolicy[], name: string | undefined): ReloadPolicy {

@@ -2,7 +2,7 @@ import { API_VERSION, type Kind } from '../../crds/kind.ts';
 import { type Structural, structural } from '../../crds/structural.ts';
 
 /** The reference page of a kind, in Markdown. */
-export function reference({ kind, plural, shortName, description, rules: objectRules, spec, status, columns }: Kind): string {
+export function reference({ kind, plural, shortName, description, rules: objectRules, spec, columns }: Kind, status: Kind['spec']): string {
   const specSchema = structural(spec, 'spec');
   const statusSchema = structural(status, 'status');
   return `<!-- Made by hack/generate/crds.ts from the zod types in crds/: change those. -->

@@ -6,7 +6,7 @@ import { type Structural, structural } from '../../crds/structural.ts';
 
 const fields = KINDS.flatMap(({ kind, spec, status }) => [
   ...below(structural(spec), `${kind}.spec`),
-  ...below(structural(status), `${kind}.status`),
+  ...(status ? below(structural(status), `${kind}.status`) : []),
 ]);
 
 test('every field says what it is', () => {

@@ -9,11 +9,11 @@ import { externalConfigKind } from '../../crds/external-config.ts';
 import { GROUP, type Kind } from '../../crds/kind.ts';
 import { reference } from './api-reference.ts';
 import { reloadKind } from '../../crds/reload.ts';
-import { reloadPolicyKind } from '../../crds/reload-policy.ts';
+import { reloadClassKind, reloadPolicyKind } from '../../crds/reload-policy.ts';
 
 export type Generated = { readonly path: URL; readonly text: string };
 
-export const KINDS: readonly Kind[] = [reloadPolicyKind, reloadKind, externalConfigKind];
+export const KINDS: readonly Kind[] = [reloadPolicyKind, reloadClassKind, reloadKind, externalConfigKind];
 
 export function generated(): readonly Generated[] {
   return [...KINDS.flatMap(filesOf), guide()];
@@ -25,7 +25,8 @@ function filesOf(kind: Kind): readonly Generated[] {
   return [
     { path: fromRoot(`crds/${name}`), text },
     { path: fromRoot(`charts/fleet-reload/definitions/${name}`), text },
-    { path: fromRoot(`docs/reference/${kind.singular}.md`), text: reference(kind) },
+    // A class has no fields of its own, so the page of the policy describes it.
+    ...(kind.status ? [{ path: fromRoot(`docs/reference/${kind.singular}.md`), text: reference(kind, kind.status) }] : []),
   ];
 }
 

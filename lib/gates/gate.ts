@@ -7,7 +7,7 @@ import type { z } from 'zod';
 import type { GateQuestion } from '../protocol/protocol.ts';
 import type { Gate as Planned, Measure, Measurement, Millis } from '../../operator/plan/situation.ts';
 import type { ObjectMeta } from '../../crds/kind.ts';
-import type { Selector } from '../../crds/selector.ts';
+import type { Targets } from '../kube/selector.ts';
 import type { Sources } from '../../crds/source.ts';
 import type { Kube } from '../kube/client.ts';
 import type { QuotedStatus } from '../text/one-line.ts';
@@ -43,7 +43,7 @@ export type GatedPolicy = {
   readonly metadata: ObjectMeta;
   readonly spec: {
     readonly sources: z.output<typeof Sources>;
-    readonly targets: { readonly selector: z.output<typeof Selector> };
+    readonly targets: Targets;
     readonly handle: { readonly restart?: object | undefined };
   };
   readonly status?: (QuotedStatus & { readonly stableRevision?: string | undefined }) | undefined;

@@ -19,16 +19,17 @@ for (const [policies, all, why] of [
   [[leaving, newer], [newer], 'one that is being deleted has nothing any more'],
   [[], [], 'no policy, no claim'],
 ] as const) {
-  test(`a pod that is selected: ${why}`, () => assert.deepEqual(policiesSelecting({ app: 'web' }, policies), all));
+  test(`a pod that is selected: ${why}`, () => assert.deepEqual(policiesSelecting({ labels: { app: 'web' }, owner: null }, policies), all));
 }
 
-test('a pod that no policy selects has none', () => assert.deepEqual(policiesSelecting({ app: 'batch' }, [older]), []));
+test('a pod that no policy selects has none', () =>
+  assert.deepEqual(policiesSelecting({ labels: { app: 'batch' }, owner: null }, [older]), []));
 
 test('of several policies that restart pods the oldest one replaces a pod, whoever else reloads it', () => {
   const restarts = { ...SPEC, handle: { restart: {} } };
   const [first, second] = [aged('r1', '2026-02-01T00:00:00Z', {}, restarts), aged('r2', '2026-02-02T00:00:00Z', {}, restarts)];
-  assert.equal(replacingPolicy({ app: 'web' }, [second, older, first]), first);
-  assert.equal(replacingPolicy({ app: 'web' }, [older]), null);
+  assert.equal(replacingPolicy({ labels: { app: 'web' }, owner: null }, [second, older, first]), first);
+  assert.equal(replacingPolicy({ labels: { app: 'web' }, owner: null }, [older]), null);
 });
 
 const web = sidecarOf(older);

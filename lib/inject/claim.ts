@@ -6,22 +6,25 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf, type Pod } from '../kube/pods.ts';
-import { matches } from '../kube/selector.ts';
+import { type Selectable, selects } from '../kube/selector.ts';
 import { SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 
-/** The policies that select a pod of these labels, the oldest first. */
-export function policiesSelecting(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
+/** Returns the labels and the workload of a pod that is being created. */
+export function identify(metadata: OwnerMetadata = {}): Selectable {
+  return { labels: metadata.labels ?? {}, owner: ownerOf(metadata as Parameters<typeof ownerOf>[0]).owner };
+}
+
+/** The policies that select the pod, the oldest first. */
+export function policiesSelecting(pod: Selectable, policies: readonly ReloadPolicy[]): readonly ReloadPolicy[] {
   return policies
-    .filter(
-      (policy) => policy.metadata.deletionTimestamp === undefined && !takesNoPods(policy) && matches(policy.spec.targets.selector, labels),
-    )
+    .filter((policy) => policy.metadata.deletionTimestamp === undefined && !takesNoPods(policy) && selects(policy.spec.targets, pod))
     .toSorted((a, b) => (isOlder(a, b) ? -1 : 1));
 }
 
-/** The policy that replaces a pod of these labels. A pod is made with one revision, so it is the oldest such policy. */
-export function replacingPolicy(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
-  return policiesSelecting(labels, policies).find(replacesPods) ?? null;
+/** The policy that replaces the pod. A pod is made with one revision, so it is the oldest such policy. */
+export function replacingPolicy(pod: Selectable, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
+  return policiesSelecting(pod, policies).find(replacesPods) ?? null;
 }
 
 /** Whether new pods of a release (a new pod template) wait until its first pod has run well. */
@@ -29,9 +32,9 @@ export function provesReleases(policy: ReloadPolicy): boolean {
   return policy.spec.releases === 'Canary' && !takesNoPods(policy);
 }
 
-/** Returns the oldest policy that selects these labels and has `releases: Canary`. */
-export function provingPolicy(labels: Readonly<Record<string, string>>, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
-  return policiesSelecting(labels, policies).find(provesReleases) ?? null;
+/** Returns the oldest policy that selects the pod and has `releases: Canary`. */
+export function provingPolicy(pod: Selectable, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
+  return policiesSelecting(pod, policies).find(provesReleases) ?? null;
 }
 
 type OwnerMetadata = {
@@ -128,7 +131,7 @@ export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 's
 export function conflictWith(older: ReloadPolicy, policy: ReloadPolicy, pods: readonly Pod[]): string | null {
   const { metadata, spec } = older;
   if (metadata.deletionTimestamp !== undefined || takesNoPods(older)) return null;
-  const sharedPods = pods.filter(({ labels }) => matches(spec.targets.selector, labels));
+  const sharedPods = pods.filter((pod) => selects(spec.targets, pod));
   const [first] = sharedPods;
   if (first === undefined) return null;
   const message = (pod: Pod, what: string) => `conflict: pod ${pod.name} ${what}. This policy rolls out nothing`;

@@ -5,7 +5,7 @@ import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
 import { isJob } from '../kube/pods.ts';
 import { referencesIn, type Referring } from '../kube/references.ts';
 import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
-import { policiesSelecting, isReplacing, sidecarOf, type SidecarOf, startsOn as stableOf } from './claim.ts';
+import { identify, policiesSelecting, isReplacing, sidecarOf, type SidecarOf, startsOn as stableOf } from './claim.ts';
 import { type Contested, contestedIn, checkContested, withoutVolumes } from './contested-volumes.ts';
 import { filledBy, type FoundSidecar, findSidecar, withReadOnlyMounts, withSinglePaths, withMountPoints } from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
@@ -39,10 +39,11 @@ export function injectEach(
   pod: PodManifest,
   policies: readonly ReloadPolicy[],
   options: InjectOptions,
+  owner = identify(pod.metadata).owner,
 ): readonly [Injection, ...Injection[]] {
   const labels = pod.metadata?.labels ?? {};
   if (labels[INJECT_LABEL] === 'false') return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
-  const selecting = policiesSelecting(labels, policies);
+  const selecting = policiesSelecting({ labels, owner }, policies);
   const replacing = selecting.find(isReplacing);
   const [oldest, ...others] = selecting.filter((policy) => !isReplacing(policy)).slice(0, MAX_SIDECARS);
   if (selecting.length === 0) return [{ kind: 'none', message: 'no ReloadPolicy selects the pod' }];

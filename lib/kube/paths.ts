@@ -29,6 +29,7 @@ function segment(what: string, text: string): string {
 }
 
 export const POLICIES = { apiVersion: API_VERSION, plural: 'reloadpolicies' };
+export const CLASSES = { apiVersion: API_VERSION, plural: 'reloadclasses' };
 export const RELOADS = { apiVersion: API_VERSION, plural: 'reloads' };
 
 export function policiesAt(namespace: string, name: string, subresource?: 'status'): string {

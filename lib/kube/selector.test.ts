@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { matches, type Selector } from './selector.ts';
+import { matches, type Selector, selects } from './selector.ts';
 
 const pod = { app: 'web', tier: 'front' };
 const cases: [selector: Selector, holds: boolean, why: string][] = [
@@ -18,3 +18,10 @@ const cases: [selector: Selector, holds: boolean, why: string][] = [
 for (const [selector, holds, why] of cases) {
   test(`${JSON.stringify(selector)} ${holds ? 'selects' : 'leaves'} the pod: ${why}`, () => assert.equal(matches(selector, pod), holds));
 }
+
+test('targets.workload selects the pods of that kind and name, whatever their labels are', () => {
+  const owners = ['Deployment web', 'StatefulSet web', 'Deployment my-web', null];
+  const isSelected = (owner: string | null) =>
+    selects({ workload: { kind: 'Deployment', name: 'web' } }, { labels: { app: 'web' }, owner });
+  assert.deepEqual(owners.filter(isSelected), ['Deployment web']);
+});

@@ -12,6 +12,21 @@ export type Selector = {
     | undefined;
 };
 
+/** A pod, or the pods of a template. `owner` is the workload, such as `Deployment web`. */
+export type Selectable = { readonly labels: Labels; readonly owner: string | null };
+
+/** A policy's `spec.targets`. It has exactly one of the two fields. */
+export type Targets = {
+  readonly workload?: { readonly kind: string; readonly name: string } | undefined;
+  readonly selector?: Selector | undefined;
+};
+
+/** A workload's pods are found by their owner, not by its selector: the selectors of two workloads may overlap. */
+export function selects({ workload, selector }: Targets, { labels, owner }: Selectable): boolean {
+  if (workload === undefined) return selector !== undefined && matches(selector, labels);
+  return owner !== null && owner.endsWith(workload.name) && owner === `${workload.kind} ${workload.name}`;
+}
+
 export function matches({ matchLabels, matchExpressions = [] }: Selector, labels: Labels): boolean {
   // This runs for every pod and policy of a namespace, so it allocates nothing.
   for (const key in matchLabels) if (labels[key] !== matchLabels[key]) return false;

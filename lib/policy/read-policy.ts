@@ -8,13 +8,22 @@ import type { Kube } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
 import { sizeOfJson } from '../limits/limiters.ts';
 import { pathIn, POLICIES } from '../kube/paths.ts';
+import { type ClassLookup, inherit, type OwnSpec, splitOwnSpec } from './classes.ts';
 
 /** A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for example. */
 export type PolicyEntry =
-  /**
-   * `refused` tells the user why the spec is not served. `policy.spec` then selects no pod. `size`: the spec's size, by `sizeOfJson`.
-   */
-  | { readonly kind: 'policy'; readonly policy: ReloadPolicy; readonly refused?: string; readonly size?: number }
+  | {
+      readonly kind: 'policy';
+      /** It has the effective spec: with the fields of its class. */
+      readonly policy: ReloadPolicy;
+      /** Tells the user why the spec is not served. `policy.spec` then selects no pod. */
+      readonly refused?: string;
+      /** The spec's size, by `sizeOfJson`. */
+      readonly size?: number;
+      /** Set only for a policy that names a class. */
+      readonly own?: OwnSpec;
+      readonly classFault?: string | undefined;
+    }
   | { readonly kind: 'unreadable'; readonly message: string };
 
 export function policyWithUid(entries: readonly PolicyEntry[], uid: string): ReloadPolicy | undefined {
@@ -40,6 +49,7 @@ export function readPolicy(
   raw: KubeObject,
   before?: PolicyEntry,
   cachedIn: (namespace: string) => readonly PolicyEntry[] = () => [],
+  classOf: ClassLookup = () => undefined,
 ): PolicyEntry {
   const { spec, metadata } = raw as KubeObject & { readonly spec?: unknown; readonly metadata: { readonly generation?: number } };
   const isSpecUnchanged =
@@ -57,7 +67,24 @@ export function readPolicy(
     return { kind: 'unreadable', message };
   }
   const policy = stripPolicy(isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data);
-  return { kind: 'policy', policy, size, ...(refused !== undefined && { refused }) };
+  if (isSpecUnchanged) return { ...before, policy };
+  if (policy.spec.className === undefined) return { kind: 'policy', policy, size, ...(refused !== undefined && { refused }) };
+  const own = splitOwnSpec(policy.spec, spec);
+  return { kind: 'policy', size, own, ...withClass(policy, own, classOf) };
+}
+
+function withClass(policy: ReloadPolicy, own: OwnSpec, classOf: ClassLookup) {
+  const { spec, classFault } = inherit(own, classOf);
+  return { policy: { ...policy, spec }, classFault };
+}
+
+/** Call this when a class has changed. It updates the cached entries that name the class in place, and returns their policies. */
+export function inheritAgain(entries: readonly PolicyEntry[], className: string, classOf: ClassLookup): readonly ReloadPolicy[] {
+  return entries.flatMap((entry) =>
+    entry.kind === 'policy' && entry.own?.spec.className === className
+      ? Object.assign(entry, withClass(entry.policy, entry.own, classOf)).policy
+      : [],
+  );
 }
 
 function admitSpec(spec: unknown, others: readonly PolicyEntry[]): { readonly refused?: string; readonly size?: number } {
@@ -94,13 +121,14 @@ export async function listPolicies(
   kube: Pick<Kube, 'list'>,
   namespace: string,
   timeoutMs: number,
+  classOf?: ClassLookup,
 ): Promise<readonly ReloadPolicy[] | null> {
   try {
     const { items, metadata } = await kube.list<KubeObject>(pathIn(POLICIES, namespace), { ...LIST_OPTIONS, timeoutMs });
     if (metadata.continue) return null;
     return items.flatMap((item) => {
       const raw = { apiVersion: API_VERSION, kind: 'ReloadPolicy', ...item };
-      const entry = readPolicy(raw);
+      const entry = readPolicy(raw, undefined, undefined, classOf);
       return entry.kind === 'policy' ? entry.policy : [];
     });
   } catch (error) {

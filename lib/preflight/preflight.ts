@@ -6,7 +6,7 @@ import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../process/process.ts';
 import type { Pod } from '../kube/pods.ts';
 import { createQueue, type Time } from '../kube/queue.ts';
-import { matches } from '../kube/selector.ts';
+import { selects } from '../kube/selector.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import { KEPT_LABEL } from '../sources/revisions.ts';
 import { type Check, type CheckInput, createCheck, type CheckVerdict } from './checker-job.ts';
@@ -166,7 +166,7 @@ export function buildCheckInput(
     sources: content.sources,
     revision: content.name,
     owner,
-    isSelected: matches(spec.targets.selector, CHECKER_LABELS),
+    isSelected: selects(spec.targets, { labels: CHECKER_LABELS, owner: null }),
     // The Job is deleted with its policy.
     metadata: { labels: { [POLICY]: name }, ownerReferences: [{ apiVersion, kind, name, uid }] },
     marks: { [KEPT_LABEL]: 'check' },

@@ -89,6 +89,6 @@ export function createHeld(
 
 /** The pod is held, but no policy's status has a release that holds it. */
 function isHeldWithoutRelease({ owner, labels }: Pod, spec: string | undefined, policies: readonly ReloadPolicy[]): boolean {
-  const releases = provingPolicy(labels, policies)?.status?.releases ?? [];
+  const releases = provingPolicy({ owner, labels }, policies)?.status?.releases ?? [];
   return !releases.some((it) => it.owner === owner && it.spec === spec && it.state !== 'Passed');
 }

@@ -13,7 +13,7 @@ import { templateRule } from '../plan/pods/order.ts';
 import type { Context } from '../runtime/context.ts';
 import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { isTargetPod } from '../observe/selected-pods.ts';
 
@@ -211,10 +211,10 @@ function isActiveDetached({ isDetached, terminating, phase }: Pod): boolean {
 }
 
 /** A policy's reconcile will end this detached pod. */
-function isReplacedByPolicy({ namespace, labels }: Pod, { policies }: DetachedContext): boolean {
-  const all = policies.list(namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-  if (all.some((policy) => isLeaving(policy) && matches(policy.spec.targets.selector, labels))) return true;
-  const policy = replacingPolicy(labels, all);
+function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
+  const all = policies.list(pod.namespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
+  if (all.some((policy) => isLeaving(policy) && selects(policy.spec.targets, pod))) return true;
+  const policy = replacingPolicy(pod, all);
   const isInConflict = policy?.status?.reasons?.some(({ reason }) => reason === 'PolicyConflict') ?? false;
   return policy !== null && !isInConflict;
 }

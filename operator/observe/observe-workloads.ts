@@ -4,7 +4,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { provesReleases, replacesPods } from '../../lib/inject/claim.ts';
 import { lacksPods } from '../../lib/kube/kube-events.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
 import { type PodInput, podRevisions } from './restarting-pods.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
@@ -34,7 +34,7 @@ export async function observeWorkloads(policy: ReloadPolicy, progress: Progress 
   // A workload that has no pod yet is known by the labels that its pods will have.
   const templates = context
     .templatesOf(namespace)
-    .filter(({ owner, labels }) => owners.has(owner) || matches(policy.spec.targets.selector, labels));
+    .filter((template) => owners.has(template.owner) || selects(policy.spec.targets, template));
   const podsByOwner = Map.groupBy(found.pods, ({ owner }) => owner);
   const stuck = new Map<string, Workload>();
   for (const owner of new Set(templates.map((template) => template.owner))) {

@@ -106,6 +106,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const holdBeforePreflight =
     heldBy('PolicyConflict', conflict) ??
     holdBeforeRead ??
+    heldBy('ClassUnusable', entry.classFault ?? null) ??
     heldBy('RevisionGone', gone) ??
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
   const runsPreflight = holdBeforePreflight === null && !isObserving;

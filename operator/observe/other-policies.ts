@@ -4,7 +4,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import { conflictWith, isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import { inBatches } from '../../lib/limits/limiters.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { Reading } from '../../lib/sources/read.ts';
@@ -41,7 +41,7 @@ export async function sourcesOfYounger(
   for await (const entry of inBatches(policies.list(policy.metadata.namespace))) {
     if (entry.kind !== 'policy' || !isReplacing(entry.policy) || takesNoPods(entry.policy) || !isOlder(policy, entry.policy)) continue;
     const { targets, sources } = entry.policy.spec;
-    if (pods.some(({ labels }) => matches(targets.selector, labels))) found.push(...sourcesOf(sources));
+    if (pods.some((pod) => selects(targets, pod))) found.push(...sourcesOf(sources));
   }
   return found;
 }
@@ -58,7 +58,7 @@ export async function reloadedIn(
     const { metadata, spec } = entry.policy;
     if (metadata.deletionTimestamp !== undefined) continue;
     const { targets, sources } = spec;
-    if (!pods.some(({ labels }) => matches(targets.selector, labels))) continue;
+    if (!pods.some((pod) => selects(targets, pod))) continue;
     for (const { kind, name } of sourcesOf(sources)) reloaded.add(`${kind}/${name}`);
   }
   return reloaded;

@@ -6,7 +6,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { Scales } from '../../lib/kube/scales.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import type { Report } from '../link/link.ts';
 import type { Budget, TargetPod, Policy, Revision } from '../plan/situation.ts';
 import type { Container } from '../../lib/kube/containers.ts';
@@ -17,7 +17,7 @@ import { linkAddress } from '../link/authenticate.ts';
 
 /** The pods that the policy selects, including terminating and ended ones. `pods` must be from the policy's namespace. */
 export function selectedPods({ spec }: ReloadPolicy, pods: readonly Pod[]): readonly Pod[] {
-  return pods.filter(({ labels }) => matches(spec.targets.selector, labels));
+  return pods.filter((pod) => selects(spec.targets, pod));
 }
 
 /** `workloads`: the workloads of custom kinds, by name. */

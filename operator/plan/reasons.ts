@@ -169,6 +169,7 @@ const REASONS = {
   PreflightRunning: reason(['text'], ({ text }) => text),
   SourceTooLarge: reason(['text'], ({ text }) => text),
   RevisionsTooLarge: reason(['text'], ({ text }) => text),
+  ClassUnusable: reason(['text'], ({ text }) => text),
   RightMissing: reason(['text'], ({ text }) => text),
   PolicyTooLarge: reason(['text'], ({ text }) => text),
   RevisionGone: reason(['text'], ({ text }) => text),
@@ -248,6 +249,7 @@ export type SourceFault =
   | 'PreflightRunning'
   | 'SourceTooLarge'
   | 'RevisionsTooLarge'
+  | 'ClassUnusable'
   | 'RightMissing'
   | 'PolicyTooLarge'
   | 'RevisionGone'

@@ -3,7 +3,7 @@ import { handleKindIn, handleKeys, signalTarget } from '../../crds/handles/handl
 import { firstLine, mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
 import type { Kube, Query } from '../../lib/kube/client.ts';
 import { hasSecret } from '../../lib/kube/references.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { selects } from '../../lib/kube/selector.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { createBuckets } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
@@ -75,16 +75,16 @@ async function logHintFor(
   const path = `/api/v1/namespaces/${policy.metadata.namespace}/pods/${name}/log`;
   // The line goes into the policy's status. So the log is quoted only if the app can know no Secret.
   const mayQuoteLog = () =>
-    pod !== undefined && !hasSecret(pod) && policies.list(policy.metadata.namespace).every((entry) => givesNoSecret(entry, pod.labels));
+    pod !== undefined && !hasSecret(pod) && policies.list(policy.metadata.namespace).every((entry) => givesNoSecret(entry, pod));
   const line = mayRead && askedAt !== undefined && mayQuoteLog() ? await findErrorLine(kube, path, container, now() - askedAt) : null;
   return line === null ? `kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} may say why` : `its log says: ${line}`;
 }
 
-/** Whether the policy gives no Secret to a pod with these labels. False if this version cannot parse the policy. */
-function givesNoSecret(entry: PolicyEntry, labels: Pod['labels']): boolean {
+/** Whether the policy gives no Secret to the pod. False if this version cannot parse the policy. */
+function givesNoSecret(entry: PolicyEntry, pod: Pod): boolean {
   if (entry.kind === 'unreadable') return false;
   const { targets, handle } = entry.policy.spec;
-  return !matches(targets.selector, labels) || (mayQuote(entry.policy) && handleKeys(handle).length === 0);
+  return !selects(targets, pod) || (mayQuote(entry.policy) && handleKeys(handle).length === 0);
 }
 
 /** The first log line that looks like an error, or null. It also reads the previous container's log: the edit may have crashed the app. */

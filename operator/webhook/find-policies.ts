@@ -3,7 +3,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isJob } from '../../lib/kube/pods.ts';
 import { createBucket, createExpiring, createLimiter } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { policiesSelecting, isReplacing } from '../../lib/inject/claim.ts';
+import { identify, policiesSelecting, isReplacing } from '../../lib/inject/claim.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 
@@ -52,7 +52,7 @@ export function createPolicyFinder({ known: watchedPolicies, list, clock }: Poli
   return async (namespace, pod, isHurried = false) => {
     if (isHurried) return watchedPolicies(namespace);
     const deadline = clock.now() + TIMEOUT_MS;
-    const selecting = (policies: readonly ReloadPolicy[]) => policiesSelecting(pod.metadata?.labels ?? {}, policies);
+    const selecting = (policies: readonly ReloadPolicy[]) => policiesSelecting(identify(pod.metadata), policies);
     let policies = watchedPolicies(namespace);
     if (selecting(policies).length === 0) policies = await listFromApiServer(namespace);
     // The policy may be created in a moment. A pod of a Job needs no reload, so it does not wait.

@@ -12,7 +12,7 @@ const failed = { owner: 'Deployment web', template: 'web-bad1', spec: 'v2', stat
 const canary: ReloadPolicy = { ...aPolicy({ releases: 'Canary' }), status: { releases: [failed] } };
 
 function aPod(template: string, kind = 'ReplicaSet', nodeName?: string): PodManifest {
-  const { matchLabels = {} } = canary.spec.targets.selector;
+  const { matchLabels = {} } = canary.spec.targets.selector ?? {};
   const metadata = { labels: matchLabels, ownerReferences: [{ kind, name: template, controller: true }] };
   return { metadata, spec: { containers: [], nodeName } };
 }

@@ -9,7 +9,7 @@ import { HELD_LABEL, TEMPLATE_HASH, WAVE_GATE } from '../../lib/kube/pod-marks.t
 import { pathOf } from '../../lib/kube/paths.ts';
 import { templateOf } from '../../lib/kube/workloads.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
-import { provesReleases, provingPolicy } from '../../lib/inject/claim.ts';
+import { identify, provesReleases, provingPolicy } from '../../lib/inject/claim.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import type { AskHold } from './slots/ask-slot.ts';
 
@@ -22,7 +22,7 @@ export function createHolding(
   nobodyLeads: () => boolean,
 ): (pod: PodManifest, policies: readonly ReloadPolicy[], isHurried?: boolean) => Promise<boolean> {
   return async ({ metadata = {}, spec }, policies, isHurried = false) => {
-    const policy = provingPolicy(metadata.labels ?? {}, policies);
+    const policy = provingPolicy(identify(metadata), policies);
     const template = templateOf(metadata);
     // The API server refuses a pod that has both a node and a scheduling gate.
     if (policy === null || template === null || spec.nodeName !== undefined || !isOfDeployment(metadata)) return false;

@@ -11,7 +11,7 @@ import { escaped, firstLine } from '../../lib/text/one-line.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import type { PinRequest, Pinning } from './pinning.ts';
-import { isRecreatedByController, isReplacing, replacingPolicy } from '../../lib/inject/claim.ts';
+import { identify, isRecreatedByController, isReplacing, replacingPolicy } from '../../lib/inject/claim.ts';
 import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import { heldPod } from './hold-releases.ts';
@@ -91,7 +91,7 @@ async function reviewPod(
   const injections = inject(newPod, policies);
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
-  const selectingPolicy = labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(labels, policies);
+  const selectingPolicy = labels[INJECT_LABEL] === 'false' ? null : replacingPolicy(identify(newPod.metadata), policies);
   // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision forever.
   const eligiblePolicy = selectingPolicy && isRecreatedByController(newPod.metadata, selectingPolicy) ? selectingPolicy : null;
   // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.

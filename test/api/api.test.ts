@@ -5,7 +5,7 @@ import { after, test } from 'node:test';
 import { parse } from 'yaml';
 import { BAD_POLICIES, GOOD_SPEC } from '../../crds/fixtures/bad-policies.ts';
 import { fullStatus, overfullStatus } from '../../crds/fixtures/full-status.ts';
-import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { ReloadClassSpec, ReloadPolicy } from '../../crds/reload-policy.ts';
 import { anApiUser, eventually } from '../support/api-user.ts';
 
 const { run, kubectl, create, patch, columns, alike, leave } = await anApiUser();
@@ -32,30 +32,19 @@ test("a policy's name is at most 63 bytes, since it is a label's value", async (
   assert.ok(alike(stderr).includes(alike(' metadata.name: Too long: may not be more than 63 bytes\n')), stderr);
 });
 
-test('a policy of three fields comes back with every default, and zod fills in the same', async () => {
-  const created = await create(policy('minimal', parse(GOOD_SPEC)));
+test('a stored policy has no default that would hide its class, and a class has the defaults of zod', async () => {
+  const created = await create(policy('minimal', { ...parse(GOOD_SPEC), gates: {}, preflight: {} }));
   assert.deepEqual(created.spec, {
     sources: [{ configMap: { name: 'checkout-config', optional: false } }],
     targets: { selector: { matchLabels: { app: 'checkout' } } },
     handle: { signal: { process: 'nginx', signal: 'SIGHUP' }, timeout: '20s', retries: 1 },
-    trigger: { maxWait: '30s', minInterval: '0s', renewalInterval: '10m' },
-    waves: [
-      { upTo: 1, bake: '2m' },
-      { upTo: '10%', bake: '1m' },
-      { upTo: '50%', bake: '1m' },
-      { upTo: '100%', bake: '1m' },
-    ],
-    gates: { readiness: { restarts: 0 } },
-    preflight: { jsonSchema: [], maxGrowth: '90%', maxShrink: '50%', allow: [] },
-    maxUnavailable: '25%',
-    maxFailures: 0,
-    deadline: '1h',
-    onFailure: 'Rollback',
-    onNewRevision: 'Supersede',
+    gates: {},
+    preflight: {},
     paused: false,
-    revisionHistoryLimit: 10,
   });
-  assert.deepEqual(ReloadPolicy.parse({ ...created, spec: parse(GOOD_SPEC) }).spec, created.spec);
+  const empty = JSON.stringify({ apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadClass', metadata: { name: 'empty' }, spec: {} });
+  const stored = await kubectl(['create', '--dry-run=server', '-o', 'jsonpath={.spec}', '-f', '-'], empty);
+  assert.deepEqual(JSON.parse(stored), ReloadClassSpec.parse({}));
 });
 
 test('who said no handle says one later, by kubectl apply', async () => {

@@ -12,7 +12,7 @@ test('docs/quickstart.md does what it says', async (t) => {
   t.after(() => kubectl(['delete', 'namespace', 'quickstart', '--ignore-not-found', '--timeout=120s']));
   // A new user has nothing yet. Definitions stay when the release goes, and tests of the API alone brought theirs by kubectl.
   await onCluster('helm', 'uninstall', 'fleet-reload', '-n', SYSTEM, '--ignore-not-found', '--wait');
-  const definitions = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
+  const definitions = ['reloadpolicies.fleetreload.dev', 'reloadclasses.fleetreload.dev', 'reloads.fleetreload.dev'];
   await kubectl(['delete', 'customresourcedefinitions', ...definitions, '--ignore-not-found', '--timeout=120s']);
   await walk('docs/quickstart.md');
 });

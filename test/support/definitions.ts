@@ -1,7 +1,7 @@
 import { parseAllDocuments } from 'yaml';
 import { kubectl, onCluster } from './kubectl.ts';
 
-const FILES = ['reloadpolicies', 'reloads', 'externalconfigs'].flatMap((plural) => [
+const FILES = ['reloadpolicies', 'reloadclasses', 'reloads', 'externalconfigs'].flatMap((plural) => [
   '-f',
   `${import.meta.dirname}/../../crds/fleetreload.dev_${plural}.yaml`,
 ]);

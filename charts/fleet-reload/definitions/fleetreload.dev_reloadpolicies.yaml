@@ -158,11 +158,31 @@ spec:
                 targets:
                   description: The pods that get the config.
                   type: object
-                  required:
-                    - selector
                   properties:
+                    workload:
+                      description: Selects the pods of one workload in the policy's own namespace.
+                      type: object
+                      required:
+                        - kind
+                        - name
+                      properties:
+                        kind:
+                          description: The kind of the workload.
+                          type: string
+                          enum:
+                            - Deployment
+                            - StatefulSet
+                            - DaemonSet
+                        name:
+                          description: The name of the workload.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+                              message: "name must be an object's name: lower case letters, digits, - and ."
                     selector:
-                      description: Selects pods in the policy's own namespace.
+                      description: Selects pods in the policy's own namespace by their labels.
                       type: object
                       properties:
                         matchLabels:
@@ -220,6 +240,14 @@ spec:
                       x-kubernetes-validations:
                         - rule: (has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)
                           message: "selector must not be empty: name the labels of the pods"
+                  x-kubernetes-validations:
+                    - rule: has(self.workload) != has(self.selector)
+                      message: targets must have exactly one of workload and selector
+                className:
+                  description: "The ReloadClass that gives this policy its waves, gates and limits. The policy's own fields win. Left out: no class."
+                  type: string
+                  minLength: 1
+                  maxLength: 253
                 handle:
                   description: "How the app of a pod gets another revision: exactly one of restart, signal, http, fileWatch, model. Left out: restart."
                   type: object
@@ -1044,12 +1072,10 @@ spec:
                 preflight:
                   description: Checks of an edit before the first wave. They compare it with what is stable. An edit that fails reaches no pod.
                   type: object
-                  default: {}
                   properties:
                     jsonSchema:
                       description: What keys must look like. The error names the path that does not match.
                       type: array
-                      default: []
                       maxItems: 16
                       items:
                         type: object
@@ -1109,7 +1135,6 @@ spec:
                     maxGrowth:
                       description: How much larger than in stable a key may be. With 50%, a key of 100 KB may grow to 150 KB. A key of up to 16 KiB may have any size.
                       type: string
-                      default: 90%
                       maxLength: 6
                       x-kubernetes-validations:
                         - rule: self.matches("^[1-9][0-9]{0,4}%$")
@@ -1117,7 +1142,6 @@ spec:
                     maxShrink:
                       description: How much smaller than in stable a source may be, all of its keys together. With 50%, a source of 100 KB must keep 50 KB. With 100% there is no limit. A source of up to 1 KiB has no limit either.
                       type: string
-                      default: 50%
                       maxLength: 4
                       x-kubernetes-validations:
                         - rule: self.matches("^([1-9][0-9]?|100)%$")
@@ -1125,7 +1149,6 @@ spec:
                     allow:
                       description: "What an edit may also do. Empty: make a key empty that has a value in stable. RemovedKey: remove a key that stable has."
                       type: array
-                      default: []
                       maxItems: 2
                       items:
                         type: string
@@ -1136,7 +1159,6 @@ spec:
                 trigger:
                   description: How long a rollout waits after an edit, so that several edits become one rollout.
                   type: object
-                  default: {}
                   properties:
                     quiet:
                       description: The rollout begins when there was no other edit for this time. A duration from 0s to 10m. Without it 0s where the policy has one source, and 2s where it has more.
@@ -1175,15 +1197,6 @@ spec:
                 waves:
                   description: How many pods have the edit in each wave. The next wave opens when the bake of the wave before is over and its gates passed. A wave with no more pods than the wave before has no bake of its own.
                   type: array
-                  default:
-                    - upTo: 1
-                      bake: 2m
-                    - upTo: 10%
-                      bake: 1m
-                    - upTo: 50%
-                      bake: 1m
-                    - upTo: 100%
-                      bake: 1m
                   minItems: 1
                   maxItems: 16
                   items:
@@ -1228,12 +1241,10 @@ spec:
                 gates:
                   description: What is checked during each bake, before the next wave opens.
                   type: object
-                  default: {}
                   properties:
                     readiness:
                       description: Every pod with the edit must stay Ready during the bake. Always on.
                       type: object
-                      default: {}
                       properties:
                         restarts:
                           description: How often a pod's app containers, taken together, may start again between its ack and the end of the bake.
@@ -1580,7 +1591,6 @@ spec:
                       message: "gates: a name is there twice, in http and in metrics"
                 maxUnavailable:
                   description: "Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of all pods, rounded down and at least 1."
-                  default: 25%
                   maxLength: 32
                   x-kubernetes-int-or-string: true
                   x-kubernetes-validations:
@@ -1588,7 +1598,6 @@ spec:
                       message: maxUnavailable must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                 maxFailures:
                   description: "Pods that may fail before the rollout does: a count, or a share of all pods. With 0 the first failure rolls back."
-                  default: 0
                   maxLength: 32
                   x-kubernetes-int-or-string: true
                   x-kubernetes-validations:
@@ -1597,7 +1606,6 @@ spec:
                 deadline:
                   description: If nothing moves for this time, the rollout fails. The time does not count while a person, a freeze or a window holds the rollout. A duration from 10s to 720h.
                   type: string
-                  default: 1h
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('720h')
@@ -1643,18 +1651,17 @@ spec:
                   enum:
                     - Rollback
                     - Pause
-                  default: Rollback
                 onNewRevision:
                   description: "What an edit during a rollout does. Supersede: the rollout ends, and a new one begins. Finish: the new one begins when the old one has ended."
                   type: string
                   enum:
                     - Supersede
                     - Finish
-                  default: Supersede
                 mode:
-                  description: "Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Left out: edits are rolled out."
+                  description: "Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Enforce, or left out: edits are rolled out."
                   type: string
                   enum:
+                    - Enforce
                     - Observe
                 releases:
                   description: "What happens when a Deployment gets another pod template. Canary: its first new pod has to prove itself, through the bake of the first wave and the gates, and the other new pods wait for it, for two minutes after it is Ready at most. If it fails, they wait until the release is undone. It needs strategy.rollingUpdate.maxUnavailable: 0. None, or left out: the Deployment replaces its pods at its own pace."
@@ -1680,7 +1687,6 @@ spec:
                 revisionHistoryLimit:
                   description: How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.
                   type: integer
-                  default: 10
                   minimum: 0
                   maximum: 100
               x-kubernetes-validations:

@@ -18,7 +18,7 @@ import {
 import { KubeError } from '../../kube/errors.ts';
 import { pathOf } from '../../kube/paths.ts';
 import { hasSecret, referencesIn } from '../../kube/references.ts';
-import { matches } from '../../kube/selector.ts';
+import { selects } from '../../kube/selector.ts';
 import { firstLine, mayQuote } from '../../text/one-line.ts';
 import {
   type Bake,
@@ -57,7 +57,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     everyMs: POLL_MS,
     measure: async (bake) => {
       const labels = spec.template.metadata?.['labels'];
-      if (matches(bake.policy.spec.targets.selector, (labels ?? {}) as Readonly<Record<string, string>>))
+      if (selects(bake.policy.spec.targets, { labels: (labels ?? {}) as Readonly<Record<string, string>>, owner: null }))
         return mistake("the Job's pod would be selected by the policy: take the labels of spec.targets out of gates.job.template");
       try {
         const outcome = await poll(bake);

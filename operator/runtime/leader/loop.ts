@@ -91,6 +91,9 @@ export function createChangedPods(touchPolicies: (pod: Pod) => void): (pod: Pod)
   return (pod) => {
     const pods = byNamespace.get(pod.namespace) ?? new Map<Pod['labels'], Pod>();
     // The watch gives pods with equal labels the same labels object, so the object can be the key.
+    // Two workloads may have the same labels, and a policy each.
+    const waiting = pods.get(pod.labels);
+    if (waiting !== undefined && waiting.owner !== pod.owner) touchPolicies(waiting);
     pods.set(pod.labels, pod);
     if (byNamespace.has(pod.namespace)) return;
     byNamespace.set(pod.namespace, pods);

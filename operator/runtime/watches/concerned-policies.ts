@@ -3,7 +3,7 @@ import { type Source, sourcesOfPolicy } from '../../../crds/source.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Copy } from '../../../lib/kube/reflector.ts';
-import { matches } from '../../../lib/kube/selector.ts';
+import { selects } from '../../../lib/kube/selector.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { isStableOf } from '../../../lib/sources/revisions.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
@@ -14,7 +14,7 @@ type PolicyKeys = readonly string[];
 export type ConcernedPolicies = {
   /** Without a namespace, policies of all namespaces are tried. */
   readonly matching: (namespace: string | undefined, isConcerned: (policy: ReloadPolicy) => boolean) => PolicyKeys;
-  /** Policies whose selector matches the pod. */
+  /** Policies that select the pod. */
   readonly selecting: (pod: Pod) => PolicyKeys;
   /** Policies that select at least one of these pods of the namespace. */
   readonly selectingAny: (namespace: string, pods: readonly Pod[]) => Iterable<string>;
@@ -33,16 +33,18 @@ export function createConcernedPolicies(policies: () => Pick<Copy<PolicyEntry>, 
       if (entry.kind === 'policy' && isConcerned(entry.policy)) keys.push(keyOf(entry.policy));
     return keys;
   };
-  const selecting = ({ namespace, labels }: Pod): PolicyKeys => matching(namespace, ({ spec }) => matches(spec.targets.selector, labels));
+  const selecting = (pod: Pod): PolicyKeys => matching(pod.namespace, ({ spec }) => selects(spec.targets, pod));
 
   return {
     matching,
     selecting,
     selectingAny: (namespace, pods) => {
-      // Pods with the same labels are selected by the same policies.
-      const podsWithDistinctLabels = [...new Map(pods.map((pod) => [pod.labels, pod])).values()];
-      if (podsWithDistinctLabels.length * policies().list(namespace).length > MAX_PAIRS) return matching(namespace, () => true);
-      return new Set(podsWithDistinctLabels.flatMap(selecting));
+      // Pods with the same owner and labels are selected by the same policies.
+      const distinctPods = [...Map.groupBy(pods, ({ owner }) => owner).values()].flatMap((ofOwner) => [
+        ...new Map(ofOwner.map((pod) => [pod.labels, pod])).values(),
+      ]);
+      if (distinctPods.length * policies().list(namespace).length > MAX_PAIRS) return matching(namespace, () => true);
+      return new Set(distinctPods.flatMap(selecting));
     },
     reading: (kind, key) => {
       const [namespace, objectName = ''] = key.split('/');

@@ -4,7 +4,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Source } from '../../../crds/source.ts';
 import { replacesPods } from '../../../lib/inject/claim.ts';
-import type { Interner } from '../../../lib/kube/cache.ts';
+import { type Interner, keyOf } from '../../../lib/kube/cache.ts';
 import {
   covers,
   type DisruptionBudget,
@@ -18,7 +18,7 @@ import { pathIn, POLICIES, RELOADS, type Resource } from '../../../lib/kube/path
 import { INJECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
 import type { Copy } from '../../../lib/kube/reflector.ts';
-import { matches } from '../../../lib/kube/selector.ts';
+import { selects } from '../../../lib/kube/selector.ts';
 import type { KubeObject } from '../../../lib/kube/watch-events.ts';
 import {
   type RawTemplate,
@@ -36,7 +36,8 @@ import { stripReload } from '../../observe/actions-and-requests.ts';
 import { KEPT_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { ConcernedPolicies } from './concerned-policies.ts';
-import { type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
+import { CLASS_WATCH, type ClassEntry } from '../../../lib/policy/classes.ts';
+import { inheritAgain, type PolicyEntry, readPolicy } from '../../../lib/policy/read-policy.ts';
 import type { Scope, Reflectors } from '../../../lib/kube/reflectors.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 
@@ -110,10 +111,10 @@ export function watchPods(
       else byUid.set(object.uid, object);
       if (kind === 'removed' || object.terminating || object.phase === 'ended') listener.podGone(object);
       if (kind !== 'removed' && (object.isDetached || object.isHeld)) listener.podDetachedOrHeld(change.key);
-      // New labels may take a pod out of one policy and into another.
+      // New labels, or another owner, may take a pod out of one policy and into another.
       const policiesAfter = concerned.selecting(object);
       const policiesBefore =
-        change.kind !== 'changed' ? [] : isSame(change.before.labels, object.labels) ? policiesAfter : concerned.selecting(change.before);
+        change.kind !== 'changed' ? [] : isSelectedAlike(change.before, object) ? policiesAfter : concerned.selecting(change.before);
       if (policiesBefore.length > 0 && policiesAfter.length === 0) listener.podUnclaimed(object);
       for (const key of new Set([...policiesBefore, ...policiesAfter])) listener.policyTouched(key);
     },
@@ -194,9 +195,12 @@ export function watchWorkloads({ reflectors, concerned, listener, rights }: Watc
         onChange: (change) => {
           if (change.kind === 'changed' && isSame(change.before, change.object)) return;
           // A change of `stuck` (why the workload can create no pods) concerns every policy, because the sidecar may be the cause. Other
-          // changes concern only policies that replace pods.
+          // changes concern only policies that replace pods. A policy that names its workload looks at no other.
           const hasStuckChanged = change.object.stuck !== (change.kind === 'changed' ? change.before.stuck : null);
-          const isConcerned = (policy: ReloadPolicy) => hasStuckChanged || replacesPods(policy);
+          const isConcerned = (policy: ReloadPolicy) =>
+            policy.spec.targets.workload === undefined
+              ? hasStuckChanged || replacesPods(policy)
+              : selects(policy.spec.targets, { labels: {}, owner: change.object.owner });
           for (const key of concerned.matching(change.object.namespace, isConcerned)) listener.policyTouched(key);
         },
       }),
@@ -213,7 +217,7 @@ export function watchTemplates({ reflectors, concerned, listener, rights, once: 
       onChange: (change) => {
         const { kind, object } = change;
         if (kind === 'removed' || (kind === 'changed' && isSame(change.before, object))) return;
-        const selecting = concerned.matching(object.namespace, ({ spec }) => matches(spec.targets.selector, object.labels));
+        const selecting = concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object));
         for (const key of selecting) listener.policyTouched(key);
       },
     }),
@@ -250,12 +254,18 @@ export function watchVersions({ reflectors, concerned, listener, rights }: Watch
   };
 }
 
-/** This watch starts last, so that a policy's pods are known before the policy is. */
+/** This watch starts last, so that a policy's pods and its class are known before the policy is. */
 export function watchPolicies({ reflectors, listener, rights, once: intern, log }: Watching): Copy<PolicyEntry> {
+  const classes: Copy<ClassEntry> = reflectors.watch({
+    ...CLASS_WATCH,
+    onChange: ({ key }) => {
+      for (const policy of inheritAgain(policies.list(), key, classes.get)) listener.policyTouched(keyOf(policy));
+    },
+  });
   const policies: Copy<PolicyEntry> = reflectors.watchLast<KubeObject, PolicyEntry & { readonly uid: string }>({
     ...watchOptionsFor(POLICIES, watchedNamespaces(rights)),
     strip: (raw, before) => {
-      const entry = readPolicy(raw, before, policies.list);
+      const entry = readPolicy(raw, before, policies.list, classes.get);
       const { namespace, name, uid } = raw.metadata;
       if (entry.kind === 'unreadable') {
         // The API server validates each policy, so the CRD of another version must have accepted this one.
@@ -268,7 +278,7 @@ export function watchPolicies({ reflectors, listener, rights, once: intern, log 
     onChange: (change) => {
       const { kind, key, object } = change;
       if (kind === 'removed') return listener.policyGone(key, object.uid);
-      if (kind === 'added' || !isSame(selectorOf(change.before), selectorOf(object))) listener.policySelects(key);
+      if (kind === 'added' || !isSame(targetsOf(change.before), targetsOf(object))) listener.policySelects(key);
       listener.policyTouched(key);
     },
   });
@@ -284,6 +294,10 @@ function isSame(a: object, b: object): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
-function selectorOf(entry: PolicyEntry): object {
-  return entry.kind === 'policy' ? entry.policy.spec.targets.selector : {};
+function isSelectedAlike(a: Pod, b: Pod): boolean {
+  return a.owner === b.owner && isSame(a.labels, b.labels);
+}
+
+function targetsOf(entry: PolicyEntry): object {
+  return entry.kind === 'policy' ? entry.policy.spec.targets : {};
 }

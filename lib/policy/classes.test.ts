@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type ClassEntry, readClass } from './classes.ts';
+import { inheritAgain, readPolicy } from './read-policy.ts';
+
+const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
+const stored = (spec: object) => ({
+  apiVersion: 'fleetreload.dev/v1alpha1',
+  kind: 'ReloadPolicy',
+  metadata,
+  spec: { targets: { workload: { kind: 'Deployment', name: 'web' } }, className: 'slow', ...spec },
+});
+const aClass = (spec: object) => readClass({ metadata, ...{ spec } });
+function read(spec: object, found: ClassEntry | undefined) {
+  const entry = readPolicy(stored(spec), undefined, undefined, () => found);
+  assert.ok(entry.kind === 'policy');
+  return entry;
+}
+const health = { name: 'health', port: 80, path: '/' };
+const metric = (name: string) => ({ name, prometheus: { address: 'http://prometheus:9090', query: 'up' }, min: 1 });
+
+test('a policy inherits from its class, and its own field wins even where that equals the default', () => {
+  const { spec } = read({ maxFailures: 0, mode: 'Enforce' }, aClass({ maxFailures: 3, deadline: '5h', mode: 'Observe' })).policy;
+  assert.deepEqual([spec.maxFailures, spec.deadline, spec.mode], [0, '5h', 'Enforce']);
+});
+
+test('a gate of the policy drops no gate of another kind that the class has', () => {
+  const { gates } = read({ gates: { http: [health] } }, aClass({ gates: { readiness: { restarts: 2 }, metrics: [metric('up')] } })).policy
+    .spec;
+  assert.deepEqual([gates.readiness.restarts, gates.http?.[0]?.name, gates.metrics?.[0]?.name], [2, 'health', 'up']);
+});
+
+for (const [why, spec, found, fault] of [
+  ['is missing', {}, undefined, /there is no ReloadClass slow/],
+  ['is not valid', {}, aClass({ deadline: 'soon' }), /ReloadClass slow is not valid: spec.deadline/],
+  [
+    'has a gate of the same name',
+    { gates: { http: [health] } },
+    aClass({ gates: { metrics: [metric('health')] } }),
+    /a name is there twice/,
+  ],
+] as const)
+  test(`a policy says that its class ${why}`, () => assert.match(read(spec, found).classFault ?? '', fault));
+
+test('a policy without className inherits nothing', () => {
+  assert.equal(read({ className: undefined }, aClass({ mode: 'Observe' })).policy.spec.mode, undefined);
+});
+
+test('a field that is taken out of the class leaves its policies, also after a write of their status', () => {
+  const entry = readPolicy(stored({}), read({}, aClass({ mode: 'Observe' })));
+  assert.equal(entry.kind === 'policy' && entry.policy.spec.mode, 'Observe');
+  assert.deepEqual(
+    inheritAgain([entry], 'other', () => undefined),
+    [],
+  );
+  assert.equal(inheritAgain([entry], 'slow', () => aClass({})).length, 1);
+  assert.equal(entry.kind === 'policy' && entry.policy.spec.mode, undefined);
+});
