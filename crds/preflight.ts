@@ -5,7 +5,7 @@ import { durationField } from './duration.ts';
 import { matches, ruled, setOf } from './rule.ts';
 
 /** Changes that preflight rejects unless the policy lists them in `preflight.allow`. */
-const ALLOWABLE_CHANGES = ['Empty', 'RemovedKey'] as const;
+const ALLOWABLE_CHANGES = ['Empty'] as const;
 
 const KeySchema = z.object({
   source: z.string().min(1).max(253).describe('The name of the ConfigMap or Secret.'),
@@ -62,5 +62,7 @@ export const Preflight = z.object({
     ),
   allow: setOf(z.array(z.enum(ALLOWABLE_CHANGES)).max(ALLOWABLE_CHANGES.length))
     .default([])
-    .describe('What an edit may also do. Empty: make a key empty that has a value in stable. RemovedKey: remove a key that stable has.'),
+    .describe(
+      'What an edit may also do. Empty: make a key empty that has a value in stable, or remove all keys of a source that has several.',
+    ),
 });

@@ -37,9 +37,8 @@ const Targets = ruled(
 /** `bake` is the wait before the next wave. The first one is long enough to catch an app that crashes a minute after a bad edit. */
 const DEFAULT_WAVES = [
   { upTo: 1, bake: '2m' },
-  { upTo: '10%', bake: '1m' },
-  { upTo: '50%', bake: '1m' },
-  { upTo: '100%', bake: '1m' },
+  { upTo: '25%', bake: '30s' },
+  { upTo: '100%', bake: '30s' },
 ];
 
 const SpecFields = z.object({

@@ -35,11 +35,11 @@ for (const [kind, name, labels, owner, why] of cases) {
   });
 }
 
-test('a pod was deleted when its grace period began', () => {
+test('a deleted pod has its whole grace period to shut down', () => {
   const { metadata } = aPod('StatefulSet', 'db', {});
   const deletion = { deletionTimestamp: '2026-01-01T00:10:00Z', deletionGracePeriodSeconds: 600 };
-  assert.equal(stripPod({ metadata: { ...metadata, ...deletion } }).deletedAt, Date.parse('2026-01-01T00:00:00Z'));
-  assert.equal(stripPod({ metadata }).deletedAt, undefined);
+  assert.equal(stripPod({ metadata: { ...metadata, ...deletion } }).graceEndsAt, Date.parse('2026-01-01T00:10:00Z'));
+  assert.equal(stripPod({ metadata }).graceEndsAt, undefined);
 });
 
 test('who merely owns a pod and does not control it is not asked', () =>

@@ -43,8 +43,8 @@ export type Pod = {
   readonly labels: Readonly<Record<string, string>>;
   readonly phase: 'Pending' | 'Running' | 'ended';
   readonly terminating: boolean;
-  /** When the pod's deletion was requested. Absent if it is not being deleted. */
-  readonly deletedAt?: number;
+  /** When the grace period of a deleted pod ends. Absent if the pod is not being deleted. */
+  readonly graceEndsAt?: number;
   /** The pod's creationTimestamp. */
   readonly bornAt: number;
   /** Since when the kubelet reports the pod as not Ready. Null while it is Ready. */
@@ -118,7 +118,6 @@ export type RawPod = KubeObject & {
     readonly labels?: Readonly<Record<string, string>>;
     readonly creationTimestamp?: string;
     readonly deletionTimestamp?: string;
-    readonly deletionGracePeriodSeconds?: number;
     readonly generateName?: string;
     readonly annotations?: Readonly<Record<string, string>>;
     readonly ownerReferences?: readonly {
@@ -169,7 +168,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     labels: boundLabels(metadata.labels),
     phase: status?.phase === 'Running' ? 'Running' : status?.phase === 'Succeeded' || status?.phase === 'Failed' ? 'ended' : 'Pending',
     terminating: metadata.deletionTimestamp !== undefined,
-    ...deletionOf(metadata),
+    ...(metadata.deletionTimestamp !== undefined && { graceEndsAt: Date.parse(metadata.deletionTimestamp) }),
     bornAt: Date.parse(metadata.creationTimestamp ?? '') || 0,
     unreadySince: unreadySince(status),
     node: spec?.nodeName ?? null,
@@ -193,11 +192,6 @@ export function withScheduledAt(pod: Pod, { status }: RawPod): Pod {
   const condition = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   const scheduledAt = condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') : Number.NaN;
   return scheduledAt > 0 ? { ...pod, scheduledAt } : pod;
-}
-
-/** `deletionTimestamp` is the end of the grace period, not the time of the request. */
-function deletionOf({ deletionTimestamp, deletionGracePeriodSeconds = 0 }: RawPod['metadata']): Pick<Pod, 'deletedAt'> {
-  return deletionTimestamp === undefined ? {} : { deletedAt: Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000 };
 }
 
 function sidecarsIn({ initContainers = [], containers = [] }: NonNullable<RawPod['spec']> = {}): Pick<Pod, 'managed' | 'sidecars'> {

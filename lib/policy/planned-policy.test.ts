@@ -15,9 +15,8 @@ test('a policy that says nothing else: no approval, no quiet, no gate, and an ho
   const { waves, trigger, deadlineMs, onFailure, onNewRevision, gates } = toPlannerPolicy(aSpec());
   const bakes = [
     [1, 120_000],
-    ['10%', 60_000],
-    ['50%', 60_000],
-    ['100%', 60_000],
+    ['25%', 30_000],
+    ['100%', 30_000],
   ] as const;
   assert.deepEqual(
     waves,

@@ -11,14 +11,11 @@ const KIB = 'x'.repeat(1024);
 
 for (const [before, after, limits, says, message] of [
   [{ a: 'v1' }, { a: 'v2', b: '' }, {}, null, 'an ordinary edit, and a new key that is empty'],
-  [
-    { a: 'v1', b: '1' },
-    { a: 'v1' },
-    {},
-    /^ConfigMap web-config, key b: the edit removes it \(preflight\.allow: RemovedKey lets it\)$/,
-    'a key is gone',
-  ],
-  [{ a: 'v1', b: '1' }, { a: 'v1' }, { allow: ['RemovedKey'] }, null, 'which the policy allows'],
+  [{ a: 'v1', b: '1' }, { a: 'v1' }, {}, null, 'a key is removed'],
+  [{ a: 'v1' }, {}, {}, null, 'the only key is removed'],
+  [{ a: 'v1', b: '1' }, {}, {}, /^ConfigMap web-config: the edit leaves it empty/, 'all keys are removed'],
+  [{ a: KIB, b: KIB }, {}, { allow: ['Empty'] }, null, 'a source may lose all keys where the policy allows it'],
+  [{ a: KIB, b: KIB, c: KIB }, { a: KIB }, {}, /shrink from 3072 to 1024 bytes/, 'a generated set lost most of its files'],
   [{ a: 'v1' }, { a: ' \n' }, {}, /^ConfigMap web-config, key a: the edit leaves it empty/, 'a template that rendered nothing'],
   [{ a: 'v1' }, { a: '' }, { allow: ['Empty'] }, null, 'which the policy allows'],
   [{ a: '' }, { a: ' ' }, {}, null, 'it was empty before'],
@@ -41,7 +38,7 @@ for (const [before, after, limits, says, message] of [
   [{ a: KIB.repeat(2) }, { a: KIB }, {}, null, 'it lost half'],
   [{ a: KIB.repeat(2) }, { a: 'x' }, { maxShrink: '100%' }, null, 'which the policy allows'],
   [{ a: KIB }, { a: 'x' }, {}, null, 'a small source may shrink'],
-  [{ a: KIB.repeat(2), b: 'x' }, { b: 'x' }, { allow: ['RemovedKey'] }, null, 'what remains has not shrunk'],
+  [{ a: KIB.repeat(2), b: 'x' }, { b: 'x' }, {}, null, 'one large key is removed'],
   [{ a: KIB.repeat(2) }, { a: KIB.slice(1), b: KIB }, {}, null, 'a part of a file has moved to another key'],
 ] as const)
   test(`${message}: ${says === null ? 'nothing is said' : 'it is held'}`, () => {

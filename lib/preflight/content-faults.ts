@@ -1,5 +1,5 @@
 /**
- * Finds edits that look like accidents: a removed key, an emptied file, or content that grew or shrank a lot.
+ * Finds edits that look like accidents: an emptied file or source, or content that grew or shrank a lot.
  * `stable` is the content that last passed all checks.
  */
 
@@ -30,13 +30,15 @@ export function compareWithStable(stable: readonly Source[], next: readonly Sour
 }
 
 function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits): readonly string[] {
+  if (after.files.length === 0 && before.files.length > 1 && !allow.includes('Empty'))
+    return [`${before.kind} ${before.name}: the edit leaves it empty (preflight.allow: Empty lets it)`];
   const files = new Map(after.files.map((file) => [file.key, file]));
   const maxGrowthFactor = 1 + Number.parseInt(maxGrowth, 10) / 100;
   return before.files.flatMap((oldFile) => {
     const label = `${before.kind} ${before.name}, key ${oldFile.key}`;
     const newFile = files.get(oldFile.key);
-    if (newFile === undefined)
-      return allow.includes('RemovedKey') ? [] : [`${label}: the edit removes it (preflight.allow: RemovedKey lets it)`];
+    // A removed key is an ordinary edit: the first pod shows whether it was needed.
+    if (newFile === undefined) return [];
     if (isBlank(newFile) && !isBlank(oldFile))
       return allow.includes('Empty') ? [] : [`${label}: the edit leaves it empty (preflight.allow: Empty lets it)`];
     if (newFile.bytes.length <= SMALL_BYTES || newFile.bytes.length <= oldFile.bytes.length * maxGrowthFactor) return [];
@@ -45,10 +47,11 @@ function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits):
   });
 }
 
-/** Removed and blank keys do not count here, because `changesIn` judges them. */
+/** Blank keys do not count here, because `changesIn` judges them. Removed keys count only if several are removed. */
 function shrinkingIn(before: Source, after: Source, { maxShrink }: Limits): readonly string[] {
   const sizes = new Map(after.files.map((file) => [file.key, isBlank(file) ? 0 : file.bytes.length]));
-  const oldBytes = before.files.reduce((sum, { key, bytes }) => sum + (sizes.get(key) ? bytes.length : 0), 0);
+  const areSeveralRemoved = sizes.size > 0 && before.files.filter(({ key }) => !sizes.has(key)).length > 1;
+  const oldBytes = before.files.reduce((sum, { key, bytes }) => sum + ((sizes.get(key) ?? areSeveralRemoved) ? bytes.length : 0), 0);
   const newBytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
   if (oldBytes <= MAY_SHRINK_BYTES || newBytes >= oldBytes * (1 - Number.parseInt(maxShrink, 10) / 100)) return [];
   const size = `from ${oldBytes} to ${newBytes} bytes`;

@@ -179,7 +179,7 @@ export function observeOwners(selected: readonly Pod[], { workloadOf, now }: Pic
   });
 }
 
-/** Most pods terminate within this time. */
+/** A kubelet that works has removed a pod this long after the end of its grace period. */
 const TERMINATION_MS: Millis = 60_000;
 
 /**
@@ -188,7 +188,7 @@ const TERMINATION_MS: Millis = 60_000;
  */
 function whyBlockedByTermination(owner: string, pods: readonly Pod[], now: Millis): string | null {
   if (!/^(StatefulSet|DaemonSet) /.test(owner)) return null;
-  const pod = pods.find((it) => it.terminating && now >= (it.deletedAt ?? now) + TERMINATION_MS);
+  const pod = pods.find((it) => it.terminating && now >= (it.graceEndsAt ?? now) + TERMINATION_MS);
   return pod === undefined ? null : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;
 }
 

@@ -103,7 +103,7 @@ test('a policy that says everything comes back as it was said', async () => {
       command: { container: app, staysUp: 10s, timeout: 5m }
       maxGrowth: 300%
       maxShrink: 100%
-      allow: [Empty, RemovedKey]
+      allow: [Empty]
     maxUnavailable: 2
     maxFailures: 5%
     deadline: 720h

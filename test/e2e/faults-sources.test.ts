@@ -29,20 +29,13 @@ withTwoPods('every byte of 1 MiB arrives as it is: a BOM, CRLF, NUL, what is no 
     for (const file of filesOf(fleet, key)) assert.ok(readFileSync(file).equals(Buffer.from(bytes)), file);
 });
 
-withTwoPods('a key that is removed is held, and really gone in every pod once the policy allows it', async (fleet) => {
+withTwoPods('a key that is removed is really gone in every pod', async (fleet) => {
   const first = await atRest(fleet);
   await replace(fleet, { data: { ...version('v2'), crlf: 'a', empty: '', big: 'b' }, binaryData: { odd: '/w==' } });
   await succeeds(fleet, first, 'v2');
   const start = await atRest(fleet);
   for (const file of filesOf(fleet, 'odd')) assert.ok(readFileSync(file).length > 0);
   await replace(fleet, { data: { ...version('v3'), crlf: 'x' } });
-  const { message } = await fleet.until(
-    'preflight holds it',
-    ({ phase, reasons }) => phase === 'Degraded' && reasons?.[0]?.reason === 'PreflightFailed',
-  );
-  assert.match(message ?? '', /ConfigMap web-config, key big: the edit removes it/);
-  await fleet.quiet(start.old);
-  await fleet.patch({ preflight: { allow: ['RemovedKey'] } });
   await succeeds(fleet, start, 'v3');
   for (const folder of filesOf(fleet, ''))
     assert.deepEqual(

@@ -123,15 +123,14 @@ spec:
                         - rule: self.matches("^([1-9][0-9]?|100)%$")
                           message: maxShrink must be a percent such as 50%, from 1% to 100%
                     allow:
-                      description: "What an edit may also do. Empty: make a key empty that has a value in stable. RemovedKey: remove a key that stable has."
+                      description: "What an edit may also do. Empty: make a key empty that has a value in stable, or remove all keys of a source that has several."
                       type: array
                       default: []
-                      maxItems: 2
+                      maxItems: 1
                       items:
                         type: string
                         enum:
                           - Empty
-                          - RemovedKey
                       x-kubernetes-list-type: set
                 trigger:
                   description: How long a rollout waits after an edit, so that several edits become one rollout.
@@ -178,12 +177,10 @@ spec:
                   default:
                     - upTo: 1
                       bake: 2m
-                    - upTo: 10%
-                      bake: 1m
-                    - upTo: 50%
-                      bake: 1m
+                    - upTo: 25%
+                      bake: 30s
                     - upTo: 100%
-                      bake: 1m
+                      bake: 30s
                   minItems: 1
                   maxItems: 16
                   items:

@@ -148,7 +148,7 @@ test('a pod that an admission webhook does not let go back is named beside the f
 test('a pod of a StatefulSet does not end, since its node is away: the rollout waits, says so, and goes on afterwards', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', { waves, deadlineMs: 120_000 });
   fleet.cluster.lingering.add('web-1');
-  fleet.change('web-1', { terminating: true, deletedAt: fleet.now });
+  fleet.change('web-1', { terminating: true, graceEndsAt: fleet.now });
   fleet.text = 'good 2';
   await fleet.runs(300);
   assert.match(fleet.message, /^StatefulSet web can make no pod: web-0 was deleted, and is still there/);
