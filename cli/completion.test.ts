@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { completions } from './completion.ts';
-import { createProgram } from './program.ts';
+import { createProgram, completions } from './program.ts';
 
 const names = async (argument: string) => (argument === 'name' ? ['web', 'checkout'] : null);
 

@@ -21,10 +21,11 @@ if (tooOld !== null) {
   process.exit(USAGE_EXIT_CODE);
 }
 
-// These modules are loaded after the version check. On an older Node, their imports fail with a stack trace.
 try {
-  if (command === '__complete') process.stdout.write(await (await import('./completion.ts')).completeForKubectl(args));
-  else await (await import('./program.ts')).createProgram().parseAsync();
+  // The program is loaded after the version check. On an older Node, its imports fail with a stack trace.
+  const { completeForKubectl, createProgram } = await import('./program.ts');
+  if (command === '__complete') process.stdout.write(await completeForKubectl(args));
+  else await createProgram().parseAsync();
 } catch (error) {
   if (!(error instanceof CommanderError)) console.error(error instanceof Error ? error.message : error);
   // Commander also throws for --help, with exit code 0.

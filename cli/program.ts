@@ -1,19 +1,18 @@
-import { Command } from 'commander';
-import { createCluster } from './cluster/cluster.ts';
+import { Command, type Option } from 'commander';
+import { createCluster, type ClusterFlags } from './cluster/cluster.ts';
 import type { CommandEntry, CommandContext } from './commands/command.ts';
 import { doctor } from './commands/doctor.ts';
-import { freeze, unfreeze } from './commands/freeze.ts';
 import { diff, history } from './commands/history-diff.ts';
 import { get, list } from './commands/list-get.ts';
 import { inject, lint, migrate } from './commands/manifests.ts';
-import { leave, pin } from './commands/pin-leave.ts';
+import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { plan } from './commands/plan.ts';
-import { abort, approve, pause, promote, resume } from './commands/steer.ts';
+import { abort, approve, pause, promote, resume, freeze, unfreeze } from './commands/steer.ts';
 import { retry, undo } from './commands/undo-retry.ts';
-import { uninstall } from './commands/uninstall.ts';
 import { wait } from './commands/wait.ts';
 import { dashboard } from './dashboard/dashboard-command.ts';
 import type { Outcome } from './terminal/outcome.ts';
+import { listPolicies, readRevisions } from './cluster/objects.ts';
 
 /** All commands, in the order of --help. */
 export const commands: readonly CommandEntry[] = [
@@ -55,4 +54,69 @@ function printOutcome({ stdout, stderr, exitCode }: Outcome): void {
   process.stdout.write(stdout);
   for (const line of stderr) console.error(line);
   process.exitCode = exitCode;
+}
+
+/** This directive of kubectl turns off the completion of file names. */
+const NO_FILES = ':4\n';
+
+/** The output of `kubectl_complete-reload`: one candidate a line, then a directive for the shell. Errors of the cluster give no candidates. */
+export async function completeForKubectl(words: readonly string[]): Promise<string> {
+  const found = await completions(createProgram(), {
+    words,
+    names: (argument) => listNames(argument, parseFlags(words)).catch(() => null),
+  });
+  return found.map((it) => `${it}\n`).join('') + NO_FILES;
+}
+
+async function listNames(argument: string, flags: ClusterFlags): Promise<readonly string[] | null> {
+  if (!['name', 'revision', 'from', 'to'].includes(argument)) return null;
+  const cluster = await createCluster(flags);
+  try {
+    if (argument === 'name') return (await listPolicies(cluster)).map(({ metadata }) => metadata.name);
+    return [...(await readRevisions(cluster)).keys()];
+  } finally {
+    await cluster.kube.close();
+  }
+}
+
+function parseFlags(words: readonly string[]): ClusterFlags {
+  // If the flag is absent, the index is past the end, and the value is undefined.
+  const valueAfter = (...flags: readonly string[]) => words[words.findIndex((word) => flags.includes(word)) + 1 || words.length];
+  const [namespace, context, kubeconfig] = [valueAfter('-n', '--namespace'), valueAfter('--context'), valueAfter('--kubeconfig')];
+  return { ...(namespace && { namespace }), ...(context && { context }), ...(kubeconfig && { kubeconfig }) };
+}
+
+/** `names` lists the values for a command's first argument, or returns null if that argument names no object. */
+export type CompletionInput = {
+  readonly words: readonly string[];
+  readonly names: (argument: string) => Promise<readonly string[] | null>;
+};
+
+/** The candidates for the last word, which may be empty. */
+export async function completions(program: Command, { words, names }: CompletionInput): Promise<readonly string[]> {
+  const prefix = words.at(-1) ?? '';
+  const previousWords = words.slice(0, -1);
+  const all = await candidates(program, previousWords, prefix, names);
+  return all.filter((candidate) => candidate.startsWith(prefix));
+}
+
+async function candidates(
+  program: Command,
+  previousWords: readonly string[],
+  prefix: string,
+  names: CompletionInput['names'],
+): Promise<readonly string[]> {
+  const command = program.commands.find((it) => it.name() === previousWords[0]);
+  if (!command) return previousWords.length === 0 ? program.commands.map((it) => it.name()) : [];
+  const option = optionWithValue(command, previousWords.at(-1));
+  if (option) return option.argChoices ?? [];
+  if (prefix.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
+  const [argument] = command.registeredArguments;
+  // True if each word after the command is an option or an option's value. `previousWords[i]` is the word before `word`.
+  const isFirstArgument = previousWords.slice(1).every((word, i) => word.startsWith('-') || optionWithValue(command, previousWords[i]));
+  return argument && isFirstArgument ? ((await names(argument.name())) ?? []) : [];
+}
+
+function optionWithValue({ options }: Command, word: string | undefined): Option | undefined {
+  return options.find((option) => [option.short, option.long].includes(word) && !option.isBoolean());
 }

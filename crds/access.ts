@@ -74,3 +74,12 @@ export const SIGNING_KEYS = ['accessKeyId', 'secretAccessKey'] as const;
 export function signingKeys(secret: string): readonly MountedKey[] {
   return SIGNING_KEYS.map((key) => ({ source: `secrets/${secret}`, key }));
 }
+
+/** The values that fields of handles can have. The sidecar checks them too. */
+export const SIGNALS = ['SIGHUP', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
+
+export const METHODS = ['POST', 'PUT', 'GET'] as const;
+
+/** The protocols of model servers. */
+export const SERVER_NAMES = ['Triton', 'V2', 'vLLM', 'TensorFlow', 'RayServe', 'HTTP'] as const;
+export type ServerName = (typeof SERVER_NAMES)[number];

@@ -66,3 +66,9 @@ export const ObjectMeta = z.looseObject({
     )
     .optional(),
 });
+
+/** An ExternalConfig writes its ConfigMap or Secret with this field manager. The operator then reads the annotations below. */
+export const COPIER = 'fleet-reload-external';
+/** Annotations with the server's version of the content, and with the author of the change on that server. */
+export const COPIED_VERSION = 'fleetreload.dev/version';
+export const CHANGED_BY = 'fleetreload.dev/changed-by';

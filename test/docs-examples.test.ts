@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lintFiles } from '../cli/manifests/lint.ts';
-import { unknownFields } from '../cli/manifests/policies.ts';
 import { parseAllDocuments } from 'yaml';
 import { ExternalConfig } from '../crds/external-config.ts';
 import { Reload } from '../crds/reload.ts';
 import { examples } from './support/pages.ts';
+import { unknownFields } from '../cli/manifests/files.ts';
 
 const manifests = examples();
 

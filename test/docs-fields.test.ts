@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { fields } from '../hack/generate/api-reference.ts';
 import { ReloadPolicySpec } from '../crds/reload-policy.ts';
 import { structural } from '../crds/structural.ts';
+import { fields } from '../hack/generate/crds.ts';
 
 const PAGE = 'docs/reloadpolicy.md';
 const linked = new Set(

@@ -8,8 +8,7 @@ import { pathIn, pathOf, POLICIES, type Resource } from '../../lib/kube/paths.ts
 import { HELD_LABEL, DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/references.ts';
 import { KEPT_LABEL } from '../../lib/sources/revisions.ts';
-import { MANAGER } from '../cluster/cluster.ts';
-import { poll } from '../terminal/poll.ts';
+import { MANAGER, poll } from '../cluster/cluster.ts';
 
 /** Steps with the same description are counted together. A step without `run` is a task for the user. */
 export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };

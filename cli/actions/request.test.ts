@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { aPolicy, rolling } from '../testing/objects.ts';
-import { requestAction, describeRemainingHolds } from './request.ts';
+import { aPolicy, rolling, healthy, CANDIDATE, aReload, STABLE } from '../testing/objects.ts';
+import { requestAction, describeRemainingHolds, previousStable } from './request.ts';
 
 type Acknowledged = NonNullable<typeof rolling.heard>[number];
 
@@ -78,3 +78,15 @@ test('an approval of a rollout that a person paused says that it is still paused
   assert.equal(describeRemainingHolds(aPolicy({ ...rolling, reasons: [paused] })), 'paused by admin');
   assert.equal(describeRemainingHolds(aPolicy({ ...rolling, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] })), null);
 });
+
+const policy = aPolicy({ ...healthy, stableRevision: CANDIDATE });
+const ended = (outcome: 'Succeeded' | 'RolledBack', spec: object = {}) => aReload(7, spec, { outcome });
+
+for (const [reloads, revision, message] of [
+  [[ended('Succeeded')], STABLE, 'the rollout that brought stable names where it came from'],
+  [[], null, 'an adopted fleet has no record'],
+  [[ended('RolledBack')], null, 'one that failed brought nothing'],
+  [[ended('Succeeded', { policy: 'other' })], null, 'another policy says nothing of this one'],
+  [[ended('Succeeded', { from: 'older' }), ended('Succeeded', { from: 'newer' })], 'newer', 'of two that brought it, the last one counts'],
+] as const)
+  test(`before stable there was ${revision}: ${message}`, () => assert.equal(previousStable(policy, reloads), revision));

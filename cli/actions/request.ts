@@ -2,12 +2,13 @@
 // The operator acknowledges the action in `status.heard` of the policy, and may refuse it there.
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { ReloadStatus } from '../../crds/reload.ts';
+import type { ReloadStatus, Reload } from '../../crds/reload.ts';
 import { readReason, type ReasonCode, sayReasons } from '../../operator/plan/reasons.ts';
-import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
-import { getPolicy, findReload, reloadPath } from '../cluster/objects.ts';
+import { readUserField, type Cluster, MANAGER, poll } from '../cluster/cluster.ts';
+import { getPolicy, findReload } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
-import { poll } from '../terminal/poll.ts';
+import { reloadsAt } from '../../lib/kube/paths.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
 type Status = NonNullable<ReloadPolicy['status']>;
@@ -56,7 +57,7 @@ export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy):
 
 /** `operations` is a JSON Patch. */
 export async function patchReload({ kube, namespace }: Cluster, reloadName: string, operations: readonly object[]): Promise<void> {
-  await kube.patch(reloadPath(namespace, reloadName), operations, 'json', { query: MANAGER });
+  await kube.patch(reloadsAt(namespace, reloadName), operations, 'json', { query: MANAGER });
 }
 
 async function readStatus(cluster: Cluster, { metadata }: ReloadPolicy): Promise<Status> {
@@ -107,4 +108,28 @@ const HOLD_REASONS: ReadonlySet<ReasonCode> = new Set(['PolicyPaused', 'RolloutP
 export function describeRemainingHolds({ status }: ReloadPolicy): string | null {
   const holds = (status?.reasons ?? []).flatMap((it) => readReason(it) ?? []).filter(({ reason }) => HOLD_REASONS.has(reason));
   return holds.length === 0 ? null : sayReasons(holds);
+}
+
+/** The revision that the pods ran before the current stable one. Null if no Reload records it. `reloads` is oldest first. */
+export function previousStable({ metadata, status }: ReloadPolicy, reloads: readonly Reload[]): string | null {
+  const rolloutOfStable = reloads.findLast(
+    ({ spec, status: reloadStatus }) =>
+      spec.policy === metadata.name &&
+      spec.revision === status?.stableRevision &&
+      spec.rollout !== undefined &&
+      reloadStatus?.outcome === 'Succeeded',
+  );
+  return rolloutOfStable?.spec.from ?? null;
+}
+
+/** A failed revision. A retry is written into the Reload of `rollout`. */
+export type Retryable = { readonly revision: string; readonly rollout?: number | undefined; readonly message: string };
+
+/**
+ * The revisions that can be retried, oldest first. Under `onFailure: Pause`, the failed revision is still the candidate, and is not in
+ * quarantine.
+ */
+export function retryableRevisions(status: ReloadPolicyStatus = {}): readonly Retryable[] {
+  const { quarantined = [], failed: message, candidateRevision: revision, rollout } = status;
+  return message === undefined || revision === undefined ? quarantined : [...quarantined, { revision, rollout, message }];
 }

@@ -1,7 +1,9 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { BY_MAX } from '../../crds/action.ts';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
-import { findCredentials } from '../../lib/kube/credentials.ts';
+import { findCredentials, loadKubeconfig } from '../../lib/kube/credentials.ts';
 import { VERSION } from '../../lib/process/process.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 
 /** The field manager of our writes. In `managedFields`, it tells the plugin's writes from the operator's. */
 export const MANAGER = { fieldManager: 'kubectl-reload' };
@@ -12,14 +14,10 @@ export type Cluster = { readonly kube: Kube; readonly namespace: string };
 
 /** Finds the cluster as kubectl does, and sends no request. Throws a message for the user if there is no usable kubeconfig. */
 export async function createCluster({ kubeconfig, context, namespace }: ClusterFlags): Promise<Cluster> {
-  const credentials = await (context ? loadContext(kubeconfig, context) : findCredentials(kubeconfig, process.env)).catch(shortenYamlError);
+  const credentials = await (context ? loadKubeconfig(kubeconfig, context) : findCredentials(kubeconfig, process.env)).catch(
+    shortenYamlError,
+  );
   return { kube: connectAs(credentials, { version: VERSION }), namespace: namespace ?? credentials.namespace };
-}
-
-/** The import is lazy, because `inject` and `--help` do not need client-node. */
-async function loadContext(kubeconfig: string | undefined, context: string) {
-  const { loadKubeconfig } = await import('../../lib/kube/kubeconfig.ts');
-  return loadKubeconfig(kubeconfig, context);
 }
 
 /** Keeps the first line of a YAML error. The other lines quote the file. */
@@ -41,4 +39,24 @@ export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: 
     .catch(() => null);
   const by = answer?.status?.userInfo?.username ?? '';
   return by === '' || by.length > BY_MAX ? {} : { by };
+}
+
+const DEFAULT_INTERVAL_MS = 500;
+
+/**
+ * Calls `attempt` until it returns a value other than null. Returns null after `timeoutMs`. An outage of the API server is retried,
+ * and thrown if it lasts until then. Unlike a watch, polling needs no extra right.
+ */
+export async function poll<T>(attempt: () => Promise<T | null>, timeoutMs: number, intervalMs = DEFAULT_INTERVAL_MS): Promise<T | null> {
+  const deadline = performance.now() + timeoutMs;
+  const isOver = () => performance.now() >= deadline;
+  for (;;) {
+    try {
+      const answer = await attempt();
+      if (answer !== null || isOver()) return answer;
+    } catch (error) {
+      if (isOver() || !(error instanceof KubeError) || error.kind !== 'outage') throw error;
+    }
+    await sleep(intervalMs);
+  }
 }

@@ -1,13 +1,17 @@
-// Reads ReloadPolicies and Reloads from the cluster.
+// Reads ReloadPolicies, Reloads, and the immutable copies in which the operator keeps the content of revisions.
 
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { CLASSES, pathOf, POLICIES, RELOADS } from '../../lib/kube/paths.ts';
+import { pathOf, POLICIES, policiesAt, RELOADS, reloadsAt, CLASSES } from '../../lib/kube/paths.ts';
+import type { Cluster } from './cluster.ts';
+import { type SourceRef, keptName } from '../../lib/sources/revisions.ts';
+import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
+import type { SourceContent } from '../../lib/sources/content.ts';
+import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
+import { suggestName } from '../terminal/outcome.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { type ClassLookup, inherit, overlay, readClass, splitOwnSpec } from '../../lib/policy/classes.ts';
-import type { Cluster } from './cluster.ts';
-import { suggestName } from '../terminal/nearest.ts';
 
 /** The API server fills in no defaults for `handle`, and for fields that a class may give. */
 const DEFAULTS = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'any' } } } });
@@ -28,7 +32,7 @@ export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadP
 }
 
 export async function findPolicy({ kube, namespace }: Cluster, name: string): Promise<ReloadPolicy | null> {
-  const policy = await kube.get<ReloadPolicy>(policyPath(namespace, name));
+  const policy = await kube.get<ReloadPolicy>(policiesAt(namespace, name));
   return policy && withEffectiveSpec(policy, await readClasses(kube, [policy]));
 }
 
@@ -45,10 +49,6 @@ export async function readClasses(kube: Cluster['kube'], policies: readonly Relo
   return (name) => classes.get(name);
 }
 
-export function policyPath(namespace: string, name: string): string {
-  return pathOf(POLICIES, { namespace, name });
-}
-
 /** The Reloads of the namespace, oldest first. This includes a user's requests, such as an undo, which have no rollout number. */
 export async function listReloads({ kube, namespace }: Cluster): Promise<readonly Reload[]> {
   const { items } = await kube.list<Reload>(pathOf(RELOADS, { namespace }));
@@ -58,13 +58,34 @@ export async function listReloads({ kube, namespace }: Cluster): Promise<readonl
 }
 
 export function findReload({ kube, namespace }: Cluster, name: string): Promise<Reload | null> {
-  return kube.get<Reload>(reloadPath(namespace, name));
-}
-
-export function reloadPath(namespace: string, name?: string): string {
-  return pathOf(RELOADS, { namespace, ...(name !== undefined && { name }) });
+  return kube.get<Reload>(reloadsAt(namespace, name));
 }
 
 function creationTime({ metadata }: Reload): string {
   return metadata.creationTimestamp ?? '';
+}
+
+/** The sources of each kept revision in the namespace, by revision name. */
+export async function readRevisions(cluster: Cluster): Promise<ReadonlyMap<string, readonly SourceRef[]>> {
+  const [policies, reloads] = await Promise.all([listPolicies(cluster), listReloads(cluster)]);
+  return indexRevisions(policies, reloads);
+}
+
+export function indexRevisions(policies: readonly ReloadPolicy[], reloads: readonly Reload[]): ReadonlyMap<string, readonly SourceRef[]> {
+  return new Map(policies.flatMap((policy) => [...keptRevisions(policy, reloads)]));
+}
+
+/** Reads the kept copy of each source. Throws a message for the user if a copy is gone. */
+export function readContents({ kube, namespace }: Cluster, sources: readonly SourceRef[]): Promise<readonly SourceContent[]> {
+  return Promise.all(
+    sources.map(async ({ kind, name, digest }) => {
+      // A source that did not exist has no digest and no copy.
+      if (digest == null) return { kind, name, digest: null, files: [] };
+      const { plural, filesOf } = kinds[kind];
+      const copyName = keptName(name, digest);
+      const object = await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }));
+      if (object === null) throw new Error(`${kind} ${copyName} is gone: somebody deleted a revision that is kept`);
+      return { kind, name, digest, files: filesOf(object) };
+    }),
+  );
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
-import { observePods } from './pods.ts';
+import { observePods, parseSidecarLog } from './pods.ts';
 import { aPolicy, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
 
 const sources = (digest: string) => [{ kind: 'ConfigMap' as const, name: 'web', digest }];
@@ -37,4 +37,39 @@ test('of pods that restart in waves, each is shown with the revision that it is 
       ['web-3', true, { revision: '', proof: 'reads the live objects' }],
     ],
   );
+});
+
+const log = (...lines: readonly object[]) => lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+const ASKED = { ts: '2026-11-02T10:43:00.250Z', event: 'Assigned', revision: 'r2', attempt: '7.1' };
+const REFUSED = { event: 'Refused', revision: 'r2', attempt: '7.1', because: 'nginx kept its workers' };
+const BACK = [
+  { ts: '2026-11-02T10:43:05.000Z', event: 'Assigned', revision: 'r1', attempt: '7.r1' },
+  { event: 'Applied', revision: 'r1', attempt: '7.r1', proof: 'Confirmed' },
+];
+
+test('a pod that refused and went back runs stable, and what it refused is still known', () => {
+  const report = parseSidecarLog(log(ASKED, REFUSED, ...BACK));
+  assert.deepEqual(report.running, { revision: 'r1', proof: 'Confirmed' });
+  assert.deepEqual(report.refused, { attempt: '7.1', revision: 'r2', message: 'nginx kept its workers' });
+  assert.equal(report.answered, true);
+});
+
+test('one that was asked and has not answered is on it', () => {
+  assert.equal(parseSidecarLog(log(...BACK, ASKED)).answered, false);
+});
+
+test('what is stated again to a pod that answered is no new question', () => {
+  const report = parseSidecarLog(log(ASKED, REFUSED, { ...ASKED, ts: '2026-11-02T11:00:00.000Z' }));
+  assert.deepEqual([report.answered, report.asked?.at], [true, Date.parse(ASKED.ts)]);
+});
+
+test('a trouble is over when it is connected again', () => {
+  const trouble = { event: 'Disconnected', msg: 'not connected to the operator: ECONNREFUSED' };
+  assert.equal(parseSidecarLog(log(trouble)).trouble, trouble.msg);
+  assert.equal(parseSidecarLog(log(trouble, { event: 'Connected' })).trouble, null);
+});
+
+test('half a line, what is no JSON and an event of another kind say nothing', () => {
+  assert.equal(parseSidecarLog(log({ ...ASKED, event: 'Forgotten' })).asked, null);
+  assert.equal(parseSidecarLog(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...BACK)}`).running?.revision, 'r1');
 });

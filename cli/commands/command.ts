@@ -1,9 +1,12 @@
 // Defines subcommands for commander. The helpers add the help text and the cluster flags, and turn errors into exit codes.
 
-import { type Command, Option } from 'commander';
+import { type Command, Option, InvalidArgumentError } from 'commander';
 import type { Cluster, ClusterFlags } from '../cluster/cluster.ts';
 import { type Screen, createScreen } from '../show/screen.ts';
 import { Misuse, misused, type Outcome, refused, describeError } from '../terminal/outcome.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import { WAVES_MAX } from '../../crds/action.ts';
+import { DURATION } from '../../crds/duration.ts';
 
 export type Help = {
   /** `approve <name>` */
@@ -33,29 +36,12 @@ const CLUSTER_FLAGS = [
 
 /** A command that needs no cluster. */
 export function offline<O extends object>(help: Help, run: (input: CommandInput<O>) => Outcome): CommandEntry {
-  return {
-    help,
-    add: (program, { end }) =>
-      addCommand(program, help).action((...actionArgs: readonly unknown[]) => {
-        // Commander passes the Command as the last argument.
-        const command = actionArgs.at(-1) as Command;
-        end(run({ args: command.args, options: command.opts<O>() }));
-      }),
-  };
+  return defineCommand(help, [], (command) => run({ args: command.args, options: command.opts<O>() }));
 }
 
 /** A command that needs the cluster. The connection is closed when `run` ends. */
 export function onCluster<O extends object = object>(help: Help, run: (call: ClusterCall<O>) => Promise<Outcome>): CommandEntry {
-  return {
-    help,
-    add: (program, { open, end }) =>
-      addCommand(program, { ...help, options: [...(help.options ?? []), ...CLUSTER_FLAGS] }).action(
-        async (...actionArgs: readonly unknown[]) => {
-          const command = actionArgs.at(-1) as Command;
-          end(await runOnCluster(command, open, run));
-        },
-      ),
-  };
+  return inFilesOrCluster(help, () => null, run);
 }
 
 /** A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only then is the cluster opened. */
@@ -64,16 +50,11 @@ export function inFilesOrCluster<O extends object>(
   inFiles: (input: CommandInput<O>) => Outcome | null,
   inCluster: (call: ClusterCall<O>) => Promise<Outcome>,
 ): CommandEntry {
-  return {
+  return defineCommand(
     help,
-    add: (program, { open, end }) =>
-      addCommand(program, { ...help, options: [...(help.options ?? []), ...CLUSTER_FLAGS] }).action(
-        async (...actionArgs: readonly unknown[]) => {
-          const command = actionArgs.at(-1) as Command;
-          end(inFiles({ args: command.args, options: command.opts<O>() }) ?? (await runOnCluster(command, open, inCluster)));
-        },
-      ),
-  };
+    CLUSTER_FLAGS,
+    (command, open) => inFiles({ args: command.args, options: command.opts<O>() }) ?? runOnCluster(command, open, inCluster),
+  );
 }
 
 async function runOnCluster<O extends object>(
@@ -96,8 +77,43 @@ async function runOnCluster<O extends object>(
   }
 }
 
-function addCommand(program: Command, { usage, description, example, options = [], exitCodes = EXIT_CODES }: Help): Command {
-  const command = program.command(usage).description(description);
-  for (const option of options) command.addOption(option);
-  return command.addHelpText('after', `\nExample:\n  ${example}\n\nExit codes: ${exitCodes}`);
+function defineCommand(
+  help: Help,
+  commonOptions: readonly Option[],
+  run: (command: Command, open: CommandContext['open']) => Outcome | Promise<Outcome>,
+): CommandEntry {
+  const { usage, description, example, options = [], exitCodes = EXIT_CODES } = help;
+  const add: CommandEntry['add'] = (program, { open, end }) => {
+    const command = program.command(usage).description(description);
+    for (const option of [...options, ...commonOptions]) command.addOption(option);
+    command.addHelpText('after', `\nExample:\n  ${example}\n\nExit codes: ${exitCodes}`);
+    command.action(async () => end(await run(command, open)));
+  };
+  return { help, add };
+}
+
+/** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
+export function reasonOption(): Option {
+  return new Option('--reason <text>', 'your reason, as free text; it is saved for other users to read');
+}
+
+export type WithReason = { readonly reason?: string };
+
+/** The reason on one line, as the operator acknowledges it. The result is empty if no reason was given. */
+export function reasonField({ reason }: WithReason): { readonly reason?: string } {
+  return reason ? { reason: oneLine(reason) } : {};
+}
+
+export function waveOption(description: string): Option {
+  return new Option('--wave <number>', description).argParser((text: string) => {
+    const wave = /^[0-9]{1,2}$/.test(text) ? Number(text) : 0;
+    if (wave < 1 || wave > WAVES_MAX) throw new InvalidArgumentError(`Waves are 1 to ${WAVES_MAX}.`);
+    return wave;
+  });
+}
+
+/** Checks the value of a duration option, and returns it unchanged. */
+export function parseDuration(text: string): string {
+  if (!DURATION.test(text)) throw new InvalidArgumentError('A duration is such as 30s or 1h30m.');
+  return text;
 }

@@ -1,12 +1,11 @@
 import { Option } from 'commander';
-import { readContents, readRevisions } from '../cluster/contents.ts';
-import { getPolicy, listReloads } from '../cluster/objects.ts';
+import { getPolicy, listReloads, readContents, readRevisions } from '../cluster/objects.ts';
 import { auditReloads, auditTable } from '../show/audit.ts';
 import { renderChanges } from '../show/changes.ts';
-import { type Format, asList, outputOption, renderStructured } from '../show/format.ts';
 import { renderObservedEdits, renderRollouts } from '../show/history.ts';
 import { done, refused } from '../terminal/outcome.ts';
 import { onCluster } from './command.ts';
+import { type Format, asList, outputOption, renderStructured } from '../show/screen.ts';
 
 export const history = onCluster<{ readonly output?: Format; readonly observed?: true; readonly audit?: true }>(
   {

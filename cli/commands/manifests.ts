@@ -2,9 +2,9 @@ import { Option } from 'commander';
 import { appended, fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { injectInto } from '../manifests/inject.ts';
 import { lintFiles } from '../manifests/lint.ts';
-import { migrateObjects } from '../migrate/migrate.ts';
-import { readNamespace, type AnnotatedObject } from '../migrate/objects.ts';
+import { migrateObjects, readNamespace } from '../migrate/migrate.ts';
 import { inFilesOrCluster, offline } from './command.ts';
+import type { AnnotatedObject } from '../migrate/tools.ts';
 
 export const lint = offline<{ readonly filename: readonly string[] }>(
   {

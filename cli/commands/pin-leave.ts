@@ -1,16 +1,16 @@
-// The commands `pin` and `leave`. Each sets a field in the policy's spec, and waits while the operator replaces the pods.
+// The commands `pin`, `leave` and `uninstall`. Each of the first two sets a field in the policy's spec, and waits while the operator replaces the pods.
 // A pod with a pin refers to immutable copies of one revision in place of the sources.
 
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { judgeProgress, readSourceVersions } from '../actions/progress.ts';
-import type { Cluster } from '../cluster/cluster.ts';
-import { findPolicy, listPolicies, getPolicy, policyPath } from '../cluster/objects.ts';
-import { parseDuration } from '../terminal/options.ts';
-import { done, Misuse, refused } from '../terminal/outcome.ts';
-import { poll } from '../terminal/poll.ts';
-import { onCluster } from './command.ts';
+import { type Cluster, poll } from '../cluster/cluster.ts';
+import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
+import { done, Misuse, refused, describeError } from '../terminal/outcome.ts';
+import { onCluster, parseDuration } from './command.ts';
+import { policiesAt } from '../../lib/kube/paths.ts';
+import { phases, type RemovalStep } from '../actions/removal.ts';
 
 type PinOptions = { readonly timeout: string };
 
@@ -30,7 +30,7 @@ export const pin = onCluster<PinOptions>(
     const policy = await getPolicy(cluster, name);
     if (policy.spec.handle.restart === undefined)
       return refused(`${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`);
-    const path = policyPath(cluster.namespace, name);
+    const path = policiesAt(cluster.namespace, name);
     await cluster.kube.patch(path, { spec: { pin: true } }, 'merge');
     let message = '';
     const isHealthy = await poll(async () => {
@@ -74,12 +74,12 @@ export const leave = onCluster<LeaveOptions>(
     if (warnings.length > 0) return { exitCode: 1, stdout: '', stderr: warnings };
 
     for (const { metadata } of policies)
-      await cluster.kube.patch(policyPath(cluster.namespace, metadata.name), { spec: { leave: true } }, 'merge');
+      await cluster.kube.patch(policiesAt(cluster.namespace, metadata.name), { spec: { leave: true } }, 'merge');
     let staying: readonly ReloadPolicy[] = policies;
     await poll(async () => {
       const found = await Promise.all(staying.map(({ metadata }) => findPolicy(cluster, metadata.name)));
       for (const policy of found) {
-        if (policy !== null && hasLeft(policy)) await cluster.kube.remove(policyPath(cluster.namespace, policy.metadata.name));
+        if (policy !== null && hasLeft(policy)) await cluster.kube.remove(policiesAt(cluster.namespace, policy.metadata.name));
       }
       staying = found.filter((policy) => policy !== null && !hasLeft(policy)) as readonly ReloadPolicy[];
       return staying.length === 0 ? true : null;
@@ -103,4 +103,49 @@ async function warnOfFailedSources(cluster: Cluster, policy: ReloadPolicy): Prom
 
 function hasLeft({ status }: ReloadPolicy): boolean {
   return status?.reasons?.some(({ reason }) => reason === 'Left') ?? false;
+}
+
+export const uninstall = onCluster<{ readonly yes?: boolean }>(
+  {
+    usage: 'uninstall',
+    description:
+      'remove Fleet Reload from the cluster, even if the operator is broken or gone. Running pods stay as they are. Without --yes it only says what it would do',
+    example: 'kubectl reload uninstall --yes',
+    options: [new Option('--yes', 'do it')],
+    exitCodes: '0 done, or --yes was not given; 1 something could not be removed: run the command again; 2 the command line is wrong.',
+  },
+  async ({ cluster, options: { yes = false } }) => {
+    const counts = new Map<string, number>();
+    const todo: string[] = [];
+    const errors: string[] = [];
+    for (const phase of phases) {
+      const steps = await phase(cluster.kube).catch((error: unknown) => {
+        errors.push(describeError(error));
+        return [];
+      });
+      for (const { description, run } of steps) {
+        if (run === undefined) todo.push(description);
+        // Without --yes, the step is only counted.
+        else if (!yes || (await tryStep(run, errors))) counts.set(description, (counts.get(description) ?? 0) + 1);
+      }
+    }
+    const summary = [...counts].map(([description, count]) => `${yes ? '✓' : '○'} ${count} × ${description}\n`);
+    const dryRunNote = yes ? [] : ['Nothing was changed. To do it: kubectl reload uninstall --yes'];
+    return {
+      exitCode: errors.length > 0 ? 1 : 0,
+      stdout: summary.join(''),
+      stderr: [...todo.map((it) => `To do: ${it}`), ...errors, ...dryRunNote],
+    };
+  },
+);
+
+/** A failed step does not stop the other steps. */
+async function tryStep(run: NonNullable<RemovalStep['run']>, errors: string[]): Promise<boolean> {
+  try {
+    await run();
+    return true;
+  } catch (error) {
+    errors.push(describeError(error));
+    return false;
+  }
 }

@@ -1,11 +1,11 @@
-// The commands that steer an open rollout. Each changes the spec of the rollout's Reload object.
+// The commands that steer rollouts. `freeze` and `unfreeze` annotate a Namespace. The others change the spec of the open rollout's Reload.
 
 import { Option } from 'commander';
 import { describeNoRollout, patchReload, requestAction, describeRemainingHolds, openReloadName } from '../actions/request.ts';
 import { getPolicy, findReload } from '../cluster/objects.ts';
-import { reasonField, reasonOption, waveOption, type WithReason } from '../terminal/options.ts';
 import { done, refused } from '../terminal/outcome.ts';
-import { onCluster } from './command.ts';
+import { onCluster, reasonField, reasonOption, waveOption, type WithReason } from './command.ts';
+import { annotateFreeze } from '../cluster/operators.ts';
 
 export const approve = onCluster<WithReason & { readonly wave?: number }>(
   {
@@ -83,4 +83,30 @@ export const abort = onCluster<WithReason>(
   },
   async ({ cluster, args: [name = ''], options }) =>
     requestAction(cluster, await getPolicy(cluster, name), 'abort', reasonField(options), 'is aborted: its pods go back to stable'),
+);
+
+export const freeze = onCluster<WithReason>(
+  {
+    usage: 'freeze <namespace>',
+    description:
+      "make all rollouts of a namespace wait until you run unfreeze. For the whole cluster, name the operator's namespace. Automatic rollback and abort still work",
+    example: "kubectl reload freeze shop --reason 'the audit is on'",
+    options: [reasonOption()],
+  },
+  async ({ cluster, args: [namespace = ''], options: { reason = '' } }) => {
+    const before = await annotateFreeze(cluster, namespace, reason);
+    return done(`${namespace} is frozen${before === undefined ? '' : `; it was already: ${before || 'no reason given'}`}`);
+  },
+);
+
+export const unfreeze = onCluster(
+  {
+    usage: 'unfreeze <namespace>',
+    description: 'end a freeze: rollouts go on, if their windows are open',
+    example: 'kubectl reload unfreeze shop',
+  },
+  async ({ cluster, args: [namespace = ''] }) => {
+    const before = await annotateFreeze(cluster, namespace, null);
+    return done(before === undefined ? `${namespace} was not frozen` : `${namespace} is frozen no more`);
+  },
 );

@@ -3,14 +3,13 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
-import { previousStable, retryableRevisions } from '../actions/past-revisions.ts';
-import { awaitAnswer, patchReload, requestAction } from '../actions/request.ts';
+import { awaitAnswer, patchReload, requestAction, previousStable, retryableRevisions } from '../actions/request.ts';
 import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
-import { listPolicies, getPolicy, reloadPath, listReloads } from '../cluster/objects.ts';
-import { estimateRollout } from '../show/estimate.ts';
-import { reasonField, reasonOption, type WithReason } from '../terminal/options.ts';
+import { listPolicies, getPolicy, listReloads } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
-import { onCluster } from './command.ts';
+import { onCluster, reasonField, reasonOption, type WithReason } from './command.ts';
+import { reloadsAt } from '../../lib/kube/paths.ts';
+import { estimateRollout } from '../show/history.ts';
 
 export const undo = onCluster<WithReason & { readonly to?: string; readonly now?: true }>(
   {
@@ -43,7 +42,7 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
     const revision = to ?? previousStable(policy, reloads);
     if (revision === null) return refused(`no record says what ${name} ran before: say where to go with --to`);
     const { metadata } = await cluster.kube.create<Reload>(
-      reloadPath(cluster.namespace),
+      reloadsAt(cluster.namespace),
       {
         apiVersion: API_VERSION,
         kind: 'Reload',

@@ -2,10 +2,9 @@ import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import { type Progress, judgeProgress, readSourceVersions } from '../actions/progress.ts';
 import { getPolicy } from '../cluster/objects.ts';
-import { parseDuration } from '../terminal/options.ts';
 import { done, refused } from '../terminal/outcome.ts';
-import { poll } from '../terminal/poll.ts';
-import { onCluster } from './command.ts';
+import { onCluster, parseDuration } from './command.ts';
+import { poll } from '../cluster/cluster.ts';
 
 type Options = { readonly for: 'succeeded'; readonly timeout: string };
 

@@ -6,12 +6,11 @@ import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { CallOptions, Kube } from '../../lib/kube/client.ts';
-import { pathOf } from '../../lib/kube/paths.ts';
+import { pathOf, policiesAt } from '../../lib/kube/paths.ts';
 import { freezeIn } from '../../lib/policy/windows.ts';
 import { MANAGER } from '../cluster/cluster.ts';
-import { getPolicy, policyPath } from '../cluster/objects.ts';
-import { freeze, unfreeze } from '../commands/freeze.ts';
-import { abort, approve, pause, promote, resume } from '../commands/steer.ts';
+import { getPolicy } from '../cluster/objects.ts';
+import { abort, approve, pause, promote, resume, freeze, unfreeze } from '../commands/steer.ts';
 import { retry, undo } from '../commands/undo-retry.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
@@ -35,7 +34,7 @@ const ActionRequest = z.object({
   namespace: z.string(),
   policy: z.string(),
   name: z.string(),
-  does: z.string(),
+  effect: z.string(),
   target: z.unknown(),
   why: z.string().max(500),
 });
@@ -63,12 +62,12 @@ export function createActions(kube: Kube, caches: Caches): Actions {
       return policy === undefined ? [] : await listActions(policy);
     },
     act: async (body) => {
-      const { namespace, policy: policyName, name, does, target, why } = ActionRequest.parse(body);
+      const { namespace, policy: policyName, name, effect, target, why } = ActionRequest.parse(body);
       // The policy is read anew: the watch may be behind, and the next wave or another rollout may have begun.
       const policy = await getPolicy({ kube, namespace }, policyName);
       // `lacks` is null if the action is available. The action runs only if it still does what the user confirmed.
-      const action = (await listActions(policy)).find((it) => it.name === name && it.lacks === null);
-      if (action?.does !== does || !isDeepStrictEqual(action.target, target))
+      const action = (await listActions(policy)).find((it) => it.name === name && it.whyUnavailable === null);
+      if (action?.effect !== effect || !isDeepStrictEqual(action.target, target))
         return refused('The rollout has moved on since you looked. Nothing was done: look again.');
       const reason = action.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
       return await runCommand({ kube: withFirstPolicyRead(policy, kube), namespace }, [...action.args, ...reason]);
@@ -81,7 +80,7 @@ export function createActions(kube: Kube, caches: Caches): Actions {
  * also if a newer rollout has just begun. Later reads go to the API server: they wait for the operator's answer.
  */
 function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
-  const pathsNotYetRead = new Set([policyPath(policy.metadata.namespace, policy.metadata.name)]);
+  const pathsNotYetRead = new Set([policiesAt(policy.metadata.namespace, policy.metadata.name)]);
   return {
     ...kube,
     get: async <T>(path: string, options?: CallOptions) =>

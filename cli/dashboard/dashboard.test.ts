@@ -96,7 +96,7 @@ async function offered({ at, authorization }: { readonly at: string; readonly au
   let action: OfferedAction | undefined;
   await until(`${name} is offered`, async () => {
     const actions = (await (await fetch(`${at}/actions?namespace=shop&policy=web`, { headers })).json()) as readonly OfferedAction[];
-    action = actions.find((it) => it.name === name && it.lacks === null);
+    action = actions.find((it) => it.name === name && it.whyUnavailable === null);
     return action !== undefined;
   });
   return async (changed: object = {}) => {
@@ -108,7 +108,7 @@ async function offered({ at, authorization }: { readonly at: string; readonly au
 test('what a person agreed to is done, and nothing else', async (t) => {
   const api = shop();
   const press = await offered(await open(t, api, true), 'freeze');
-  assert.match((await press({ does: 'Wave 2 opens.' })).stderr.join(), /Nothing was done: look again/);
+  assert.match((await press({ effect: 'Wave 2 opens.' })).stderr.join(), /Nothing was done: look again/);
   assert.deepEqual(api.writes, []);
   assert.match((await press({ why: '--all of it' })).stdout, /^shop is frozen/);
   const annotations = { 'fleetreload.dev/freeze': '--all of it' };

@@ -4,12 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../cluster/cluster.ts';
-import { readContents, indexRevisions } from '../cluster/contents.ts';
 import { renderChanges } from '../show/changes.ts';
 import type { Colour } from '../show/screen.ts';
 import { createActions } from './actions.ts';
 import { watchCluster, type Live, type LiveView } from './live.ts';
 import { pageFiles, serve, type Server, type Write } from './server.ts';
+import { readContents, indexRevisions } from '../cluster/objects.ts';
 
 /** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
 export type PageUpdate = LiveView & {

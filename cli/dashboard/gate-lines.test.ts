@@ -3,9 +3,9 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 import { createGateLines } from './gate-lines.ts';
 import { aLog } from './testing/api.ts';
+import { parseSidecarLog } from '../cluster/pods.ts';
 
 const NOW = Date.parse('2026-11-02T10:45:00Z');
 const errors = (prometheus: object) => ({ gates: { metrics: [{ name: 'errors', max: 0.01, prometheus }] } });

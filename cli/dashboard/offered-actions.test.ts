@@ -11,8 +11,8 @@ const waiting: ReloadPolicyStatus = { ...rolling, reasons: [{ reason: 'AwaitingA
 /** What can be done: the commands without their reasons. */
 function offered(status: ReloadPolicyStatus, { rights = ALL, isFrozen = false, spec = {} } = {}) {
   const reloads = [aReload(7, { revision: STABLE, from: CANDIDATE, ...spec }, { outcome: 'Succeeded' })];
-  return offeredActions({ policy: aPolicy(status), reloads, rights: new Set(rights), isFrozen }).flatMap(({ args, lacks }) =>
-    lacks === null ? [args.join(' ')] : [],
+  return offeredActions({ policy: aPolicy(status), reloads, rights: new Set(rights), isFrozen }).flatMap(({ args, whyUnavailable }) =>
+    whyUnavailable === null ? [args.join(' ')] : [],
   );
 }
 
@@ -37,7 +37,7 @@ test('what is paused or frozen can go on', () => {
 test('who may not do it is told so', () => {
   assert.deepEqual(offered(rolling, { rights: ['patch namespaces'] }), ['freeze shop']);
   const [approve] = offeredActions({ policy: aPolicy(waiting), reloads: [], rights: new Set(), isFrozen: false });
-  assert.equal(approve?.lacks, 'You may not patch reloads in shop.');
+  assert.equal(approve?.whyUnavailable, 'You may not patch reloads in shop.');
 });
 
 test('a failed rollout that waits for a person can be retried, though its revision is not in quarantine', () => {

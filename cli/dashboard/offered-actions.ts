@@ -2,20 +2,20 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { previousStable, retryableRevisions } from '../actions/past-revisions.ts';
-import { describeNoRollout, openReloadName } from '../actions/request.ts';
+import { describeNoRollout, openReloadName, previousStable, retryableRevisions } from '../actions/request.ts';
 
-/** `lacks` says why the action is unavailable, and is null if it is available. `does` is the effect that the user confirms. */
 export type OfferedAction = {
   readonly name: string;
-  readonly does: string;
+  /** What the action does, in a sentence that the user confirms. */
+  readonly effect: string;
   readonly args: readonly string[];
   /** Null if the action is about the namespace. */
   readonly target: ActionTarget | null;
   /** Whether the command takes `--reason`. */
   readonly reason: 'required' | 'optional' | 'none';
   readonly hasRight: boolean;
-  readonly lacks: string | null;
+  /** Null if the action is available. */
+  readonly whyUnavailable: string | null;
 };
 
 /** The rollout and the revision that the person saw. A policy that is made anew counts its rollouts from 1 again, and has another `uid`. */
@@ -49,80 +49,61 @@ export function offeredActions({ policy, reloads, rights, isFrozen }: OfferInput
 
   const target = { uid: metadata.uid, rollout, revision: candidate };
 
-  // Builds one button. A missing right wins over any other reason why the action is unavailable.
-  const action = (
-    right: Right,
-    args: readonly string[],
-    does: string,
-    lacks: string | null,
-    overrides: Partial<OfferedAction> = {},
-  ): OfferedAction => ({
-    name: args[0] ?? '',
-    does,
-    args,
-    target,
-    reason: 'optional',
-    hasRight: rights.has(right),
-    lacks: rights.has(right) ? lacks : `You may not ${right} in ${namespace}.`,
-    ...overrides,
-  });
-  return [
-    action(
-      'patch reloads',
-      ['approve', name, ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)])],
-      `Wave ${waveAwaitingApproval} of ${spec.waves.length} opens: its pods get ${candidate}.`,
-      waveAwaitingApproval === undefined ? 'No wave waits for approval.' : null,
-    ),
-    isPaused
-      ? action('patch reloads', ['resume', name], `The rollout of ${candidate} goes on from where it stands.`, whyNotRunning, {
-          reason: 'none',
-        })
-      : action('patch reloads', ['pause', name], `No further pod gets ${candidate}, and no wave opens, until you resume.`, whyNotRunning),
-    action(
-      'patch reloads',
-      ['promote', name],
-      isLastWave
-        ? `The rollout ends now as a success: ${candidate} becomes stable without the rest of the bake and its gates.`
-        : `Wave ${wave + 1} of ${spec.waves.length} opens now, without the rest of the bake, its gates or an approval. Its pods get ${candidate}.`,
-      whyNotRunning,
-    ),
-    action(
-      'patch reloads',
-      ['abort', name],
-      `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is in quarantine: it is not rolled out again until you retry it.`,
-      whyNotRunning,
-    ),
-    action(
-      'patch reloads',
-      ['retry', failed?.revision ?? '', '--policy', name],
+  const whyNoUndo = () => {
+    if (reload !== null) return rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.';
+    return previousRevision === null ? 'No record says what ran before.' : whyNeverStable;
+  };
+
+  const approve: Button = {
+    args: ['approve', name, ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)])],
+    effect: `Wave ${waveAwaitingApproval} of ${spec.waves.length} opens: its pods get ${candidate}.`,
+    whyUnavailable: waveAwaitingApproval === undefined ? 'No wave waits for approval.' : null,
+  };
+  const pauseOrResume: Button = isPaused
+    ? { args: ['resume', name], effect: `The rollout of ${candidate} goes on from where it stands.`, reason: 'none' }
+    : { args: ['pause', name], effect: `No further pod gets ${candidate}, and no wave opens, until you resume.` };
+  const promote: Button = {
+    args: ['promote', name],
+    effect: isLastWave
+      ? `The rollout ends now as a success: ${candidate} becomes stable without the rest of the bake and its gates.`
+      : `Wave ${wave + 1} of ${spec.waves.length} opens now, without the rest of the bake, its gates or an approval. Its pods get ${candidate}.`,
+  };
+  const abort: Button = {
+    args: ['abort', name],
+    effect: `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is in quarantine: it is not rolled out again until you retry it.`,
+  };
+  const retry: Button = {
+    args: ['retry', failed?.revision ?? '', '--policy', name],
+    effect:
       failed?.revision === candidate
         ? `The rollout of ${candidate} starts again at wave 1. It failed because: ${failed.message}`
-        : `${failed?.revision} leaves quarantine. Where the sources still say it, it is rolled out again in waves. It failed because: ${failed?.message}`,
-      failed === undefined ? 'No revision is in quarantine.' : null,
-      { reason: 'required', target: { ...target, rollout: failed?.rollout ?? 0, revision: failed?.revision ?? '' } },
-    ),
-    action(
-      'create reloads',
-      ['undo', name, ...(previousRevision === null ? [] : ['--to', previousRevision])],
-      `The fleet goes back from ${stable} to ${previousRevision}, in waves. What the sources say now is passed over until it changes.`,
-      reload !== null
-        ? (rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.')
-        : previousRevision === null
-          ? 'No record says what ran before.'
-          : whyNeverStable,
-      { target: { ...target, revision: previousRevision ?? '' } },
-    ),
-    isFrozen
-      ? action('patch namespaces', ['unfreeze', namespace], `Rollouts in ${namespace} go forward again.`, null, {
-          target: null,
-          reason: 'none',
-        })
-      : action(
-          'patch namespaces',
-          ['freeze', namespace],
-          `No rollout in the namespace ${namespace} goes forward, of any policy, until you unfreeze it. Going back stays possible.`,
-          null,
-          { target: null },
-        ),
+        : `${failed?.revision} leaves quarantine. If the sources still have it, it is rolled out again in waves. It failed because: ${failed?.message}`,
+    whyUnavailable: failed === undefined ? 'No revision is in quarantine.' : null,
+    reason: 'required',
+    target: { ...target, rollout: failed?.rollout ?? 0, revision: failed?.revision ?? '' },
+  };
+  const undo: Button = {
+    args: ['undo', name, ...(previousRevision === null ? [] : ['--to', previousRevision])],
+    effect: `The fleet goes back from ${stable} to ${previousRevision}, in waves. What the sources say now is passed over until it changes.`,
+    whyUnavailable: whyNoUndo(),
+    target: { ...target, revision: previousRevision ?? '' },
+  };
+  const freezeEffect = `No rollout in the namespace ${namespace} goes forward, of any policy, until you unfreeze it. Going back stays possible.`;
+  const freezeOrUnfreeze: Button = isFrozen
+    ? { args: ['unfreeze', namespace], effect: `Rollouts in ${namespace} go forward again.`, reason: 'none' }
+    : { args: ['freeze', namespace], effect: freezeEffect };
+
+  /** By default a button needs a running rollout. A missing right wins over any other reason why it is unavailable. */
+  const offer = (right: Right, button: Button): OfferedAction => {
+    const action = { name: button.args[0] ?? '', target, reason: 'optional' as const, whyUnavailable: whyNotRunning, ...button };
+    const hasRight = rights.has(right);
+    return { ...action, hasRight, ...(!hasRight && { whyUnavailable: `You may not ${right} in ${namespace}.` }) };
+  };
+  return [
+    ...[approve, pauseOrResume, promote, abort, retry].map((button) => offer('patch reloads', button)),
+    offer('create reloads', undo),
+    offer('patch namespaces', { ...freezeOrUnfreeze, target: null, whyUnavailable: null }),
   ];
 }
+
+type Button = Pick<OfferedAction, 'args' | 'effect'> & Partial<OfferedAction>;

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ObservedPod } from '../cluster/pods.ts';
+import { type ObservedPod, parseSidecarLog } from '../cluster/pods.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
-import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 import { aLog } from './testing/api.ts';
 import { policyView } from './view.ts';
 

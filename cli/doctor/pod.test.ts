@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
-import type { PodReport } from '../cluster/sidecar-log.ts';
 import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import { checkPod } from './pod.ts';
+import type { PodReport } from '../cluster/pods.ts';
 
 const POLICY = aPolicy(healthy);
 const WORDS: PodReport = { running: { revision: STABLE, proof: 'Confirmed' }, asked: null, answered: true, refused: null, trouble: null };

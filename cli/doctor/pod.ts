@@ -11,8 +11,8 @@ import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import { INJECT_LABEL, SLOT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import type { PodReport } from '../cluster/sidecar-log.ts';
 import type { Finding } from './finding.ts';
+import type { PodReport } from '../cluster/pods.ts';
 
 const HAS_SIDECAR_TITLE = 'it has the sidecar';
 

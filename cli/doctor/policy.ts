@@ -3,9 +3,9 @@ import { isKube } from '../../lib/kube/errors.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
-import { findToolSetups } from '../migrate/migrate.ts';
-import { nameOf, readNamespace, type AnnotatedObject } from '../migrate/objects.ts';
+import { findToolSetups, nameOf, readNamespace } from '../migrate/migrate.ts';
 import type { Finding } from './finding.ts';
+import type { AnnotatedObject } from '../migrate/tools.ts';
 
 /** Checks the status of each policy. If policies cannot be listed, another check reports that. */
 export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[]> {

@@ -1,18 +1,26 @@
+/** Reads manifests from files, and finds the ReloadPolicies and the pod templates in them. */
+
+import { z } from 'zod';
 import { readFileSync } from 'node:fs';
 import { Option } from 'commander';
 import { Misuse, describeError } from '../terminal/outcome.ts';
 import { parseManifests } from './yaml-documents.ts';
+import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { checkExpressions } from '../../crds/re2.ts';
+import { tooLarge } from '../../lib/policy/read-policy.ts';
+import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 
 export type ManifestFile = { readonly name: string; readonly text: string };
 
 /** The name `-` is stdin. Throws `Misuse` if a file cannot be read. */
 export function readFiles(names: readonly string[]): readonly ManifestFile[] {
-  return names.map((name) => ({ name, text: readText(name) }));
+  return names.map((name) => ({ name, text: withFileName(name, () => readFileSync(name === '-' ? 0 : name, 'utf8')) }));
 }
 
-function readText(name: string): string {
+/** Turns an error of `read` into a `Misuse` that names the file. */
+function withFileName<T>(name: string, read: () => T): T {
   try {
-    return readFileSync(name === '-' ? 0 : name, 'utf8');
+    return read();
   } catch (error) {
     throw new Misuse(`${name}: ${describeError(error)}`, { cause: error });
   }
@@ -33,7 +41,7 @@ export type LocatedObject = { readonly location: string; readonly value: unknown
 /** Parses the objects of all files, and unpacks each `List`. Throws `Misuse` for invalid YAML. */
 export function parseObjects(files: readonly ManifestFile[]): readonly LocatedObject[] {
   return files.flatMap(({ name, text }) =>
-    parseValues(name, text).flatMap((value, i): readonly LocatedObject[] => {
+    withFileName(name, () => parseManifests(text)).flatMap(({ value }, i): readonly LocatedObject[] => {
       const location = `${name}, document ${i + 1}`;
       const { kind, items } = (value ?? {}) as { kind?: unknown; items?: unknown };
       return kind === 'List' && Array.isArray(items) ? items.map((it: unknown) => ({ location, value: it })) : [{ location, value }];
@@ -41,10 +49,111 @@ export function parseObjects(files: readonly ManifestFile[]): readonly LocatedOb
   );
 }
 
-function parseValues(name: string, text: string): readonly unknown[] {
-  try {
-    return parseManifests(text).map(({ value }) => value);
-  } catch (error) {
-    throw new Misuse(`${name}: ${describeError(error)}`, { cause: error });
-  }
+/** `policy` is null if the schema rejects the object. `problems` has one sentence for each error. */
+type ParsedPolicy = { readonly policy: ReloadPolicy | null; readonly problems: readonly string[] };
+
+/** Parses and validates a policy from a file. Returns null for any other kind. */
+export function parsePolicy(object: unknown): ParsedPolicy | null {
+  const { kind, metadata, spec } = (object ?? {}) as { kind?: unknown; metadata?: { name?: string }; spec?: unknown };
+  if (kind !== 'ReloadPolicy') return null;
+  const name = metadata?.name ?? '';
+  // The schema requires metadata that only the API server sets, so placeholders stand in for it.
+  const asAdmitted = { namespace: '', uid: name, resourceVersion: '0', ...metadata };
+  const { data = null, error } = ReloadPolicy.superRefine(checkExpressions).safeParse({ ...(object as object), metadata: asAdmitted });
+  const problems = error
+    ? error.issues.map((issue) => describeIssue(issue, object))
+    : [
+        ...unknownFields(spec, data?.spec, 'spec').map((field) => `${field} is no field of a ReloadPolicy`),
+        ...[tooLarge(spec) ?? []].flat(),
+      ];
+  return { policy: data, problems: problems.map((it) => `ReloadPolicy ${name || 'without a name'}: ${it}`) };
+}
+
+/** A missing field is usually a typo, so the message lists the fields that exist. */
+function describeIssue({ path, message }: z.core.$ZodIssue, object: unknown): string {
+  const parent = valueAt(object, path.slice(0, -1));
+  const key = path.at(-1);
+  if (typeof parent !== 'object' || parent === null || typeof key !== 'string' || key in parent) return `${formatPath(path)}: ${message}`;
+  return `${formatPath(path.slice(0, -1))} has no ${key}: it has ${Object.keys(parent).join(', ') || 'nothing'}`;
+}
+
+function valueAt(object: unknown, path: readonly PropertyKey[]): unknown {
+  return path.reduce<unknown>((value, key) => (value as Readonly<Record<PropertyKey, unknown>> | null | undefined)?.[key], object);
+}
+
+/** Formats a path as `spec.waves[0].upTo`. */
+function formatPath(path: readonly PropertyKey[]): string {
+  return path.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i === 0 ? '' : '.'}${String(key)}`)).join('');
+}
+
+/** The paths of fields that parsing dropped, such as `spec.wavs`. The API server may drop them silently. */
+export function unknownFields(written: unknown, parsed: unknown, path = ''): readonly string[] {
+  if (Array.isArray(written)) return written.flatMap((it, i) => unknownFields(it, (parsed as readonly unknown[])[i], `${path}[${i}]`));
+  if (typeof written !== 'object' || written === null) return [];
+  return Object.entries(written).flatMap(([key, value]) => {
+    const at = path === '' ? key : `${path}.${key}`;
+    const known = (parsed ?? {}) as Readonly<Record<string, unknown>>;
+    return key in known ? unknownFields(value, known[key], at) : [at];
+  });
+}
+
+/** A pod, or the pod template of a workload, from a file. */
+export type PodTemplateRef = {
+  /** The object's kind and name, such as `Deployment web`. */
+  readonly label: string;
+  readonly namespace: string | undefined;
+  readonly pod: PodManifest;
+  /** Returns a copy of the object with another pod template. */
+  readonly with: (pod: PodManifest) => unknown;
+};
+
+const TEMPLATE_PATHS: Readonly<Record<string, readonly string[]>> = {
+  Pod: [],
+  Deployment: ['spec', 'template'],
+  StatefulSet: ['spec', 'template'],
+  DaemonSet: ['spec', 'template'],
+  ReplicaSet: ['spec', 'template'],
+  Job: ['spec', 'template'],
+  CronJob: ['spec', 'jobTemplate', 'spec', 'template'],
+};
+
+const Container = z.looseObject({
+  name: z.string(),
+  volumeMounts: z.array(z.looseObject({ name: z.string(), mountPath: z.string() })).optional(),
+  env: z.array(z.looseObject({ name: z.string() })).optional(),
+  envFrom: z.array(z.looseObject({})).optional(),
+  ports: z.array(z.looseObject({})).optional(),
+});
+
+const KindAndMetadata = z.object({
+  kind: z.string(),
+  metadata: z.object({ name: z.string(), generateName: z.string(), namespace: z.string() }).partial().optional(),
+});
+
+/** Only the fields that injection reads are checked. The API server validates the rest. */
+const PodShape = z.looseObject({
+  metadata: z.looseObject({ labels: z.record(z.string(), z.string()).optional() }).optional(),
+  spec: z.looseObject({
+    containers: z.array(Container).min(1),
+    initContainers: z.array(Container).optional(),
+    volumes: z.array(z.looseObject({ name: z.string() })).optional(),
+  }),
+});
+
+/** Returns null if the kind has no pod template, and an error message if the template is malformed. */
+export function findPodTemplate(object: unknown): PodTemplateRef | string | null {
+  const { kind = '', metadata = {} } = KindAndMetadata.safeParse(object).data ?? {};
+  const path = TEMPLATE_PATHS[kind];
+  if (!path) return null;
+  const label = `${kind} ${metadata.name ?? metadata.generateName ?? 'without a name'}`;
+  const pod = valueAt(object, path);
+  const issue = PodShape.safeParse(pod).error?.issues[0];
+  if (issue) return `${label}: ${[...path, ...issue.path].join('.')}: ${issue.message}`;
+  return { label, namespace: metadata.namespace, pod: pod as PodManifest, with: (other) => replaceAt(object, path, other) };
+}
+
+function replaceAt(object: unknown, [key, ...path]: readonly string[], value: unknown): unknown {
+  if (key === undefined) return value;
+  const values = object as Readonly<Record<string, unknown>>;
+  return { ...values, [key]: replaceAt(values[key], path, value) };
 }

@@ -1,9 +1,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { injectEach, type InjectOptions } from '../../lib/inject/inject.ts';
 import { type Outcome, describeError } from '../terminal/outcome.ts';
-import type { ManifestFile } from './files.ts';
-import { parsePolicy } from './policies.ts';
-import { findPodTemplate } from './templates.ts';
+import { type ManifestFile, parsePolicy, findPodTemplate } from './files.ts';
 import { editDocument, type Manifest, parseManifests } from './yaml-documents.ts';
 
 type ParsedFile = ManifestFile & { readonly manifests: readonly Manifest[] };

@@ -6,9 +6,7 @@ import { selects } from '../../lib/kube/selector.ts';
 import { windowOf } from '../../lib/policy/windows.ts';
 import { provesEdits } from '../cluster/proof.ts';
 import { type Outcome, describeError } from '../terminal/outcome.ts';
-import { type ManifestFile, parseObjects, type LocatedObject } from './files.ts';
-import { parsePolicy } from './policies.ts';
-import { type PodTemplateRef, findPodTemplate } from './templates.ts';
+import { type ManifestFile, parseObjects, type LocatedObject, parsePolicy, type PodTemplateRef, findPodTemplate } from './files.ts';
 
 /**
  * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a file is wrong or has no policy; 3 nothing

@@ -5,7 +5,7 @@ import { parseAllDocuments } from 'yaml';
 import { parseObjects } from '../manifests/files.ts';
 import { lintFiles } from '../manifests/lint.ts';
 import { migrateObjects } from './migrate.ts';
-import type { AnnotatedObject } from './objects.ts';
+import type { AnnotatedObject } from './tools.ts';
 
 const migrated = (text: string) => migrateObjects(parseObjects([{ name: 'all.yaml', text }]).map(({ value }) => value as AnnotatedObject));
 

@@ -5,12 +5,12 @@ import { API_VERSION } from '../../crds/kind.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
 import { referencesIn } from '../../lib/kube/references.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import { type ToolSetup, nameOf, type AnnotatedObject } from './objects.ts';
-import { readReloader } from './reloader.ts';
-import { readSpring } from './spring.ts';
-import { readWave } from './wave.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import { isKube } from '../../lib/kube/errors.ts';
+import { type ToolSetup, type AnnotatedObject, readReloader, readSpring, readWave } from './tools.ts';
 
-/** To support another tool, add a file and an entry here. */
+/** To support another tool, add its reader to tools.ts, and an entry here. */
 const TOOL_READERS: readonly ((workload: AnnotatedObject, objects: readonly AnnotatedObject[]) => ToolSetup | null)[] = [
   readReloader,
   readWave,
@@ -29,11 +29,10 @@ export function findToolSetups(workload: AnnotatedObject, objects: readonly Anno
 export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
   const workloads = objects.filter(({ spec }) => spec?.template !== undefined);
   // If several tools act on one workload, the first tool gives the policy. The others only cause a warning.
-  const found = workloads.flatMap((workload) =>
-    findToolSetups(workload, objects)
-      .slice(0, 1)
-      .map((setup) => ({ setup, others: findToolSetups(workload, objects).slice(1) })),
-  );
+  const found = workloads.flatMap((workload) => {
+    const [setup, ...others] = findToolSetups(workload, objects);
+    return setup === undefined ? [] : [{ setup, others }];
+  });
   if (found.length === 0)
     return {
       exitCode: 1,
@@ -94,4 +93,32 @@ function toSourceSpec(source: string): object {
 function choosePolicyName({ kind, metadata: { name, namespace } }: AnnotatedObject, workloads: readonly AnnotatedObject[]): string {
   const sameName = workloads.filter(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
   return sameName.length > 1 ? `${name}-${kind.toLowerCase()}` : name;
+}
+
+export function nameOf({ kind, metadata }: AnnotatedObject): string {
+  return `${kind} ${metadata.name}`;
+}
+
+const KINDS = [
+  { kind: 'Deployment', apiVersion: 'apps/v1', plural: 'deployments' },
+  { kind: 'StatefulSet', apiVersion: 'apps/v1', plural: 'statefulsets' },
+  { kind: 'DaemonSet', apiVersion: 'apps/v1', plural: 'daemonsets' },
+  { kind: 'Service', apiVersion: 'v1', plural: 'services' },
+  { kind: 'ConfigMap', apiVersion: 'v1', plural: 'configmaps' },
+  { kind: 'Secret', apiVersion: 'v1', plural: 'secrets' },
+] as const;
+
+/** Lists the objects that other tools read. Only the metadata of ConfigMaps and Secrets is fetched. Secrets are skipped if they are forbidden. */
+export async function readNamespace(cluster: Cluster): Promise<readonly AnnotatedObject[]> {
+  return (await Promise.all(KINDS.map((each) => readKind(cluster, each)))).flat();
+}
+
+async function readKind({ kube, namespace }: Cluster, { kind, ...where }: (typeof KINDS)[number]): Promise<readonly AnnotatedObject[]> {
+  const options = { metadataOnly: kind === 'ConfigMap' || kind === 'Secret' };
+  const { items } = await kube.list<AnnotatedObject>(pathOf(where, { namespace }), options).catch((error: unknown) => {
+    if (kind === 'Secret' && isKube(error, 'Forbidden')) return { items: [] };
+    throw error;
+  });
+  // Items of a list have no `kind`.
+  return items.map((item) => ({ ...item, kind }));
 }

@@ -1,12 +1,23 @@
+/** The input of `kubectl reload plan`: the proposed policy and sources, the stable content to compare with, and the checker's verdict. */
+
+import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOfPolicy } from '../../crds/source.ts';
-import type { Cluster } from '../cluster/cluster.ts';
-import { findPolicy, getPolicy, readClasses } from '../cluster/objects.ts';
-import { parseObjects, type LocatedObject, readFiles } from '../manifests/files.ts';
-import { parsePolicy } from '../manifests/policies.ts';
+import { sourcesOfPolicy, type Source } from '../../crds/source.ts';
+import { type Cluster, poll } from '../cluster/cluster.ts';
+import { findPolicy, getPolicy, readContents, readClasses } from '../cluster/objects.ts';
+import { parseObjects, type LocatedObject, readFiles, parsePolicy } from '../manifests/files.ts';
+import { Misuse, describeError } from '../terminal/outcome.ts';
+import type { SourceContent } from '../../lib/sources/content.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
+import { isKube, KubeError } from '../../lib/kube/errors.ts';
+import { type SourceData, kinds } from '../../lib/sources/source-kinds.ts';
+import { pathOf } from '../../lib/kube/paths.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { buildCheckInput } from '../../lib/preflight/preflight.ts';
+import { shortPolicyName, isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
+import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { inherit, splitOwnSpec } from '../../lib/policy/classes.ts';
-import { Misuse } from '../terminal/outcome.ts';
 
 /** The input of `plan`. `present` is the policy in the cluster, or null if the policy is new. */
 export type Proposal = { readonly policy: ReloadPolicy; readonly present: ReloadPolicy | null; readonly edits: readonly EditedSource[] };
@@ -79,7 +90,7 @@ function asAdmitted(
 const stringMap = () => z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
 
 /** A ConfigMap or Secret from a file. */
-export type EditedSource = z.output<typeof EditedSource>;
+type EditedSource = z.output<typeof EditedSource>;
 const EditedSource = z.object({
   kind: z.enum(['ConfigMap', 'Secret']),
   metadata: z.object({ name: z.string(), namespace: z.string().optional() }),
@@ -118,4 +129,91 @@ function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): Ed
   if (data) return data;
   const [issue] = error.issues;
   throw new Misuse(`${location}: ${String(kind)} ${String(objectMetadata?.name)}: ${issue?.path.join('.')}: ${issue?.message}`);
+}
+
+/**
+ * `from` is the stable revision, and `to` is the proposed content. A forbidden source is in neither: `unread` maps `ConfigMap web` to the
+ * error.
+ */
+export type Comparison = {
+  readonly from: readonly SourceContent[];
+  readonly to: readonly SourceContent[];
+  readonly unread: ReadonlyMap<string, string>;
+};
+
+/** Reads the stable revision and the live sources. `edits` replace live sources. Throws if a required source is missing. */
+export async function readComparison(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  stable: readonly SourceRef[],
+  edits: readonly EditedSource[],
+): Promise<Comparison> {
+  const unread = new Map<string, string>();
+  const readUnlessForbidden = async <T>({ kind, name }: SourceRef | Source, read: () => Promise<T>): Promise<readonly T[]> => {
+    try {
+      return [await read()];
+    } catch (error) {
+      if (!isKube(error, 'Forbidden')) throw error;
+      unread.set(`${kind} ${name}`, describeError(error));
+      return [];
+    }
+  };
+  const [from, to] = await Promise.all([
+    Promise.all(stable.map((ref) => readUnlessForbidden(ref, () => readContents(cluster, [ref])))),
+    Promise.all(
+      sourcesOfPolicy(policy).map((source) =>
+        readUnlessForbidden(source, () => readSource(cluster, policy.metadata.namespace, source, edits)),
+      ),
+    ),
+  ]);
+  const isReadable = ({ kind, name }: SourceContent) => !unread.has(`${kind} ${name}`);
+  return { from: from.flat(2).filter(isReadable), to: to.flat().filter(isReadable), unread };
+}
+
+async function readSource({ kube }: Cluster, namespace: string, source: Source, edits: readonly EditedSource[]): Promise<SourceContent> {
+  const { kind, name, optional, keys } = source;
+  const edited = edits.findLast((it) => it.kind === kind && it.metadata.name === name);
+  const object = edited
+    ? asStored(edited)
+    : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name }));
+  if (object === null && !optional)
+    throw new Error(`${kind} ${name} is a source that is not there: the policy holds until it is, or a file says what it will be (--with)`);
+  const files = object === null ? [] : kinds[kind].filesOf(object as SourceData);
+  return { kind, name, digest: null, files: files.filter(({ key }) => keys === null || keys.includes(key)) };
+}
+
+/** Moves `stringData` into `data`, as the API server does for a Secret. */
+function asStored({ data, stringData, binaryData }: EditedSource): Pick<SourceData, 'data' | 'binaryData'> {
+  const encoded = Object.entries(stringData).map(([key, text]) => [key, Buffer.from(text, 'utf8').toString('base64')] as const);
+  return { data: { ...data, ...Object.fromEntries(encoded) }, binaryData };
+}
+
+/** This limit is only a fallback: the check has its own timeout. */
+const MAX_WAIT_MS = 2 * 60 * 60_000;
+
+/** Runs the policy's checker on these sources as the operator would, but with the user's rights. Returns the failure message, or null. */
+export async function runChecker(
+  { kube }: Cluster,
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  sources: readonly SourceContent[],
+): Promise<string | null> {
+  const owner = pods.find((pod) => pod.owner !== null)?.owner ?? null;
+  const checkInput = buildCheckInput(policy, { name: '', sources }, owner);
+  const name = `${shortPolicyName(policy.metadata.name)}-plan-${randomBytes(3).toString('hex')}`;
+  // `marks` is empty: it identifies the Jobs of the operator, and only the operator may set it.
+  const check = createCheck(kube, { ...checkInput, name, metadata: {}, marks: {} });
+  try {
+    const verdict = await poll(async () => {
+      const state = await check.poll();
+      return state.kind === 'running' ? null : state;
+    }, MAX_WAIT_MS);
+    return verdict?.kind === 'failed' ? verdict.message : null;
+  } catch (error) {
+    const refusal = error instanceof KubeError && !isJobForbidden(error) ? refusalIn(error) : null;
+    if (refusal === null) throw error;
+    return refusal;
+  } finally {
+    await check.end();
+  }
 }

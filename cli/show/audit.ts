@@ -3,7 +3,7 @@
 
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
 import { sealOf } from '../../lib/policy/policy-reloads.ts';
-import { renderTable } from './format.ts';
+import { renderTable } from './screen.ts';
 
 /** Sealed: the Reload matches its digest. Changed: the Reload does not match, or its digest was removed. Open: the rollout has not ended. */
 type Seal = 'Sealed' | 'Changed' | 'Open';

@@ -8,8 +8,8 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/limits.ts';
 import type { Millis } from '../../operator/plan/situation.ts';
 import type { GatePreview } from '../preview/gates.ts';
-import { estimateRollout } from './estimate.ts';
-import { formatDuration, renderTable } from './format.ts';
+import { estimateRollout } from './history.ts';
+import { formatDuration, renderTable } from './screen.ts';
 
 export type PlanFacts = HoldFacts & {
   /** The diff of the policy's spec. Null if the policy is not in the cluster yet. */

@@ -1,6 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { formatDuration, renderTable } from './format.ts';
+import { formatDuration, renderTable } from './screen.ts';
 
 type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 

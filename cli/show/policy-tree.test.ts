@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ObservedPod } from '../cluster/pods.ts';
-import type { PodReport } from '../cluster/sidecar-log.ts';
+import type { ObservedPod, PodReport } from '../cluster/pods.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
 import { buildPolicyTree } from './policy-tree.ts';
 import { plain } from './screen.ts';

@@ -4,12 +4,10 @@ import type { Reload } from '../../crds/reload.ts';
 import { startOf } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
-import type { ObservedPod } from '../cluster/pods.ts';
+import type { ObservedPod, PodReport } from '../cluster/pods.ts';
 import { describeUnproved } from '../cluster/proof.ts';
-import type { PodReport } from '../cluster/sidecar-log.ts';
-import { formatDuration } from './format.ts';
 import { withEditor } from './history.ts';
-import type { Colour } from './screen.ts';
+import { type Colour, formatDuration } from './screen.ts';
 import { progressBar, type Branch, type Piece } from './tree.ts';
 
 /** `reload` belongs to the current or last rollout, and is null if there is none. `pods` is an error message if the user may not read pods. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createRedrawer, createLineWriter } from './screen.ts';
+import { createRedrawer, createLineWriter, formatDuration } from './screen.ts';
 
 function written(draw: (write: (text: string) => void) => (text: string) => void, ...texts: readonly string[]): readonly string[] {
   const all: string[] = [];
@@ -26,3 +26,15 @@ test('what does not fit on a terminal is left out at its end', () => {
 test('elsewhere only what is new is written', () => {
   assert.deepEqual(written(createLineWriter, 'a\n', 'a\n', 'b\n', 'a\n'), ['a\n', 'b\n', 'a\n']);
 });
+
+for (const [ms, says, message] of [
+  [0, '0s', 'nothing has passed'],
+  [-5000, '0s', 'the clocks of two machines differ'],
+  [59_000, '59s', 'seconds below two minutes'],
+  [119_000, '119s', 'seconds below two minutes'],
+  [120_000, '2m', 'minutes from then on'],
+  [7_100_000, '118m', 'minutes below two hours'],
+  [3 * 3_600_000, '3h', 'hours below two days'],
+  [50 * 3_600_000, '2d', 'days from then on'],
+] as const)
+  test(`${ms} ms are ${says}: ${message}`, () => assert.equal(formatDuration(ms), says));

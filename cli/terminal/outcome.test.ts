@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { outageOf, refusalOf } from '../../lib/kube/errors.ts';
-import { describeError } from './outcome.ts';
+import { describeError, suggestName } from './outcome.ts';
 
 const PATCH = 'PATCH /apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-7?fieldManager=kubectl-reload';
 const status = (code: number, reason: string, message: string) => ({
@@ -31,3 +31,13 @@ for (const [error, says, message] of [
   [new Error('there is no namespace shop'), 'there is no namespace shop', 'it is a sentence already'],
 ] as const)
   test(`${says}: ${message}`, () => assert.equal(describeError(error), says));
+
+for (const [typed, names, says, message] of [
+  ['wbe', ['api', 'web'], ': did you mean web?', 'two letters are swapped'],
+  ['chekout', ['checkout', 'checkout-api'], ': did you mean checkout?', 'one is left out, and the nearest is taken'],
+  ['webb', ['webs', 'web'], ': did you mean web?', 'of two that are as near the first one is taken'],
+  ['nobody', ['web'], '', 'nothing is near'],
+  ['a', ['xyz'], '', 'a name of one letter is near to nothing longer'],
+  ['web', [], '', 'there is none'],
+] as const)
+  test(`${typed}${says || ' is near to none'}: ${message}`, () => assert.equal(suggestName(typed, names), says));

@@ -1,9 +1,8 @@
 import { z } from 'zod';
-import { keysOf, accessToWire } from '../access.ts';
+import { keysOf, accessToWire, METHODS } from '../access.ts';
 import { access, caNeedsHttps, httpPath, port } from '../http.ts';
 import { dataKey } from '../names.ts';
 import { mapOf, matches, ruled } from '../rule.ts';
-import { METHODS } from './enums.ts';
 import { handleKind } from './handle-kind.ts';
 
 const HEADER_NAME = /^[-A-Za-z0-9!#$%&'*+.^_`|~]+$/;

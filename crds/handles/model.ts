@@ -1,12 +1,11 @@
 // The schema of `spec.handle.model`: the sidecar makes an ML model server load a new version of a model, and then switch to it.
 
 import { z } from 'zod';
-import { type AccessSpec, keysOf, signingKeys, accessToWire } from '../access.ts';
+import { type AccessSpec, keysOf, signingKeys, accessToWire, SERVER_NAMES } from '../access.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, httpPath, port } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
 import { matches, ruled, setOf } from '../rule.ts';
-import { SERVER_NAMES } from './enums.ts';
 import { handleKind } from './handle-kind.ts';
 
 const { ca, auth } = access();

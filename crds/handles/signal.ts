@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { containerName } from '../names.ts';
-import { SIGNALS } from './enums.ts';
 import { handleKind } from './handle-kind.ts';
+import { SIGNALS } from '../access.ts';
 
 export const signal = handleKind({
   schema: z.object({

@@ -1,5 +1,4 @@
-import { CHANGED_BY, COPIER, VERSION } from '../../crds/copied.ts';
-import { API_VERSION } from '../../crds/kind.ts';
+import { API_VERSION, CHANGED_BY, COPIER, COPIED_VERSION } from '../../crds/kind.ts';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { pathOf } from '../../lib/kube/paths.ts';
@@ -56,12 +55,12 @@ export async function writeTarget(
   if (existing !== null && existing.binaryData === undefined && isSame(existing.data ?? {}, stored))
     return { resourceVersion: existing.metadata.resourceVersion, isWritten: false };
 
-  const { [VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = existing?.metadata.annotations ?? {};
+  const { [COPIED_VERSION]: _version, [CHANGED_BY]: _changedBy, ...annotations } = existing?.metadata.annotations ?? {};
   const metadata = {
     ...(existing?.metadata ?? { name, ownerReferences: [ownerReference(config)] }),
     annotations: {
       ...annotations,
-      ...(version !== null && { [VERSION]: version }),
+      ...(version !== null && { [COPIED_VERSION]: version }),
       ...(changedBy !== null && { [CHANGED_BY]: changedBy }),
     },
   };

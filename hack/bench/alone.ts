@@ -4,13 +4,13 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OPERATOR_ENV } from '../images/node-flags.ts';
 import { tokenOf } from '../../operator/link/testing/a-link.ts';
 import type { AloneAddress, AloneCommand } from './alone-server.ts';
 import { type Findings, median } from './findings.ts';
 import { nodeFlags } from './operator.ts';
 import { cpuMsOf, memoryOf, waitUntil } from './measure.ts';
 import { createCrowd } from './sidecar-crowd.ts';
+import { MALLOC_ENV } from '../images/programs.ts';
 
 const SESSIONS = Number(process.env.ALONE_SESSIONS ?? 5_000);
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
@@ -21,7 +21,7 @@ export async function aloneBench(): Promise<Findings> {
   const log = openSync(process.env.ALONE_LOG ?? '/dev/null', 'w');
   const server = fork(`${import.meta.dirname}/alone-server.ts`, {
     execArgv: [...nodeFlags()],
-    env: { ...process.env, ...OPERATOR_ENV },
+    env: { ...process.env, ...MALLOC_ENV },
     stdio: ['ignore', log, 'inherit', 'ipc'],
   });
   const pid = server.pid ?? 0;

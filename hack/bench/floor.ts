@@ -1,12 +1,12 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
-import { OPERATOR_ENV } from '../images/node-flags.ts';
 import { issue, makeAuthority } from '../../lib/pki/certificates.ts';
 import { ANSWER, type FloorCommand, KILOBYTE, PING } from './floor-server.ts';
 import { type Findings, median } from './findings.ts';
 import { nodeFlags } from './operator.ts';
 import { cpuMsOf, memoryOf, waitUntil } from './measure.ts';
+import { MALLOC_ENV } from '../images/programs.ts';
 
 const SESSIONS = Number(process.env.FLOOR_SESSIONS ?? 4_000);
 const ROUNDS = 10;
@@ -16,7 +16,7 @@ const MAX_CONCURRENT_DIALS = 50;
 export async function floorBench(): Promise<Findings> {
   const authority = await makeAuthority(Date.now());
   const serving = await issue(authority, ['floor'], Date.now());
-  const server = fork(`${import.meta.dirname}/floor-server.ts`, { execArgv: [...nodeFlags()], env: { ...process.env, ...OPERATOR_ENV } });
+  const server = fork(`${import.meta.dirname}/floor-server.ts`, { execArgv: [...nodeFlags()], env: { ...process.env, ...MALLOC_ENV } });
   const pid = server.pid ?? 0;
   const send = (command: FloorCommand) => void server.send(command);
   send({ kind: 'serve', ...serving });

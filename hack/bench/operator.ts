@@ -6,8 +6,8 @@ import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:
 import { createServer } from 'node:net';
 import type { Kube } from '../../lib/kube/client.ts';
 import { bundle } from '../images/bundle.ts';
-import { OPERATOR_ENV, OPERATOR_FLAGS } from '../images/node-flags.ts';
 import { waitUntil } from './measure.ts';
+import { MALLOC_ENV, OPERATOR_FLAGS } from '../images/programs.ts';
 
 /** A running operator. It has the bundle, flags and variables of its image, and uses the chart's ServiceAccount. */
 export type Operator = {
@@ -62,7 +62,7 @@ export async function startOperator(kube: Kube, ports?: Ports): Promise<Operator
   ];
   const startedAt = performance.now();
   const child = spawn('unshare', ['--mount', 'sh', '-c', POD_SETUP_SCRIPT, 'sh', ...program], {
-    env: { PATH: process.env.PATH, ...OPERATOR_ENV, ...addressOf(kube) },
+    env: { PATH: process.env.PATH, ...MALLOC_ENV, ...addressOf(kube) },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   child.stdout.pipe(createWriteStream(`${FOLDER}/operator.log`, { flags: 'a' }));

@@ -4,12 +4,12 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bundle } from '../images/bundle.ts';
-import { SIDECAR_ENV, SIDECAR_FLAGS } from '../images/node-flags.ts';
 import { type Handle, PING_MS } from '../../lib/protocol/protocol.ts';
 import { anAssignment, type Bytes } from '../../sidecar/testing/operator-double.ts';
 import { aPod, type Pod } from '../../sidecar/testing/pod.ts';
 import { type Findings, median } from './findings.ts';
 import { connectionsOf, privateMb, threadsCpuMs } from './measure.ts';
+import { SIDECAR_FLAGS, MALLOC_ENV } from '../images/programs.ts';
 
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const RELOADS = 1_000;
@@ -56,7 +56,7 @@ async function oneRound(program: string): Promise<Round> {
   // Ping like the operator does. A sidecar reconnects if it gets no ping.
   const pings = setInterval(() => pod.operator.streams().forEach((stream) => stream.ping()), PING_MS);
   try {
-    const sidecar = await pod.start(SIDECAR_ENV);
+    const sidecar = await pod.start(MALLOC_ENV);
     const pid = sidecar.process.pid ?? 0;
     await pod.operator.next('hello');
     await reload(pod, 0, 1);

@@ -9,9 +9,8 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { type Base, type Image, archive } from './archive.ts';
+import { type Base, type Image, archive, untar } from './archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from './programs.ts';
-import { untar } from './tar.ts';
 
 type Name = keyof typeof PROGRAMS;
 

@@ -4,7 +4,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { parseDocument } from 'yaml';
-import { type Entry, tar } from '../images/tar.ts';
+import { type Entry, tar } from '../images/archive.ts';
 
 const CHARTS = join(import.meta.dirname, '../../charts');
 

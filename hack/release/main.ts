@@ -3,18 +3,18 @@
  * Nothing is pushed or signed. docs/publishing.md says how to do that.
  */
 
+import { hash } from 'node:crypto';
+import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip as gzipWith } from 'node:zlib';
 import { COMPLETE, krewManifest, wholePlugin } from './build-plugin.ts';
-import { archiveOfAll, type Base, digestOf } from '../images/archive.ts';
+import { archiveOfAll, type Base, digestOf, tar } from '../images/archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from '../images/programs.ts';
-import { tar } from '../images/tar.ts';
-import { packagedChart } from './chart.ts';
 import { type Component, fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
+import { packagedChart } from './chart.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const OUT = join(ROOT, 'dist/release');
@@ -37,13 +37,10 @@ try {
   writeArtifact(`fleet-reload-${version}.tgz`, packagedChart(digests), [], []);
   await writePlugins();
   writeFileSync(join(OUT, 'NOTES.md'), notes);
-  writeFileSync(
-    join(OUT, 'SHA256SUMS'),
-    readdirSync(OUT)
-      .toSorted()
-      .map((name) => `${sha256Of(readFileSync(join(OUT, name)))}  ${name}\n`)
-      .join(''),
-  );
+  const sums = readdirSync(OUT)
+    .toSorted()
+    .map((name) => `${hash('sha256', readFileSync(join(OUT, name)))}  ${name}\n`);
+  writeFileSync(join(OUT, 'SHA256SUMS'), sums.join(''));
 } finally {
   rmSync(workFolder, { recursive: true, force: true });
 }
@@ -95,17 +92,13 @@ async function writePlugins(): Promise<void> {
 
 /** Writes a file with its SBOM and provenance, and returns its SHA-256. For an image, both documents name `digest` instead. */
 function writeArtifact(name: string, bytes: Buffer, bundled: readonly Component[], fetched: readonly Component[], digest?: string): string {
-  const sha256 = sha256Of(bytes);
+  const sha256 = hash('sha256', bytes);
   const subject = { name: digest === undefined ? name : name.replace(/-[^-]*$/, ''), sha256: digest?.replace('sha256:', '') ?? sha256 };
   writeFileSync(join(OUT, name), bytes);
   writeFileSync(join(OUT, `${name}.sbom.json`), `${JSON.stringify(sbom(subject, version, bundled), null, 2)}\n`);
   writeFileSync(join(OUT, `${name}.provenance.json`), `${JSON.stringify(provenance(subject, version, commit, fetched), null, 2)}\n`);
   console.log(name);
   return sha256;
-}
-
-function sha256Of(bytes: Buffer): string {
-  return createHash('sha256').update(bytes).digest('hex');
 }
 
 /** Returns a function that looks up npm's SBOM entries by `name@version`. */
@@ -116,7 +109,8 @@ async function npmComponents(): Promise<(packages: readonly string[]) => readonl
   });
   const { components } = JSON.parse(stdout) as { components: readonly Component[] };
   const known = new Map(components.map((component) => [component['bom-ref'], component]));
-  return (packages) => packages.map((name) => known.get(name) ?? fail(`${name} is in a bundle, and no dependency of package.json has it`));
+  return (packages) =>
+    packages.map((name) => known.get(name) ?? assert.fail(`${name} is in a bundle, and no dependency of package.json has it`));
 }
 
 /** Prints `what` as progress, then runs the script. */
@@ -128,8 +122,4 @@ async function runStep(what: string, program: string, ...args: readonly string[]
 function readPackageRows(folder: string): readonly (readonly string[])[] {
   const lines = readFileSync(join(folder, 'packages.tsv'), 'utf8').trim().split('\n');
   return lines.map((line) => line.split('\t'));
-}
-
-function fail(message: string): never {
-  throw new Error(message);
 }

@@ -3,8 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { MAX_REVISION_FILES } from '../protocol/protocol.ts';
 import type { SourceFile, SourceKind } from './content.ts';
-import { CHANGED_BY, COPIER, VERSION } from '../../crds/copied.ts';
-import { GROUP } from '../../crds/kind.ts';
+import { GROUP, CHANGED_BY, COPIER, COPIED_VERSION } from '../../crds/kind.ts';
 import { firstLine } from '../text/one-line.ts';
 
 /** One kind of source: how its object is read, and how its content is kept in an object of the same kind. */
@@ -121,7 +120,7 @@ export function isRenewed(object: Marked): boolean {
 /** Returns the editor to show to people. For a copy by an ExternalConfig, the annotations name the original editor and version. */
 export function editorOf(manager: string, { annotations = {} }: Marked): string {
   if (manager !== COPIER) return manager;
-  const { [CHANGED_BY]: by = manager, [VERSION]: version } = annotations;
+  const { [CHANGED_BY]: by = manager, [COPIED_VERSION]: version } = annotations;
   return firstLine(version === undefined ? by : `${by} (${version})`, MAX_EDITOR_LENGTH);
 }
 

@@ -54,8 +54,8 @@ export function buttons({ namespace, name }) {
           type: 'button',
           'data-key': KEYS[action.name] ?? action.name,
           'data-deed': action.name,
-          'aria-disabled': action.lacks === null ? null : 'true',
-          title: action.lacks ?? action.does,
+          'aria-disabled': action.whyUnavailable === null ? null : 'true',
+          title: action.whyUnavailable ?? action.effect,
         },
         LABELS[action.name],
       ),
@@ -70,7 +70,7 @@ export function offer({ namespace, name }, actionName) {
   const dialog = document.getElementById('deed');
   const args = action.reason === 'required' ? [...action.args, "--reason '…'"] : action.args;
   const command = `kubectl reload ${args.join(' ')}${['freeze', 'unfreeze'].includes(action.name) ? '' : ` -n ${namespace}`}`;
-  const close = h('button', { type: 'button', 'data-close': true }, action.lacks === null ? 'Cancel' : 'Close');
+  const close = h('button', { type: 'button', 'data-close': true }, action.whyUnavailable === null ? 'Cancel' : 'Close');
   const act = h(`button.act${['abort', 'undo', 'freeze'].includes(action.name) ? '.grave' : ''}`, { type: 'submit' }, LABELS[action.name]);
   const reason = h('input', { id: 'reason', maxlength: '180', autocomplete: 'off', required: action.reason === 'required' });
   const statusLine = h('p.said', { role: 'status' });
@@ -78,20 +78,20 @@ export function offer({ namespace, name }, actionName) {
     'form',
     {},
     h('h2', { id: 'deed-title' }, `${LABELS[action.name]} ${['freeze', 'unfreeze'].includes(action.name) ? namespace : name}`),
-    h('p', {}, action.lacks ?? action.does),
-    action.lacks === null && [
+    h('p', {}, action.whyUnavailable ?? action.effect),
+    action.whyUnavailable === null && [
       action.reason !== 'none' && [h('label', { for: 'reason' }, QUESTIONS[action.reason]), reason],
       h('p.muted', {}, 'The same in a terminal:'),
       h('code.command', {}, command),
     ],
     statusLine,
-    h('div.answer', {}, close, action.lacks === null && act),
+    h('div.answer', {}, close, action.whyUnavailable === null && act),
   );
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     act.disabled = true;
     show(statusLine, 'The operator is told…');
-    void done({ namespace, policy: name, name: action.name, does: action.does, target: action.target, why: reason.value }).then(
+    void done({ namespace, policy: name, name: action.name, effect: action.effect, target: action.target, why: reason.value }).then(
       (outcome) => {
         show(statusLine, outcome);
         act.remove();

@@ -1,9 +1,9 @@
-import { METHODS } from '../../../crds/handles/enums.ts';
 import { integer, list, object, oneOf, path, string } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
 import { readAccess } from '../access.ts';
 import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
 import { ask } from '../loopback.ts';
+import { METHODS } from '../../../crds/access.ts';
 
 /** Reloads the app with an HTTP request on the loopback. `precheck` runs before the files change, and `fire` sends the request. */
 export const http = handleRunner({

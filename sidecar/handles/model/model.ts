@@ -9,9 +9,9 @@ import { readAuth, readCa } from '../access.ts';
 import { handleRunner, type HandleContext } from '../kind.ts';
 import type { Fetching } from './fetch.ts';
 import { Failed, createRun, type ModelHandle } from './run.ts';
-import { SERVER_NAMES } from '../../../crds/handles/enums.ts';
 import { type HttpStep, type HttpSteps, STEP_NAMES } from './servers/server.ts';
 import { serves, stepsToProve, stepsToSwap, stepsToTidy } from './steps.ts';
+import { SERVER_NAMES } from '../../../crds/access.ts';
 
 export const model = handleRunner({
   read: (fields): ModelHandle => ({

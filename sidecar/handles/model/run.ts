@@ -8,10 +8,10 @@ import { ask, callGrpc } from '../loopback.ts';
 import { type Fetching, fetchModel, forgetModels } from './fetch.ts';
 import { idOf, type Model, readPointer } from './pointer.ts';
 import { readContainerMemory } from './container-memory.ts';
-import type { ServerName } from '../../../crds/handles/enums.ts';
 import { SERVERS } from './servers/index.ts';
 import type { Call, HttpSteps, Connection, Send } from './servers/server.ts';
 import type { ServerState, ModelStep } from './steps.ts';
+import type { ServerName } from '../../../crds/access.ts';
 
 /** `handle.model`, as it arrives in a frame. */
 export type ModelHandle = {

@@ -1,9 +1,9 @@
 import { oneOf, string } from '../frame-fields.ts';
 import { type Fired, type Found, handleRunner } from '../kind.ts';
-import { SIGNALS } from '../../../crds/handles/enums.ts';
 import { isCode } from '../../files/folder.ts';
 import type { Seen } from '../../state/journal.ts';
 import { readCgroup, isQuitting, isSame, listProcesses, readProcess, type Running, readTitle } from '../processes.ts';
+import { SIGNALS } from '../../../crds/access.ts';
 
 /** Reloads the app with a Unix signal. `precheck` finds the process before the files change, and `fire` sends the signal. */
 export const signal = handleRunner({
