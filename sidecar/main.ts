@@ -1,19 +1,13 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { awaitFiles, recover } from './runtime/boot.ts';
-import { inVolume } from './files/disk-errors.ts';
-import { drive } from './runtime/drive.ts';
+import { drive, dyingAt } from './runtime/drive.ts';
 import { createStopwatch, effects } from './runtime/effects.ts';
-import { fileLists } from './link/long-file-lists.ts';
-import { dyingAt } from './runtime/failpoint.ts';
-import { deleteOld, readText } from './files/placed-files.ts';
-import { createFolders, makeMountPoints } from './files/volume-folders.ts';
-import type { HandleContext } from './handles/index.ts';
+import { createFolders, makeMountPoints, deleteOld, readText } from './files/volume-folders.ts';
 import { ask } from './handles/loopback.ts';
 import { freeMemoryWhenIdle, createKeeper } from './runtime/idle-tasks.ts';
 import { health } from './runtime/health.ts';
-import { hello } from './link/hello.ts';
-import { readJournal, writeJournal } from './state/journal-file.ts';
+import { hello, keepCa, keptCa, trusted } from './link/hello.ts';
 import { jsonLog } from './log/json-log.ts';
 import { mayStart, resume } from './decide/decide.ts';
 import { optionsFrom } from './options.ts';
@@ -21,8 +15,11 @@ import type { Ack, GateAnswer, Assign, FromOperator, GateQuestion, Want } from '
 import { errorSummary } from '../lib/text/one-line.ts';
 import { type Session, session } from './link/operator-stream.ts';
 import { answerStartup } from './runtime/startup-probe.ts';
-import { keepCa, keptCa, trusted } from './link/trusted-ca.ts';
 import { volumesByHand } from './files/read-volumes.ts';
+import type { PodContext } from './handles/kind.ts';
+import { storedRevisions, readJournal, writeJournal } from './state/journal.ts';
+import { inVolume } from './files/folder.ts';
+import { fileLists } from './link/operator-frames.ts';
 
 /**
  * The sidecar owns the files that the app reads, and reloads the app when they change. It starts in this order:
@@ -43,16 +40,13 @@ function main(): void {
   makeMountPoints(folders, (because) => log('error', because));
 
   let stream: Session | null = null;
-  const context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'> = {
+  const context: PodContext = {
     proc: '/proc',
     self: process.pid,
     now: monotonic,
     wallClock: Date.now,
     kill: (pid, signal) => void process.kill(pid, signal),
-    known: () => {
-      const { good: lastGood, previous } = driver.pod().journal;
-      return [lastGood, previous].filter((placed) => placed !== null);
-    },
+    known: () => storedRevisions(driver.pod().journal),
     read: (placed, source, key) => readText(folders, placed, source, key),
     logins: options.logins,
     models: options.models,
@@ -69,12 +63,7 @@ function main(): void {
     if (outcome.kind === 'applied') log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
     else log('warn', 'refused', { event: 'Refused', revision, attempt, because: outcome.because });
   };
-  const runner = effects({
-    folders,
-    context,
-    send,
-    ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }),
-  });
+  const runner = effects({ folders, context, send, ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }) });
   const addStepTimes = createStopwatch(monotonic);
   // Between reloads, the keeper loads the model again into a model server that has restarted.
   const keeper = createKeeper({ pod: () => driver.pod(), context, log });

@@ -2,10 +2,10 @@ import { z } from 'zod';
 import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization } from '../../lib/http/auth-headers.ts';
-import { atPath } from '../../lib/http/expect.ts';
 import type { auth } from '../../crds/external/fields.ts';
 import { type Answered, preset, refused } from './preset.ts';
 import { parseJson } from './parse-answer.ts';
+import { atPath } from '../../lib/text/json.ts';
 
 /** Reads one file from a web server. `since` is the ETag of the last answer. */
 export const http = preset<typeof SERVERS.http.schema>({

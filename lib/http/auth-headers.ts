@@ -1,7 +1,7 @@
 /** Builds the headers that authenticate our requests: to an app, to AWS, and to a receiver of messages. */
 
 import type { Access } from '../../crds/access.ts';
-import { createHash, createHmac } from 'node:crypto';
+import { createHmac, hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -22,43 +22,27 @@ export function tlsFor(ca: string | undefined) {
   return ca === undefined ? { rejectUnauthorized: false } : { ca, checkServerIdentity: () => undefined };
 }
 
-type Signing = {
-  readonly service: 's3' | 'appconfig' | 'sqs';
-  readonly region: string;
-  /** [access key ID, secret access key]. */
-  readonly login: readonly string[];
-  readonly at: Date;
-  /** Default: GET, or POST if there is a body. */
-  readonly method?: 'HEAD';
-};
-
-/** Returns `headers` with the headers of AWS Signature Version 4 added. The signature covers all of them. */
-export function signAwsRequest(
-  url: URL,
-  { service, region, login, at, method }: Signing,
-  headers: Readonly<Record<string, string>> = {},
-  body?: string,
-): Readonly<Record<string, string>> {
-  const [id = '', secret = ''] = login;
+/**
+ * Returns the headers that sign a GET to a bucket, by AWS Signature Version 4. `login` is [access key ID, secret access key].
+ * The sidecar uses this function, because AWS's own library would take memory in every pod.
+ */
+export function signS3Request(url: URL, region: string, [id = '', secret = '']: readonly string[], at: Date): Record<string, string> {
   const time = at.toISOString().replace(/[-:]|\.\d+/g, '');
-  const day = time.slice(0, 8);
-  const signedHeaders: Readonly<Record<string, string>> = {
-    ...headers,
-    host: url.host,
-    'x-amz-content-sha256': sha256(body ?? ''),
-    'x-amz-date': time,
-  };
-  const names = Object.keys(signedHeaders).toSorted();
+  const bodyDigest = hash('sha256', '');
+  // The names are in alphabetical order, as the signature needs them.
+  const headers = { host: url.host, 'x-amz-content-sha256': bodyDigest, 'x-amz-date': time };
+  const names = Object.keys(headers).join(';');
+  const lines = Object.entries(headers).map(([name, value]) => `${name}:${value}`);
   const query = [...url.searchParams].map(([name, value]) => `${escapeForAws(name)}=${escapeForAws(value)}`).toSorted();
-  const lines = names.map((name) => `${name}:${signedHeaders[name]}`);
   const path = url.pathname.split('/').map((part) => escapeForAws(decodeURIComponent(part)));
-  const httpMethod = method ?? (body === undefined ? 'GET' : 'POST');
-  const canonicalRequest = [httpMethod, path.join('/'), query.join('&'), ...lines, '', names.join(';'), sha256(body ?? '')].join('\n');
-  const scope = `${day}/${region}/${service}/aws4_request`;
-  const key = [day, region, service, 'aws4_request'].reduce<string | Buffer>((derivedKey, text) => hmac(derivedKey, text), `AWS4${secret}`);
-  const signature = hmac(key, ['AWS4-HMAC-SHA256', time, scope, sha256(canonicalRequest)].join('\n')).toString('hex');
-  const parts = [`Credential=${id}/${scope}`, `SignedHeaders=${names.join(';')}`, `Signature=${signature}`];
-  return { ...signedHeaders, authorization: `AWS4-HMAC-SHA256 ${parts.join(', ')}` };
+  const canonicalRequest = ['GET', path.join('/'), query.join('&'), ...lines, '', names, bodyDigest].join('\n');
+  const scope = [time.slice(0, 8), region, 's3', 'aws4_request'];
+  const key = scope.reduce<string | Buffer>((derivedKey, text) => hmac(derivedKey, text), `AWS4${secret}`);
+  const signature = hmac(key, ['AWS4-HMAC-SHA256', time, scope.join('/'), hash('sha256', canonicalRequest)].join('\n')).toString('hex');
+  return {
+    ...headers,
+    authorization: `AWS4-HMAC-SHA256 Credential=${id}/${scope.join('/')}, SignedHeaders=${names}, Signature=${signature}`,
+  };
 }
 
 /** Percent-encodes a part of a path or query for AWS: everything but letters, digits, -, _, . and ~. */
@@ -68,10 +52,6 @@ export function escapeForAws(text: string): string {
 
 function hmac(key: string | Buffer, text: string): Buffer {
   return createHmac('sha256', key).update(text).digest();
-}
-
-function sha256(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
 }
 
 /** The chart mounts each receiver's Secret here, in a folder with the receiver's name. */
@@ -85,12 +65,7 @@ export function readReceiverKeys(receiver: string, keys: readonly string[], fold
 /**
  * Signs a message by the Standard Webhooks specification. A key `whsec_…` is base64, and any other key is used as it is. `now` is in ms.
  */
-export function signWebhook(
-  key: string,
-  id: string,
-  body: string,
-  now: number,
-): Readonly<Record<'webhook-timestamp' | 'webhook-signature', string>> {
+export function signWebhook(key: string, id: string, body: string, now: number) {
   const secret = key.startsWith('whsec_') ? Buffer.from(key.slice('whsec_'.length), 'base64') : key;
   const timestamp = String(Math.floor(now / 1000));
   const mac = createHmac('sha256', secret).update(`${id}.${timestamp}.${body}`).digest('base64');

@@ -2,6 +2,7 @@
 
 import type { Expect } from '../../crds/access.ts';
 import { summaryLine } from '../text/one-line.ts';
+import { atPath, parseJson, toText } from '../text/json.ts';
 
 export const ANY_2XX: Expect = { status: null, jsonPath: null, matches: null };
 
@@ -55,10 +56,7 @@ export async function checkAnswer(
  */
 const MAX_MATCH_STEPS = 1_000_000;
 
-type Compiled = {
-  programSize(): number;
-  matcher(text: string): { find(): boolean };
-};
+type Compiled = { programSize(): number; matcher(text: string): { find(): boolean } };
 
 /** Whether an expression is found anywhere in a text. */
 export function matchExpression(compiled: Compiled, text: string): MatchResult {
@@ -68,32 +66,6 @@ export function matchExpression(compiled: Compiled, text: string): MatchResult {
 
 /** Returns null if the body is not JSON, or has nothing at the path. */
 function valueAt(body: string, path: string): string | null {
-  try {
-    const value = atPath(JSON.parse(body), path);
-    if (value === undefined) return null;
-    return typeof value === 'string' ? value.trim() : JSON.stringify(value);
-  } catch {
-    return null;
-  }
+  const value = atPath(parseJson(body), path);
+  return value === undefined ? null : (toText(value)?.trim() ?? null);
 }
-
-/** Returns the value at a simple JSONPath, such as `$.a.b[0]['c']`, or undefined. Throws if the path has any other syntax. */
-export function atPath(value: unknown, path: string): unknown {
-  return parsePath(path).reduce<unknown>(
-    (at, key) => (typeof at === 'object' && at !== null && Object.hasOwn(at, key) ? Reflect.get(at, key) : undefined),
-    value,
-  );
-}
-
-function parsePath(path: string): string[] {
-  const steps: string[] = [];
-  const rest = path.slice(1).replace(PATH_STEP, (_, name?: string, index?: string, quoted?: string) => {
-    steps.push(name ?? index ?? quoted ?? '');
-    return '';
-  });
-  if (!path.startsWith('$') || rest !== '')
-    throw new Error(`jsonPath ${JSON.stringify(path.slice(0, 80))} is none: write such as $.a.b[0]['c']`);
-  return steps;
-}
-
-const PATH_STEP = /\.([A-Za-z_$][\w$-]*)|\[(\d+)\]|\['([^']*)'\]/g;

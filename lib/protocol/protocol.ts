@@ -86,7 +86,7 @@ export type Assign = {
 /** A sidecar refuses with this message if it does not know the handle. */
 export const TOO_OLD = 'this sidecar is too old for the handle of its policy: restart the pod';
 
-/** How the app is told to reload. `kind` is a folder in sidecar/handles, and the other fields depend on it. */
+/** How the app is told to reload. `kind` is a key of the table in sidecar/handles/index.ts, and the other fields depend on it. */
 export type Handle = { readonly kind: string; readonly verify: Verify | null; readonly [field: string]: unknown };
 
 export type Verify =
@@ -219,4 +219,9 @@ export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(files: read
 export function contentOf(files: readonly Pick<FileEntry, 'source' | 'key' | 'sha256'>[]): string {
   const lines = files.map(({ source, key, sha256 }) => `${source}/${key} ${sha256}\n`).toSorted();
   return createHash('sha256').update(lines.join('')).digest('hex');
+}
+
+/** Compares left to right, as versions are compared. */
+export function compareEpochs(a: Epoch, b: Epoch): number {
+  return a[0] - b[0] || a[1] - b[1];
 }

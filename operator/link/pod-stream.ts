@@ -19,11 +19,11 @@ import {
   type Hello,
   type GateQuestion,
   type Want,
+  compareEpochs,
 } from '../../lib/protocol/protocol.ts';
 import type { LinkPod } from './authenticate.ts';
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { type Counters, type Ending, ENDINGS } from './counters.ts';
-import { compareEpochs } from './seen-epochs.ts';
 import { type BytesOf, type FileList, frameOf, framesOf, type ListOf, piecesOf, transfer, type TransferTurn } from './send-files.ts';
 import { parseFrame } from './sidecar-frames.ts';
 import { isSameTry } from './report.ts';

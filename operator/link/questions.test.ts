@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PLAIN_HTTP } from '../../sidecar/handles/access.ts';
 import type { GateQuestion } from '../../lib/protocol/protocol.ts';
 import { aLink } from './testing/a-link.ts';
+import { PLAIN_HTTP } from '../../sidecar/handles/frame-fields.ts';
 
 const question = { port: 9090, path: '/health', access: PLAIN_HTTP, timeoutMs: 5_000 };
 

@@ -4,7 +4,7 @@
  * Sidecars report that highest epoch. A sidecar may lie, so a report is believed only within limits.
  */
 
-import type { Epoch } from '../../lib/protocol/protocol.ts';
+import { type Epoch, compareEpochs } from '../../lib/protocol/protocol.ts';
 import type { LinkPod } from './authenticate.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Counters } from './counters.ts';
@@ -73,11 +73,6 @@ export function createSeenEpochs({ log, counters, isManaged }: SeenEpochsOptions
     hearAgain: (uid, seen) => void recordIfBelievable(uid, seen),
     highest: () => highest,
   };
-}
-
-/** Compares left to right, as versions are compared. */
-export function compareEpochs(a: Epoch, b: Epoch): number {
-  return a[0] - b[0] || a[1] - b[1];
 }
 
 /**

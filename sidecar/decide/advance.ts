@@ -7,151 +7,102 @@
  * `journal.booted` means that the app may have started. `journal.unsure` means that the app may not run the last good files.
  */
 
-import { endAsApplied, beginTry, endAsRefused, isReloadedBySwap } from './tries.ts';
-import type { Journal, Placed, Process, Seen, Try } from '../state/journal.ts';
+import { endAsApplied, endAsRefused, isReloadedBySwap, startNext } from './tries.ts';
+import { type Journal, type Placed, type Process, type Seen, type Try, type Staged, isSame } from '../state/journal.ts';
 import type { Assign } from '../../lib/protocol/protocol.ts';
-import { enter, type Decision, type WorkResult, stay, type SidecarState } from '../state/work.ts';
+import { enter, type Decision, type WorkResult, stay, type SidecarState, withEffects } from '../state/work.ts';
 
 /** Handles the result of a step's work: enters the next step, or ends the try with an ack. */
 export function advance(state: SidecarState, currentTry: Try, result: WorkResult, now: number): Decision {
-  if (result.kind === 'failed') {
-    if (result.absent && !currentTry.assign.appRuns) return onAppAbsent(state, currentTry, result.because, now);
-    return failTry(state, currentTry, result.because, result.appReached, now);
-  }
   const { journal } = state;
+  const { assign } = currentTry;
+  if (result.kind === 'failed') {
+    const absent = result.absent && !assign.appRuns ? onAppAbsent(state, currentTry, now) : null;
+    return absent ?? failTry(state, currentTry, result.because, result.appReached, now);
+  }
+  const processes = result.kind === 'seen' ? separateDraining(journal, result.before) : null;
+  const lastGood = describeLastGood(journal);
   switch (currentTry.step) {
     case 'stage':
       if (result.kind !== 'staged') return stay(state);
-      if (result.lacking.length > 0)
-        return enter(state, { ...currentTry, step: 'receive', placed: result.placed, lacking: result.lacking }, now);
-      return afterStaging(state, currentTry.assign, result.placed, now);
+      if (result.lacking.length === 0) return afterStaging(state, assign, result.placed, now);
+      return enter(state, { ...currentTry, step: 'receive', placed: result.placed, lacking: result.lacking }, now);
     case 'receive':
-      return afterStaging(state, currentTry.assign, currentTry.placed, now);
-    case 'precheck':
+      return afterStaging(state, assign, currentTry.placed, now);
+    case 'precheck': {
       if (state.next !== null) return leaveTry(state, currentTry, false, now);
-      return enter(
-        isReloadedBySwap(journal, currentTry.assign) ? recordReload(state, currentTry.assign) : state,
-        {
-          step: 'swap',
-          assign: shortenTimeout(currentTry.assign, now - currentTry.since),
-          placed: currentTry.placed,
-          before: result.kind === 'seen' ? separateDraining(journal, result.before) : null,
-        },
-        now,
-      );
+      const swap = { assign: shortenTimeout(assign, now - currentTry.since), placed: currentTry.placed, before: processes };
+      return enter(isReloadedBySwap(journal, assign) ? recordReload(state, assign) : state, { step: 'swap', ...swap }, now);
+    }
     case 'swap':
-      if (state.next !== null) return leaveTry(state, currentTry, isReloadedBySwap(journal, currentTry.assign), now);
-      if (!journal.booted || currentTry.absent) return startNext(endAsApplied(state, currentTry, 'Booted', null, null, now), now);
-      return enter(recordReload(state, currentTry.assign), { ...currentTry, step: 'fire', since: now }, now);
+      if (state.next !== null) return leaveTry(state, currentTry, isReloadedBySwap(journal, assign), now);
+      if (!journal.booted || currentTry.absent) return endAsApplied(state, currentTry, 'Booted', now);
+      return enter(recordReload(state, assign), { ...currentTry, step: 'fire', since: now }, now);
     case 'fire': {
       const firedAt = result.kind === 'fired' ? result.at : null;
       if (state.next !== null) return leaveTry(state, currentTry, true, now);
-      if (currentTry.assign.handle.verify === null) {
-        const proof = result.kind === 'fired' && result.proved ? 'Confirmed' : 'Delivered';
-        return startNext(endAsApplied(state, currentTry, proof, firedAt, now - currentTry.since, now), now);
-      }
-      return enter(state, { ...currentTry, step: 'verify', firedAt, resumed: false }, now);
+      if (assign.handle.verify !== null) return enter(state, { ...currentTry, step: 'verify', firedAt, resumed: false }, now);
+      const proof = result.kind === 'fired' && result.proved ? 'Confirmed' : 'Delivered';
+      return endAsApplied(state, currentTry, proof, now, { firedAt, tookMs: now - currentTry.since });
     }
-    case 'verify':
-      return startNext(
-        endAsApplied(
-          markDraining(state, currentTry.before),
-          currentTry,
-          'Confirmed',
-          currentTry.firedAt,
-          currentTry.resumed ? null : now - currentTry.since,
-          now,
-        ),
-        now,
-      );
+    case 'verify': {
+      const { before, firedAt, resumed, since } = currentTry;
+      return endAsApplied(markDraining(state, before), currentTry, 'Confirmed', now, { firedAt, tookMs: resumed ? null : now - since });
+    }
     case 'back':
-      if (!currentTry.fired)
-        return startNext(
-          endAsRefused(state, currentTry, `the files are those of ${describeLastGood(journal)} again`, journal.unsure, now),
-          now,
-        );
-      // The next assignment reloads the app anyway.
-      if (state.next !== null)
-        return startNext(endAsRefused(state, currentTry, `the files are those of ${describeLastGood(journal)} again`, true, now), now);
-      return enter(state, { ...currentTry, step: 'precheckBack' }, now);
+      // If a newer assignment waits, the app is not reloaded here: that assignment reloads it anyway.
+      if (currentTry.fired && state.next === null) return enter(state, { ...currentTry, step: 'precheckBack' }, now);
+      return endAsRefused(state, currentTry, `the files are those of ${lastGood} again`, currentTry.fired || journal.unsure, now);
     case 'precheckBack':
-      return enter(
-        state,
-        { ...currentTry, step: 'fireBack', before: result.kind === 'seen' ? separateDraining(journal, result.before) : null, since: now },
-        now,
-      );
+      return enter(state, { ...currentTry, step: 'fireBack', before: processes, since: now }, now);
     case 'fireBack':
-      if (currentTry.assign.handle.verify !== null) return enter(state, { ...currentTry, step: 'verifyBack' }, now);
-      return startNext(endAsRefused(state, currentTry, `told the app to go back to ${describeLastGood(journal)}`, false, now), now);
+      if (assign.handle.verify !== null) return enter(state, { ...currentTry, step: 'verifyBack' }, now);
+      return endAsRefused(state, currentTry, `told the app to go back to ${lastGood}`, false, now);
     case 'verifyBack':
-      return startNext(
-        endAsRefused(markDraining(state, currentTry.before), currentTry, `back on ${describeLastGood(journal)}`, false, now),
-        now,
-      );
+      return endAsRefused(markDraining(state, currentTry.before), currentTry, `back on ${lastGood}`, false, now);
     case 'leave':
-      return startNext(endLeaving(state, currentTry.fired), now);
+      return endLeaving(state, currentTry.fired, now);
   }
 }
 
-/** The app was not found, and the operator knows that it is not running. It will start with the files that are in place. */
-function onAppAbsent(state: SidecarState, currentTry: Try, because: string, now: number): Decision {
-  switch (currentTry.step) {
-    case 'precheck':
-      return enter(state, { step: 'swap', assign: currentTry.assign, placed: currentTry.placed, before: null, absent: true }, now);
-    case 'fire':
-      return startNext(endAsApplied(state, currentTry, 'Booted', null, null, now), now);
-    case 'verify':
-      // The app was down until the timeout.
-      if (isReloadedBySwap(state.journal, currentTry.assign))
-        return startNext(endAsApplied(state, currentTry, 'Booted', null, null, now), now);
-      return failTry(state, currentTry, because, false, now);
-    case 'stage':
-    case 'receive':
-    case 'swap':
-    case 'back':
-    case 'precheckBack':
-    case 'fireBack':
-    case 'verifyBack':
-    case 'leave':
-      return failTry(state, currentTry, because, false, now);
-  }
+/** The app is not running, and will start with the files that are in place. Returns null if the step has failed all the same. */
+function onAppAbsent(state: SidecarState, currentTry: Try, now: number): Decision | null {
+  const { assign } = currentTry;
+  if (currentTry.step === 'precheck')
+    return enter(state, { step: 'swap', assign, placed: currentTry.placed, before: null, absent: true }, now);
+  // In the step `verify`, the app was down until the timeout.
+  const isDone = currentTry.step === 'fire' || (currentTry.step === 'verify' && isReloadedBySwap(state.journal, assign));
+  return isDone ? endAsApplied(state, currentTry, 'Booted', now) : null;
 }
 
 /** Handles a failed step. Before the swap it only refuses the assignment. After the swap it also restores the last good files. */
 export function failTry(state: SidecarState, currentTry: Try, because: string, appReached: boolean, now: number): Decision {
+  const { assign } = currentTry;
+  const swapReloads = isReloadedBySwap(state.journal, assign);
+  const refuse = () => endAsRefused(state, { assign, because, firedAt: null }, null, state.journal.unsure, now);
   switch (currentTry.step) {
     case 'stage':
     case 'receive':
-      return startNext(endAsRefused(state, { assign: currentTry.assign, because, firedAt: null }, null, state.journal.unsure, now), now);
+      return refuse();
     case 'precheck':
-      if (currentTry.swapped)
-        return goBack(state, currentTry, { because, firedAt: null, fired: isReloadedBySwap(state.journal, currentTry.assign) }, now);
-      return startNext(endAsRefused(state, { assign: currentTry.assign, because, firedAt: null }, null, state.journal.unsure, now), now);
+      return currentTry.swapped ? goBack(state, currentTry, { because, firedAt: null, fired: swapReloads }, now) : refuse();
     case 'swap':
       // With several volumes, the first ones may already be swapped.
-      return goBack(state, currentTry, { because, firedAt: null, fired: isReloadedBySwap(state.journal, currentTry.assign) }, now);
+      return goBack(state, currentTry, { because, firedAt: null, fired: swapReloads }, now);
     case 'fire':
-      return goBack(
-        state,
-        currentTry,
-        { because, firedAt: null, fired: appReached || isReloadedBySwap(state.journal, currentTry.assign) },
-        now,
-      );
+      return goBack(state, currentTry, { because, firedAt: null, fired: appReached || swapReloads }, now);
     case 'verify': {
-      const isUnknown = currentTry.resumed && !isReloadedBySwap(state.journal, currentTry.assign);
-      const unknownMessage = `unknown: the sidecar was restarted while it told the app, and ${because}`;
-      return goBack(state, currentTry, { because: isUnknown ? unknownMessage : because, firedAt: currentTry.firedAt, fired: true }, now);
+      const isUnknown = currentTry.resumed && !swapReloads;
+      const message = isUnknown ? `unknown: the sidecar was restarted while it told the app, and ${because}` : because;
+      return goBack(state, currentTry, { because: message, firedAt: currentTry.firedAt, fired: true }, now);
     }
     case 'back':
     case 'precheckBack':
     case 'fireBack':
     case 'verifyBack':
-      return startNext(
-        endAsRefused(state, currentTry, `going back to ${describeLastGood(state.journal)} failed: ${because}`, true, now),
-        now,
-      );
+      return endAsRefused(state, currentTry, `going back to ${describeLastGood(state.journal)} failed: ${because}`, true, now);
     case 'leave':
-      return startNext(endLeaving(state, true), now);
+      return endLeaving(state, true, now);
   }
 }
 
@@ -177,19 +128,18 @@ function recordReload(state: SidecarState, { content, attempt }: Assign): Sideca
   return { ...state, journal: { ...state.journal, fired: [...fired, tryId].slice(-MAX_FIRED_TRIES) } };
 }
 
-type Swapped = { readonly assign: Assign; readonly placed: Placed };
 type Refusal = { readonly because: string; readonly firedAt: number | null; readonly fired: boolean };
 
 /** Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused files. */
-function goBack(state: SidecarState, { assign, placed }: Swapped, refusal: Refusal, now: number): Decision {
+function goBack(state: SidecarState, { assign, placed }: Staged, refusal: Refusal, now: number): Decision {
   const { good: lastGood } = state.journal;
   const refusedTry = { ...refusal, assign };
-  if (lastGood === null) return startNext(endAsRefused(state, refusedTry, 'there was nothing to go back to', refusal.fired, now), now);
+  if (lastGood === null) return endAsRefused(state, refusedTry, 'there was nothing to go back to', refusal.fired, now);
   if (lastGood.content !== assign.content) return enter(state, { ...refusedTry, step: 'back' }, now);
   // The app refused the last good config itself. Another reload would only repeat the failure.
   if (!isReloadedBySwap(state.journal, assign)) return enter(state, { ...refusedTry, step: 'back', fired: false }, now);
   const journal = { ...state.journal, good: { ...lastGood, ...placed } };
-  return startNext(endAsRefused({ ...state, journal }, refusedTry, 'its files stay in place', true, now), now);
+  return endAsRefused({ ...state, journal }, refusedTry, 'its files stay in place', true, now);
 }
 
 /**
@@ -197,24 +147,15 @@ function goBack(state: SidecarState, { assign, placed }: Swapped, refusal: Refus
  * `fired`: the app may have reloaded.
  */
 export function leaveTry(state: SidecarState, { assign }: Try, fired: boolean, now: number): Decision {
-  if (state.journal.good === null) return startNext(endLeaving(state, fired), now);
-  const leaving = enter(state, { step: 'leave', assign, fired }, now);
-  return { ...leaving, effects: [{ do: 'abandon' }, ...leaving.effects] };
+  if (state.journal.good === null) return endLeaving(state, fired, now);
+  return withEffects([{ do: 'abandon' }], enter(state, { step: 'leave', assign, fired }, now));
 }
 
-function endLeaving(state: SidecarState, fired: boolean): Decision {
-  return stay({ ...state, journal: { ...state.journal, try: null, unsure: state.journal.unsure || fired } });
+function endLeaving(state: SidecarState, fired: boolean, now: number): Decision {
+  return startNext({ ...state, journal: { ...state.journal, try: null, unsure: state.journal.unsure || fired } }, now);
 }
 
-/** After a try has ended, starts the assignment that arrived in the meantime. */
-function startNext(ended: Decision, now: number): Decision {
-  const { next } = ended.pod;
-  if (next === null) return ended;
-  const started = beginTry({ ...ended.pod, next: null }, next, now);
-  return { pod: started.pod, effects: [...ended.effects, ...started.effects] };
-}
-
-function describeLastGood({ good: lastGood }: Journal): string {
+export function describeLastGood({ good: lastGood }: Journal): string {
   return lastGood?.revision ?? 'the files it booted on';
 }
 
@@ -226,7 +167,7 @@ function describeLastGood({ good: lastGood }: Journal): string {
 /** Moves the workers that the journal knows as draining from `workers` to `draining`. */
 export function separateDraining({ draining }: Journal, found: Seen | null): Seen | null {
   if (found === null) return null;
-  const isDraining = (worker: Process) => draining.some(({ pid, startTime }) => pid === worker.pid && startTime === worker.startTime);
+  const isDraining = (worker: Process) => draining.some((known) => isSame(known, worker));
   return {
     ...found,
     workers: found.workers.filter((worker) => !isDraining(worker)),

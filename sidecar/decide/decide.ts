@@ -4,11 +4,11 @@
  * The journal is the persistent state. `journal.unsure` means that the app may not run the last good files.
  */
 
-import { advance, failTry, leaveTry } from './advance.ts';
+import { advance, failTry, leaveTry, describeLastGood } from './advance.ts';
 import { ack, endAsApplied, beginTry, isSameTry, endAsRefused, isReloadedBySwap } from './tries.ts';
 import { isUntouched, type Journal, type Placed } from '../state/journal.ts';
-import type { Assign, Epoch } from '../../lib/protocol/protocol.ts';
-import { enter, type Decision, type WorkResult, stay, type SidecarState } from '../state/work.ts';
+import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
+import { enter, type Decision, type WorkResult, stay, type SidecarState, withEffects } from '../state/work.ts';
 
 /** An input of `step`. */
 export type SidecarEvent =
@@ -34,9 +34,8 @@ export function step(state: SidecarState, event: SidecarEvent, now: number): Dec
     case 'assign':
       return onAssign(state, event.assign, now);
     case 'done':
-      return event.ticket === state.ticket && state.journal.try !== null
-        ? advance(state, state.journal.try, event.result, now)
-        : stay(state);
+      if (event.ticket !== state.ticket || state.journal.try === null) return stay(state);
+      return advance(state, state.journal.try, event.result, now);
     case 'linkLost':
       // No files can arrive without the link. The operator sends the assignment again after the reconnect.
       return state.journal.try?.step === 'receive' ? dropTry(state, null, now) : stay(state);
@@ -60,7 +59,7 @@ export function mayStart({ good: lastGood, booted, try: currentTry }: Journal): 
  */
 function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
   const { epoch, try: currentTry } = state.journal;
-  if (epoch !== null && isOlderEpoch(assign.epoch, epoch)) {
+  if (epoch !== null && compareEpochs(assign.epoch, epoch) < 0) {
     const because = `epoch ${assign.epoch.join('.')} is lower than ${epoch.join('.')}, which this pod has seen: the assignment is from a former leader`;
     return { pod: state, effects: [ack(state.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })] };
   }
@@ -68,25 +67,18 @@ function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
   if (currentTry === null) return beginTry(withNewEpoch, assign, now);
   if (isUntouched(currentTry)) return dropTry(withNewEpoch, assign, now);
   if (currentTry.step !== 'leave' && isSameTry(currentTry.assign, assign)) {
-    return stay({
-      ...withNewEpoch,
-      journal: { ...withNewEpoch.journal, try: { ...currentTry, assign: { ...currentTry.assign, epoch: assign.epoch } } },
-    });
+    const repeated = { ...currentTry, assign: { ...currentTry.assign, epoch: assign.epoch } };
+    return stay({ ...withNewEpoch, journal: { ...withNewEpoch.journal, try: repeated } });
   }
   // The step `verify` changes nothing, so it can stop at any time. Other steps must end first.
   if (currentTry.step === 'verify') return leaveTry({ ...withNewEpoch, next: assign }, currentTry, true, now);
   return stay({ ...withNewEpoch, next: assign });
 }
 
-function isOlderEpoch(a: Epoch, b: Epoch): boolean {
-  return a[0] < b[0] || (a[0] === b[0] && a[1] < b[1]);
-}
-
 /** Drops a try that has changed nothing, and starts the next assignment. */
 function dropTry(state: SidecarState, next: Assign | null, now: number): Decision {
   const idle: SidecarState = { ...state, ticket: state.ticket + 1, journal: { ...state.journal, try: null } };
-  const after = next === null ? stay(idle) : beginTry(idle, next, now);
-  return { ...after, effects: [{ do: 'abandon' }, ...after.effects] };
+  return withEffects([{ do: 'abandon' }], next === null ? stay(idle) : beginTry(idle, next, now));
 }
 
 function onBootstrapped(state: SidecarState, placed: Placed, now: number): SidecarState {
@@ -102,13 +94,8 @@ function onUnwritable(state: SidecarState, because: string, lostEvent: SidecarEv
     return { pod: state, effects: [ack(state.journal, lostEvent.assign, { kind: 'refused', because: message, agoMs: 0 })] };
   const currentTry = state.journal.try;
   if (lostEvent.kind !== 'done' || lostEvent.ticket !== state.ticket || currentTry === null) return stay(state);
-  return failTry(
-    state,
-    currentTry,
-    message,
-    lostEvent.result.kind === 'fired' || (lostEvent.result.kind === 'failed' && lostEvent.result.appReached),
-    now,
-  );
+  const { result } = lostEvent;
+  return failTry(state, currentTry, message, result.kind === 'fired' || (result.kind === 'failed' && result.appReached), now);
 }
 
 /**
@@ -136,7 +123,7 @@ export function resume(journal: Journal, now: number): Decision {
     case 'verify':
       // The swap was done, and this policy has nothing to verify.
       if (currentTry.assign.handle.verify === null && isReloadedBySwap(journal, currentTry.assign))
-        return endAsApplied(state, currentTry, 'Delivered', null, null, now);
+        return endAsApplied(state, currentTry, 'Delivered', now);
       return enter(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
     case 'back':
     case 'precheckBack':
@@ -145,7 +132,7 @@ export function resume(journal: Journal, now: number): Decision {
     case 'fireBack':
     case 'verifyBack': {
       if (currentTry.assign.handle.verify !== null) return enter(unsureState, { ...currentTry, step: 'verifyBack', since: now }, now);
-      const after = `the sidecar was restarted on the way back to ${lastGood?.revision ?? 'the files it booted on'}, so whether the app is back is unknown`;
+      const after = `the sidecar was restarted on the way back to ${describeLastGood(journal)}, so whether the app is back is unknown`;
       return endAsRefused(state, currentTry, after, true, now);
     }
     case 'leave':

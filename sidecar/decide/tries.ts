@@ -4,9 +4,9 @@
  * `content` is the digest of a revision's files. `unsure` means that the app may not run the last good files.
  */
 
-import type { Ack, Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
-import { type Effect, enter, type Decision, stay, type SidecarState } from '../state/work.ts';
-import type { Journal, Placed } from '../state/journal.ts';
+import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
+import { type Effect, enter, type Decision, stay, type SidecarState, withEffects } from '../state/work.ts';
+import { type Journal, type Placed, type Good, type Staged, type Returning, storedRevisions } from '../state/journal.ts';
 import { kindOf } from '../handles/index.ts';
 
 /** Handles an assignment while the sidecar is idle: repeats an earlier ack, adopts the current files, or starts a try. */
@@ -17,7 +17,7 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
     const outcome = { kind: 'refused', because: refused.because, agoMs: now - refused.at } as const;
     return { pod: state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
   }
-  if (lastGood !== null && lastGood.content === assign.content && !unsure) return adopt(state, assign, now);
+  if (lastGood !== null && lastGood.content === assign.content && !unsure) return adopt(state, lastGood, assign, now);
   // This try has reloaded the app before, and must not reload it twice.
   if (journal.fired.includes(`${assign.content} ${assign.attempt}`)) {
     const because = `attempt ${assign.attempt} of revision ${assign.revision} was made before, and it is not what runs: ask with a new attempt`;
@@ -27,9 +27,7 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
 }
 
 /** The assigned files are already in place, so the app is not reloaded. Files from the bootstrap volume get their revision name. */
-function adopt(state: SidecarState, assign: Assign, now: number): Decision {
-  const { good: lastGood } = state.journal;
-  if (lastGood === null) return stay(state);
+function adopt(state: SidecarState, lastGood: Good, assign: Assign, now: number): Decision {
   const { handle: _oldHandle, ...withoutHandle } = lastGood;
   const withCurrentHandle = { ...withoutHandle, ...handleToKeep(assign) };
   const adopted =
@@ -46,18 +44,14 @@ export function isSameTry(a: TryId, b: TryId): boolean {
   return a.content === b.content && a.attempt === b.attempt;
 }
 
-type AppliedTry = { readonly assign: Assign; readonly placed: Placed };
-
-/** Ends a successful try. Its files become the last good files. */
+/** Ends a successful try. Its files become the last good files. `firedAt` and `tookMs` are null if the app was not reloaded. */
 export function endAsApplied(
   state: SidecarState,
-  currentTry: AppliedTry,
+  { assign, placed }: Staged,
   proof: Proof,
-  firedAt: number | null,
-  tookMs: number | null,
   now: number,
+  { firedAt, tookMs }: Pick<Good, 'firedAt' | 'tookMs'> = { firedAt: null, tookMs: null },
 ): Decision {
-  const { assign, placed } = currentTry;
   const { good: lastGood, previous } = state.journal;
   const journal: Journal = {
     ...state.journal,
@@ -67,18 +61,16 @@ export function endAsApplied(
     try: null,
     refused: null,
   };
-  return endTry(state, journal, ack(journal, assign, { kind: 'applied', proof, agoMs: 0 }, firedAt, tookMs));
+  return endTry({ ...state, journal }, ack(journal, assign, { kind: 'applied', proof, agoMs: 0 }, firedAt, tookMs), now);
 }
 
-type RefusedTry = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
-
 /** Ends a try with a refusal. `after` describes what happened to the files and the app, or is null if nothing changed. */
-export function endAsRefused(state: SidecarState, currentTry: RefusedTry, after: string | null, unsure: boolean, now: number): Decision {
+export function endAsRefused(state: SidecarState, currentTry: Returning, after: string | null, unsure: boolean, now: number): Decision {
   const { assign, firedAt } = currentTry;
   const because = after === null ? currentTry.because : `${currentTry.because}; ${after}`;
   const { content, revision, attempt } = assign;
   const journal: Journal = { ...state.journal, try: null, unsure, refused: { content, revision, attempt, because, at: now, firedAt } };
-  return endTry(state, journal, ack(journal, assign, { kind: 'refused', because, agoMs: 0 }, firedAt));
+  return endTry({ ...state, journal }, ack(journal, assign, { kind: 'refused', because, agoMs: 0 }, firedAt), now);
 }
 
 export function ack(
@@ -91,14 +83,17 @@ export function ack(
   const { epoch, revision, content, attempt } = assign;
   // The last good files may be back while the app runs others. `running: null` makes the operator send a new attempt.
   const running = journal.unsure ? null : (journal.good?.content ?? null);
-  const message: Ack = { type: 'ack', epoch, revision, content, attempt, outcome, running, firedAt, tookMs };
-  return { do: 'ack', ack: message };
+  return { do: 'ack', ack: { type: 'ack', epoch, revision, content, attempt, outcome, running, firedAt, tookMs } };
 }
 
-/** Sends the ack, and deletes all files but those of the last two applied revisions. */
-function endTry(state: SidecarState, journal: Journal, ackEffect: Effect): Decision {
-  const keep = [journal.good, journal.previous].filter((placed) => placed !== null);
-  return { pod: { ...state, journal }, effects: [ackEffect, { do: 'collect', keep }] };
+/** Sends the ack, deletes all files but those of the last two applied revisions, and starts the next assignment. */
+function endTry(state: SidecarState, ackEffect: Effect, now: number): Decision {
+  return withEffects([ackEffect, { do: 'collect', keep: storedRevisions(state.journal) }], startNext(state, now));
+}
+
+/** Starts the assignment that arrived during the last try, if there is one. */
+export function startNext(state: SidecarState, now: number): Decision {
+  return state.next === null ? stay(state) : beginTry({ ...state, next: null }, state.next, now);
 }
 
 function toPlaced({ content, revision, files, folders }: Placed): Placed {

@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { test, type TestContext } from 'node:test';
 import { recover } from '../runtime/boot.ts';
-import { collectGarbage, deleteOld } from './placed-files.ts';
 import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
 import { areInPlace, swap } from './swap.ts';
 import { aVolume } from '../testing/volume.ts';
 import { until } from '../../test/support/until.ts';
+import { collectGarbage, deleteOld } from './volume-folders.ts';
 
 const web = (a: string) => ({ 'configmaps/web': { a, b: 'the same' } });
 const runs = (placed: Placed): Journal => ({

@@ -6,7 +6,6 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { describe, test, type TestContext } from 'node:test';
-import { inVolume } from './disk-errors.ts';
 import { createFolders } from './volume-folders.ts';
 import type { Ack } from '../../lib/protocol/protocol.ts';
 import { areInPlace, swap } from './swap.ts';
@@ -15,6 +14,7 @@ import { anAssignment } from '../testing/operator-double.ts';
 import { aPod } from '../testing/pod.ts';
 import { aVolume, put } from '../testing/volume.ts';
 import { volumesByHand } from './read-volumes.ts';
+import { inVolume } from './folder.ts';
 
 const USED_UP = 'ENOSPC: no space left on device (its sizeLimit or its inodes are used up: restart the pod, or make it larger)';
 const IMMUTABLE = 'EPERM: operation not permitted (a file or folder in the volume may be immutable: remove that flag with chattr -i)';

@@ -31,11 +31,7 @@ export function openBelow(folder: Folder, name: string): Folder {
 /** Runs `work` in a subfolder. */
 export function within<T>(folder: Folder, name: string, work: (inner: Folder) => T): T {
   const inner = openBelow(folder, name);
-  try {
-    return work(inner);
-  } finally {
-    fs.closeSync(inner.fd);
-  }
+  return closing(inner.fd, () => work(inner));
 }
 
 /** Runs `work` with the parent folder and the last name of `path`. It follows no symlink on the way. */
@@ -57,12 +53,7 @@ export function eachName(folder: Folder, visit: (name: string) => void): void {
 
 /** Returns the target of a symlink, or null if the name is missing or is no symlink. */
 export function linkTarget(folder: Folder, name: string): string | null {
-  try {
-    return fs.readlinkSync(pathIn(folder, name));
-  } catch (error) {
-    if (isCode(error, 'ENOENT') || isCode(error, 'EINVAL')) return null;
-    throw error;
-  }
+  return nullIfCode(['ENOENT', 'EINVAL'], () => fs.readlinkSync(pathIn(folder, name)));
 }
 
 /** A symlink to a folder does not count. */
@@ -72,11 +63,14 @@ export function isFolder(folder: Folder, name: string): boolean {
 
 /** Removes a file or a symlink, if it exists. */
 export function remove(folder: Folder, name: string): void {
-  try {
-    fs.unlinkSync(pathIn(folder, name));
-  } catch (error) {
-    if (!isCode(error, 'ENOENT')) throw error;
-  }
+  nullIfCode(['ENOENT'], () => fs.unlinkSync(pathIn(folder, name)));
+}
+
+/** Creates each missing folder on the path, such as `a` and `a/b`. The path is given as a list of names. */
+export function makeFolders(folder: Folder, [name, ...rest]: readonly string[]): void {
+  if (name === undefined) return;
+  nullIfCode(['EEXIST'], () => fs.mkdirSync(pathIn(folder, name), 0o755));
+  if (rest.length > 0) within(folder, name, (inner) => makeFolders(inner, rest));
 }
 
 /** Removes a file, a symlink, or a folder with all its content. */
@@ -85,16 +79,48 @@ export function removeAll(folder: Folder, name: string, depth = 0): void {
     return remove(folder, name);
   } catch (error) {
     // unlink fails on a folder with EISDIR or EPERM, depending on the file system. An immutable file gives EPERM, too.
-    const mayBeFolder = isCode(error, 'EISDIR') || isCode(error, 'EPERM');
-    if (!mayBeFolder || !isFolder(folder, name)) throw error;
+    if (!isCode(error, 'EISDIR', 'EPERM') || !isFolder(folder, name)) throw error;
   }
   if (depth > MAX_DEPTH) throw new Error(`${name} lies deeper than ${MAX_DEPTH} folders`);
   within(folder, name, (inner) => eachName(inner, (each) => removeAll(inner, each, depth + 1)));
   fs.rmdirSync(pathIn(folder, name));
 }
 
-export function isCode(error: unknown, code: string): boolean {
-  return error instanceof Error && 'code' in error && error.code === code;
+export function isCode(error: unknown, ...codes: readonly string[]): boolean {
+  return error instanceof Error && 'code' in error && codes.includes(String(error.code));
+}
+
+/** Returns null if `work` fails with one of these codes, such as ENOENT. Other errors are thrown. */
+export function nullIfCode<T>(codes: readonly string[], work: () => T): T | null {
+  try {
+    return work();
+  } catch (error) {
+    if (isCode(error, ...codes)) return null;
+    throw error;
+  }
+}
+
+/** Returns null if `work` fails for any reason. */
+export function nullIfFails<T>(work: () => T): T | null {
+  try {
+    return work();
+  } catch {
+    return null;
+  }
+}
+
+/** Returns '' if the file cannot be read. */
+export function readOrEmpty(file: string, encoding: 'utf8' | 'latin1' = 'utf8'): string {
+  return nullIfFails(() => fs.readFileSync(file, encoding)) ?? '';
+}
+
+/** Runs `work`, and then closes the file or folder. */
+export function closing<T>(fd: number, work: () => T): T {
+  try {
+    return work();
+  } finally {
+    fs.closeSync(fd);
+  }
 }
 
 /** Creates a file for writing. Only its owner can read it until `finishFile`. */
@@ -115,12 +141,10 @@ export function finishFile(fd: number, mode: number): void {
 /** Creates a file with the bytes that `fill` writes. */
 export function writeWhole(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
   const fd = createFile(folder, name);
-  try {
+  closing(fd, () => {
     fill((piece) => writePiece(fd, piece));
     finishFile(fd, mode);
-  } finally {
-    fs.closeSync(fd);
-  }
+  });
 }
 
 /** Reads a regular file in pieces. Throws if it is larger than a revision may be: the app may have put an endless file there. */
@@ -143,13 +167,11 @@ export function sizeOf(folder: Folder, name: string): number {
 /** Opens a regular file for reading. Throws for a symlink, and for a FIFO or a device, which could block. */
 function withFile<T>(folder: Folder, name: string, work: (fd: number, size: number) => T): T {
   const fd = fs.openSync(pathIn(folder, name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-  try {
+  return closing(fd, () => {
     const stats = fs.fstatSync(fd);
     if (!stats.isFile()) throw new Error(`${name} is not a plain file`);
     return work(fd, stats.size);
-  } finally {
-    fs.closeSync(fd);
-  }
+  });
 }
 
 export function readBytes(folder: Folder, name: string): Buffer {
@@ -163,4 +185,33 @@ export function digestOf(folder: Folder, name: string): string {
   const hash = createHash('sha256');
   eachPiece(folder, name, (piece) => hash.update(piece));
   return hash.digest('hex');
+}
+
+const CHANGED_BY_OTHER_CONTAINER = 'something else in the pod changes what the sidecar makes there: let it mount the volume readOnly';
+
+const ADVICE: Readonly<Record<string, string>> = {
+  ENOSPC: 'its sizeLimit or its inodes are used up: restart the pod, or make it larger',
+  EDQUOT: 'its quota is used up: make room in it, or raise the quota',
+  EROFS: 'the sidecar must mount it without readOnly',
+  EACCES: "give the pod an fsGroup, or the sidecar the volume's uid",
+  EPERM: 'a file or folder in the volume may be immutable: remove that flag with chattr -i',
+  ENOENT: CHANGED_BY_OTHER_CONTAINER,
+  EEXIST: CHANGED_BY_OTHER_CONTAINER,
+  ENOTDIR: CHANGED_BY_OTHER_CONTAINER,
+  EISDIR: CHANGED_BY_OTHER_CONTAINER,
+  ENOTEMPTY: CHANGED_BY_OTHER_CONTAINER,
+  ELOOP: CHANGED_BY_OTHER_CONTAINER,
+};
+
+/** Runs `work`, and adds the volume's name and advice to a file system error. It drops the path below /proc/self/fd, which does not help a user. */
+export function inVolume<T>(volume: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (!(error instanceof Error) || !('syscall' in error) || !('code' in error)) throw error;
+    const [reason] = error.message.split(', ');
+    const advice = ADVICE[String(error.code)];
+    const message = `volume ${JSON.stringify(volume)}: ${reason}${advice === undefined ? '' : ` (${advice})`}`;
+    throw Object.assign(new Error(message, { cause: error }), { code: error.code });
+  }
 }

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, test } from 'node:test';
-import { collectGarbage, findDamage, readText } from './placed-files.ts';
 import type { Placed } from '../state/journal.ts';
-import { receive } from './receive.ts';
-import { stage } from './staging.ts';
+import { stage, receive } from './staging.ts';
 import { areInPlace, swap } from './swap.ts';
 import { injectedVolumes, wantedOf } from '../testing/volume.ts';
+import { collectGarbage, findDamage, readText } from './volume-folders.ts';
 
 const NOW = new Date('2026-11-24T22:48:33Z');
 const conf = (more: object = {}) => ({ name: 'conf', sources: [{ source: 'configmaps/web', ...more }] });

@@ -4,7 +4,6 @@
  */
 
 import type { FileEntry, Handle, SourcePath } from '../../lib/protocol/protocol.ts';
-import { wrongKey } from './key-rules.ts';
 
 /** A volume of the app that the sidecar fills. Its folder is `/fleet/volumes/<name>`. */
 export type Volume = {
@@ -154,4 +153,13 @@ function findUnmountedVerifyKey(locations: readonly FileLocation[], { files, han
   const isVerifyKey = (file: FileEntry) => file.source === source && file.key === key;
   if (!files.some(isVerifyKey) || locations.some(({ file }) => isVerifyKey(file))) return null;
   return `verify compares with ${source}/${key}, which no volume of this pod shows: name the key in a volume's items`;
+}
+
+/** Checks a key by the kubelet's rules for file names. Returns an error message, or null. */
+export function wrongKey(key: string): string | null {
+  const quoted = JSON.stringify(key.slice(0, 80));
+  if (key.length === 0 || key.length > 253) return `key ${quoted} must have 1 to 253 characters`;
+  if (!/^[-._a-zA-Z0-9]+$/.test(key)) return `key ${quoted} must consist of letters, digits, '-', '_' and '.'`;
+  if (key === '.' || key.startsWith('..')) return `key ${quoted} must not be '.' or begin with '..'`;
+  return null;
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { wrongPath } from './key-rules.ts';
-import { volumesFrom } from './read-volumes.ts';
+import { volumesFrom, wrongPath } from './read-volumes.ts';
 
 test('what injection writes is read as it is meant', () => {
   const text = `[{"name":"conf","sources":[{"source":"configmaps/web-config","optional":false,"mode":420,

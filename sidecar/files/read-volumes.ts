@@ -2,37 +2,30 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
-import { cleanPath, isSourcePath, wrongKey, wrongPath } from './key-rules.ts';
-import type { Item, VolumeSource, Volume } from './layout.ts';
+import { type Item, type VolumeSource, type Volume, wrongKey } from './layout.ts';
+import { parseJson, isObject } from '../../lib/text/json.ts';
+import { MAX_DEPTH } from './folder.ts';
+import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
 /** Finds the volumes of a manifest written by hand: one for each folder `configmaps/NAME` or `secrets/NAME` below `root`. */
 export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {
+  const namesIn = (folder: string) => (fs.existsSync(folder) ? fs.readdirSync(folder) : []);
   const names = ['configmaps', 'secrets'].flatMap((kind) => namesIn(path.join(root, kind)).map((name) => `${kind}/${name}`));
   return names
     .filter(isSourcePath)
     .map((source) => ({ name: source, sources: [{ source, optional: optional.has(source), mode: null, items: null }] }));
 }
 
-function namesIn(folder: string): string[] {
-  return fs.existsSync(folder) ? fs.readdirSync(folder) : [];
-}
-
 /** Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not start with only some of its files. */
 export function volumesFrom(text: string): Volume[] {
-  const volumes = requireList(parseJson(text), 'volumes').map(volumeFrom);
+  const json = parseJson(text);
+  if (json === undefined) throw invalidVolumes('it is no JSON');
+  const volumes = requireList(json, 'volumes').map(volumeFrom);
   const names = volumes.map(({ name }) => name);
   const duplicate = names.find((name, i) => names.indexOf(name) < i);
   if (duplicate !== undefined) throw invalidVolumes(`volume ${duplicate} is there twice`);
   if (volumes.length === 0) throw invalidVolumes('it names no volume');
   return volumes;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw invalidVolumes('it is no JSON');
-  }
 }
 
 function volumeFrom(value: unknown): Volume {
@@ -62,14 +55,9 @@ function sourceFrom(value: unknown, volume: string): VolumeSource {
   const where = `volume ${volume}: source ${describeValue(source)}`;
   if (typeof source !== 'string' || !isSourcePath(source)) throw invalidVolumes(`${where} is no configmaps/NAME or secrets/NAME`);
   if (typeof optional !== 'boolean') throw invalidVolumes(`${where} has optional ${describeValue(optional)}`);
-  const itemList = items === undefined || items === null ? null : requireList(items, `${where}: its items`);
+  const itemList = requireList(items ?? [], `${where}: its items`).map((each) => itemFrom(each, where));
   // An empty list of items means all keys, as it does for the kubelet.
-  return {
-    source,
-    optional,
-    mode: modeFrom(mode, where) ?? 0o644,
-    items: itemList === null || itemList.length === 0 ? null : itemList.map((each) => itemFrom(each, where)),
-  };
+  return { source, optional, mode: modeFrom(mode, where) ?? 0o644, items: itemList.length === 0 ? null : itemList };
 }
 
 function itemFrom(value: unknown, where: string): Item {
@@ -88,8 +76,8 @@ function modeFrom(mode: unknown, where: string): number | null {
 }
 
 function requireObject(value: unknown, what: string): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw invalidVolumes(`${what} is ${describeValue(value)}`);
-  return value as Record<string, unknown>;
+  if (!isObject(value) || Array.isArray(value)) throw invalidVolumes(`${what} is ${describeValue(value)}`);
+  return value;
 }
 
 function requireList(value: unknown, what: string): unknown[] {
@@ -103,4 +91,36 @@ function describeValue(value: unknown): string {
 
 function invalidVolumes(because: string): Error {
   return new Error(`FLEETRELOAD_VOLUMES cannot be used: ${because}. Injection writes it: make the pod anew`);
+}
+
+/** Checks an item's path by the kubelet's rules. Returns an error message, or null. */
+export function wrongPath(path: string): string | null {
+  const quoted = JSON.stringify(path.slice(0, 80));
+  const names = splitPath(path);
+  if (path.startsWith('/')) return `path ${quoted} must be relative`;
+  if (names.includes('..')) return `path ${quoted} must not contain '..'`;
+  if (names[0] === undefined) return `path ${quoted} must name a file`;
+  if (names[0].startsWith('..')) return `path ${quoted} must not start with '..'`;
+  if (path.includes('\0')) return `path ${quoted} must not have a NUL`;
+  if (names.some((name) => Buffer.byteLength(name) > 255)) return `path ${quoted} must have names of at most 255 bytes`;
+  if (Buffer.byteLength(path) > 4096) return `path ${quoted} must have at most 4096 bytes`;
+  if (names.length > MAX_DEPTH) return `path ${quoted} must go through fewer than ${MAX_DEPTH} folders`;
+  return null;
+}
+
+/** `./a//b/` is `a/b`, as for the kubelet. */
+function cleanPath(path: string): string {
+  return splitPath(path).join('/');
+}
+
+function splitPath(path: string): string[] {
+  return path.split('/').filter((name) => name !== '' && name !== '.');
+}
+
+/** The name must be an RFC 1123 subdomain, so the path cannot leave its folder. */
+export function isSourcePath(path: string): path is SourcePath {
+  return (
+    path.length <= 253 + 'configmaps/'.length &&
+    /^(configmaps|secrets)\/[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(path)
+  );
 }

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { collectGarbage, deleteOld } from './placed-files.ts';
 import { swap } from './swap.ts';
 import { POLLS, type Polled, STOP, TIMES } from '../testing/reader.ts';
 import { aVolume, IN_MEMORY } from '../testing/volume.ts';
+import { collectGarbage, deleteOld } from './volume-folders.ts';
 
 const SWAPS = 1000;
 /** However busy the machine is, swaps go on until the reader had so many chances to see a mix. */

@@ -1,26 +1,41 @@
-/** Staging prepares the files of a new revision on the disk, before the app can see them. A later swap makes them visible. */
+/**
+ * Staging prepares the files of a new revision on the disk, before the app can see them. A later swap makes them visible.
+ * `stage` reuses the files that the pod has, and `receive` writes the others while their bytes arrive in pieces.
+ */
 
+import { type Hash, createHash } from 'node:crypto';
 import fs from 'node:fs';
-import { alongPath, digestOf, eachPiece, type Folder, linkTarget, pathIn, remove, removeAll, within, writeWhole } from './folder.ts';
-import { inVolume, isDiskFailure } from './disk-errors.ts';
-import { parentFolders, isByHand, type FileLocation, findMismatch, type Volume, type RevisionFiles as FilesAndSources } from './layout.ts';
+import {
+  alongPath,
+  digestOf,
+  eachPiece,
+  type Folder,
+  linkTarget,
+  pathIn,
+  remove,
+  removeAll,
+  within,
+  writeWhole,
+  nullIfFails,
+  isCode,
+  createFile,
+  writePiece,
+  finishFile,
+  inVolume,
+} from './folder.ts';
+import { parentFolders, isByHand, type FileLocation, findMismatch, type Volume, type RevisionFiles } from './layout.ts';
 import { atLocation, DATA, type OpenVolume, getVolume, type Folders, inFolder, locatePlaced } from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
 import type { FileEntry } from '../../lib/protocol/protocol.ts';
-
-export type RevisionFiles = Omit<Placed, 'folders'> & FilesAndSources;
-/** `lacking`: the files that must be fetched from the operator. */
-export type Staged = { readonly placed: Placed; readonly lacking: readonly FileEntry[] };
 
 /** This file contains the revision's name, for apps that report which revision they run. */
 export const REVISION_FILE = '..revision';
 
 /**
  * Creates a timestamped folder in each volume, and fills it with the files that `storedRevisions` already have.
- * The app cannot see these folders yet.
- * On an error it removes the folders, and throws.
+ * The result's `lacking` has the files that must be fetched from the operator. On an error it removes the folders, and throws.
  */
-export function stage(folders: Folders, wanted: RevisionFiles, storedRevisions: readonly Placed[], now: Date): Staged {
+export function stage(folders: Folders, wanted: Omit<Placed, 'folders'> & RevisionFiles, storedRevisions: readonly Placed[], now: Date) {
   const volumes = [...folders.values()].filter((volume) => isAffected(volume, wanted));
   const mismatch = findMismatch([...folders.values()], volumes, wanted);
   if (mismatch !== null) throw new Error(mismatch);
@@ -68,7 +83,7 @@ function prepareFolder(folders: Folders, placed: Placed, volume: Volume & Folder
 }
 
 /** Syncs the folders, so that their entries survive a power loss. */
-export function syncFolders(folders: Folders, placed: Placed): void {
+function syncFolders(folders: Folders, placed: Placed): void {
   for (const { volume } of placed.folders) {
     inFolder(folders, placed, volume, (inner) => {
       for (const path of parentFolders(locatePlaced(folders, placed, volume)))
@@ -81,13 +96,8 @@ export function syncFolders(folders: Folders, placed: Placed): void {
 
 /** Removes the staged folders. */
 export function discard(folders: Folders, placed: Placed): void {
-  for (const { volume, name } of placed.folders) {
-    try {
-      removeAll(getVolume(folders, volume), name);
-    } catch {
-      // The folder is gone, or another container put something into it. `collectGarbage` tries again later.
-    }
-  }
+  // The folder may be gone, or another container may have put something into it. `collectGarbage` tries again later.
+  for (const { volume, name } of placed.folders) nullIfFails(() => removeAll(getVolume(folders, volume), name));
 }
 
 /** A file that is on the disk. */
@@ -107,12 +117,11 @@ export function reuseFiles(folders: Folders, placed: Placed, storedRevisions: re
       return [];
     }
     const equalFiles = storedByDigest.get(file.sha256) ?? [];
-    if (
-      fileLocations.every((location) =>
-        equalFiles.toSorted(linksFirst(location)).some((stored) => reuseFile(folders, stored, { placed, location })),
-      )
-    )
-      return [];
+    const reuseAt = (location: FileLocation) =>
+      equalFiles
+        .toSorted((a, b) => Number(isLinkable(b.location, location)) - Number(isLinkable(a.location, location)))
+        .some((stored) => reuseFile(folders, stored, { placed, location }));
+    if (fileLocations.every(reuseAt)) return [];
     // A fetched file is written to all its locations, so none may exist yet.
     for (const location of fileLocations) atLocation(folders, placed, location, remove);
     return [file];
@@ -120,7 +129,7 @@ export function reuseFiles(folders: Folders, placed: Placed, storedRevisions: re
 }
 
 /** Hard-links a file, or copies it if the volume or the mode differs. Returns false if the stored file is damaged. */
-export function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean {
+function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean {
   try {
     atLocation(folders, from.placed, from.location, (inner, stored) =>
       atLocation(folders, to.placed, to.location, (into, name) => {
@@ -130,18 +139,90 @@ export function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): b
     );
     if (atLocation(folders, to.placed, to.location, digestOf) === to.location.file.sha256) return true;
   } catch (error) {
-    // Any other error means that the stored file cannot be used.
-    if (isDiskFailure(error)) throw error;
+    // These errors would occur for any other file, too. Other errors mean that the stored file cannot be used.
+    if (isCode(error, 'ENOSPC', 'EDQUOT', 'EROFS', 'EIO')) throw error;
   }
   atLocation(folders, to.placed, to.location, remove);
   return false;
 }
 
-/** Hard links must be on one file system, and they share their mode. */
+/** Hard links must be on one file system, and they share their mode. A link is preferred to a copy. */
 function isLinkable(from: FileLocation, to: FileLocation): boolean {
   return from.volume === to.volume && from.mode === to.mode;
 }
 
-function linksFirst(to: FileLocation): (a: StoredFile, b: StoredFile) => number {
-  return (a, b) => Number(isLinkable(b.location, to)) - Number(isLinkable(a.location, to));
+export type Receiver = {
+  /** Writes the next bytes of one file. Returns true once all files are complete, checked and synced. Throws on wrong bytes. */
+  write(piece: Uint8Array): boolean;
+  /** Like `write`, but a piece may contain bytes of several files. */
+  writeShared(piece: Uint8Array): boolean;
+  close(): void;
+};
+
+/** The file that is being written. `rest` is the number of bytes that are still to come. */
+type OpenFile = { readonly file: FileEntry; readonly location: FileLocation; readonly fd: number; readonly hash: Hash; rest: number };
+
+/**
+ * Writes incoming bytes to the disk in the order of `missingFiles`, and checks their digests.
+ * A file with several locations is copied to each.
+ */
+export function receive(folders: Folders, placed: Placed, missingFiles: readonly FileEntry[]): Receiver {
+  const remainingFiles = [...missingFiles];
+  const locations = Map.groupBy(locatePlaced(folders, placed), ({ file }) => nameOf(file));
+  let openFile: OpenFile | null = null;
+  const close = () => {
+    if (openFile !== null) fs.closeSync(openFile.fd);
+    openFile = null;
+  };
+  const openNextFile = (): OpenFile => {
+    const file = remainingFiles.shift();
+    if (file === undefined) throw new Error('more bytes came than were asked for');
+    const location = locations.get(nameOf(file))?.[0];
+    if (location === undefined) throw new Error(`${nameOf(file)} is shown by no volume of this pod`);
+    const fd = atLocation(folders, placed, location, createFile);
+    return { file, location, fd, hash: createHash('sha256'), rest: file.bytes };
+  };
+  const copyToOtherLocations = ({ file, location }: OpenFile): void => {
+    for (const to of locations.get(nameOf(file)) ?? []) {
+      if (to !== location && !reuseFile(folders, { placed, location }, { placed, location: to }))
+        throw new Error(`${nameOf(file)} was changed on the disk while it was copied to ${to.volume}`);
+    }
+  };
+  const write = (piece: Uint8Array): boolean => {
+    if (piece.length === 0) return false;
+    openFile ??= openNextFile();
+    const current = openFile;
+    inVolume(current.location.volume, () => appendPiece(current, piece));
+    if (current.rest > 0) return false;
+    close();
+    copyToOtherLocations(current);
+    if (remainingFiles.length > 0) return false;
+    syncFolders(folders, placed);
+    return true;
+  };
+  const writeShared = (piece: Uint8Array): boolean => {
+    let isComplete = false;
+    for (let at = 0; at < piece.length; ) {
+      const to = at + (openFile?.rest ?? remainingFiles[0]?.bytes ?? piece.length);
+      isComplete = write(piece.subarray(at, to));
+      at = to;
+    }
+    return isComplete;
+  };
+  return { write, writeShared, close };
+}
+
+function appendPiece(openFile: OpenFile, piece: Uint8Array): void {
+  const { file, location, fd, hash } = openFile;
+  openFile.rest -= piece.length;
+  if (openFile.rest < 0) throw new Error(`${nameOf(file)} came with more than its ${file.bytes} bytes`);
+  hash.update(piece);
+  writePiece(fd, piece);
+  if (openFile.rest > 0) return;
+  if (hash.digest('hex') !== file.sha256) throw new Error(`${nameOf(file)} came with other bytes than were announced`);
+  finishFile(fd, location.mode);
+}
+
+function nameOf({ source, key }: FileEntry): string {
+  return `${source}/${key}`;
 }

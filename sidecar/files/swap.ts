@@ -4,13 +4,40 @@
  */
 
 import fs from 'node:fs';
-import { areSubPathFilesCurrent, writeSubPathFiles } from './subpath-files.ts';
-import { findDamage } from './placed-files.ts';
-import { inVolume } from './disk-errors.ts';
-import { eachName, eachPiece, type Folder, isCode, isFolder, linkTarget, pathIn, remove, removeAll, within, writeWhole } from './folder.ts';
-import { asAppSees, DATA, DATA_TMP, type OpenVolume, getVolume, type Folders, locatePlaced } from './volume-folders.ts';
+import {
+  eachName,
+  eachPiece,
+  type Folder,
+  isCode,
+  isFolder,
+  linkTarget,
+  pathIn,
+  remove,
+  removeAll,
+  within,
+  writeWhole,
+  makeFolders,
+  alongPath,
+  nullIfCode,
+  digestOf,
+  nullIfFails,
+  closing,
+  writePiece,
+  inVolume,
+} from './folder.ts';
+import {
+  asAppSees,
+  DATA,
+  DATA_TMP,
+  type OpenVolume,
+  getVolume,
+  type Folders,
+  locatePlaced,
+  atLocation,
+  findDamage,
+} from './volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
-import { topLevelNames, type Volume } from './layout.ts';
+import { topLevelNames, type Volume, type FileLocation } from './layout.ts';
 import { REVISION_FILE } from './staging.ts';
 
 /** A symlink that is created as `temporary`, and then renamed to `name`. */
@@ -24,29 +51,25 @@ type Link = { readonly folder: Volume & Folder; readonly temporary: string; read
 export function swap(folders: Folders, placed: Placed): void {
   const appFolders = asAppSees(folders);
   const volumes = placed.folders.map((each) => ({
-    name: each.name,
-    kept: getVolume(folders, each.volume),
+    timestamped: each.name,
+    root: getVolume(folders, each.volume),
     folder: getVolume(appFolders, each.volume),
-    tops: namesToLink(folders, placed, each.volume),
+    linkNames: namesToLink(folders, placed, each.volume),
     isShown: isShown(appFolders, placed, each),
   }));
   const outdated = volumes.filter(({ isShown }) => !isShown);
   const dataLinks = volumes
-    .filter(({ folder, name }) => linkTarget(folder, DATA) !== name)
-    .map(({ folder, name }) => ({ folder, temporary: DATA_TMP, name: DATA, target: name }));
-  const newKeyLinks = volumes.flatMap(({ folder, tops: linkNames }) => inVolume(folder.name, () => keyLinks(folder, linkNames)));
-  // Everything that can fail on a full disk happens before the first rename.
-  for (const { kept: volumeRoot, name } of outdated) inVolume(volumeRoot.name, () => copyForApp(volumeRoot, name));
-  createLinks([...dataLinks, ...newKeyLinks]);
-  for (const { kept: volumeRoot, name } of outdated) inVolume(volumeRoot.name, () => moveCopyToApp(volumeRoot, name));
+    .filter(({ folder, timestamped }) => linkTarget(folder, DATA) !== timestamped)
+    .map(({ folder, timestamped }) => ({ folder, temporary: DATA_TMP, name: DATA, target: timestamped }));
   // The keys come last, so that no key points at a missing file.
-  for (const link of [...dataLinks, ...newKeyLinks]) inVolume(link.folder.name, () => renameLink(link));
-  for (const { folder, tops: linkNames } of volumes) {
-    inVolume(folder.name, () => {
-      removeStaleLinks(folder, linkNames);
-      fs.fsyncSync(folder.fd);
-    });
-  }
+  const links = [...dataLinks, ...volumes.flatMap(({ folder, linkNames }) => inVolume(folder.name, () => keyLinks(folder, linkNames)))];
+  // Everything that can fail on a full disk happens before the first rename.
+  for (const { root, timestamped } of outdated) inVolume(root.name, () => copyForApp(root, timestamped));
+  createLinks(links);
+  for (const { root, timestamped } of outdated) inVolume(root.name, () => moveCopyToApp(root, timestamped));
+  for (const { folder, temporary, name } of links)
+    inVolume(folder.name, () => fs.renameSync(pathIn(folder, temporary), pathIn(folder, name)));
+  for (const { folder, linkNames } of volumes) inVolume(folder.name, () => removeStaleLinks(folder, linkNames));
   writeSubPathFiles(folders, placed);
 }
 
@@ -59,10 +82,8 @@ export function areInPlace(folders: Folders, placed: Placed): boolean {
 function isShown(appFolders: Folders, placed: Placed, each: Placed['folders'][number]): boolean {
   const folder = appFolders.get(each.volume);
   if (folder === undefined) return false;
-  return inVolume(
-    each.volume,
-    () => linkTarget(folder, DATA) === each.name && findDamage(appFolders, { ...placed, folders: [each] }) === null,
-  );
+  const isIntact = () => findDamage(appFolders, { ...placed, folders: [each] }) === null;
+  return inVolume(each.volume, () => linkTarget(folder, DATA) === each.name && isIntact());
 }
 
 function namesToLink(folders: Folders, placed: Placed, volume: string): ReadonlySet<string> {
@@ -107,10 +128,6 @@ function createLink(link: Link): void {
   }
 }
 
-function renameLink({ folder, temporary, name }: Link): void {
-  fs.renameSync(pathIn(folder, temporary), pathIn(folder, name));
-}
-
 /** A rename cannot replace a folder. A folder named `..something` is removed, because no key has such a name. Any other folder may hold the app's data. */
 function removeBlockingFolder({ folder, name }: Link): void {
   if (!isFolder(folder, name)) return;
@@ -124,6 +141,7 @@ function removeStaleLinks(folder: Folder, linkNames: ReadonlySet<string>): void 
   eachName(folder, (name) => {
     if (!linkNames.has(name) && linkTarget(folder, name) === `${DATA}/${name}`) remove(folder, name);
   });
+  fs.fsyncSync(folder.fd);
 }
 
 /*
@@ -161,4 +179,61 @@ function copyAll(from: Folder, to: Folder): void {
 export function moveCopyToApp(volume: OpenVolume, name: string): void {
   removeAll(volume.app, name);
   fs.renameSync(pathIn(volume, name + COPY_SUFFIX), pathIn(volume.app, name));
+}
+
+/*
+ * A subPath mount holds the file's inode, so the container does not see a rename. These files therefore have their own folder, and are
+ * overwritten in place. A reader may see a partial file during the write, which happens just before the reload.
+ */
+
+/** The folder for these files. It is in the volume, beside the app's folder. */
+const SUBPATH_FOLDER = 'alone';
+
+/** Writes the files that differ. The file of a removed key stays, because it cannot be unmounted from a running container. */
+function writeSubPathFiles(folders: Folders, placed: Placed): void {
+  for (const location of subPathLocations(folders, placed)) {
+    const volume = getVolume(folders, location.volume);
+    const path = `${SUBPATH_FOLDER}/${location.path}`;
+    inVolume(location.volume, () => {
+      makeFolders(volume, path.split('/').slice(0, -1));
+      alongPath(volume, path, (into, name) => {
+        if (nullIfCode(['ENOENT'], () => digestOf(into, name)) === location.file.sha256) return;
+        atLocation(folders, placed, location, (from, storedName) =>
+          writeInPlace(into, name, location.mode, (write) => eachPiece(from, storedName, write)),
+        );
+      });
+    });
+  }
+}
+
+/** A file that cannot be read is not current, and must be written again. */
+function areSubPathFilesCurrent(folders: Folders, placed: Placed): boolean {
+  return subPathLocations(folders, placed).every(
+    ({ volume, path, file }) =>
+      nullIfFails(() => alongPath(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`, digestOf)) === file.sha256,
+  );
+}
+
+function subPathLocations(folders: Folders, placed: Placed): FileLocation[] {
+  const isIn = (path: string, mounted: string) => path === mounted || path.startsWith(`${mounted}/`);
+  return locatePlaced(folders, placed).filter(({ volume, path }) => folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)));
+}
+
+/** Truncates only after the write. A program that maps the file gets SIGBUS if it reads beyond the end. */
+function writeInPlace(folder: Folder, name: string, mode: number, fill: (write: (piece: Uint8Array) => void) => void): void {
+  // The sidecar must be able to write the file again.
+  const writable = mode | 0o200;
+  const { O_WRONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
+  const fd = nullIfCode(['ENOENT'], () => fs.openSync(pathIn(folder, name), O_WRONLY | O_NOFOLLOW | O_NONBLOCK));
+  if (fd === null) return writeWhole(folder, name, writable, fill);
+  closing(fd, () => {
+    let bytes = 0;
+    fill((piece) => {
+      writePiece(fd, piece);
+      bytes += piece.length;
+    });
+    fs.ftruncateSync(fd, bytes);
+    fs.fchmodSync(fd, writable);
+    fs.fsyncSync(fd);
+  });
 }

@@ -2,11 +2,10 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { bootstrap } from './bootstrap.ts';
-import { EMPTY_JOURNAL } from '../state/journal.ts';
-import { writeJournal } from '../state/journal-file.ts';
+import { EMPTY_JOURNAL, writeJournal } from '../state/journal.ts';
 import { swap } from './swap.ts';
 import { aVolume, injectedVolumes, mountedSources } from '../testing/volume.ts';
+import { bootstrap } from '../runtime/boot.ts';
 
 /* A machine that loses its power has what was synced, and perhaps what was not: so what a name leads to is synced before the name is given. */
 

@@ -1,25 +1,38 @@
 /**
- * Opens the volumes that the sidecar fills, and finds files in them.
- * A revision on the disk (`Placed`) has a timestamped folder in each volume.
+ * Opens the volumes that the sidecar fills, and reads, checks and deletes the revisions in them.
+ * A revision on the disk (`Placed`) has a timestamped folder in each volume. The symlink `..data` points at the folder that the app sees.
  */
 
 import fs from 'node:fs';
 import path from 'node:path';
-import { inVolume } from './disk-errors.ts';
-import { alongPath, type Folder, isCode, openBelow, openFolder, pathIn, within } from './folder.ts';
+import {
+  alongPath,
+  type Folder,
+  isCode,
+  openBelow,
+  openFolder,
+  pathIn,
+  within,
+  makeFolders,
+  linkTarget,
+  eachName,
+  nullIfFails,
+  removeAll,
+  readBytes,
+  sizeOf,
+  digestOf,
+  inVolume,
+} from './folder.ts';
 import type { Placed } from '../state/journal.ts';
 import { type FileLocation, locateFiles, type Volume } from './layout.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
+import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
 /** The folders of this pod's volumes, by the volume's name. */
 export type Folders = ReadonlyMap<string, OpenVolume>;
 
-/** A volume. Its `fd` is the root folder, where the sidecar keeps the revisions. */
-export type OpenVolume = Volume &
-  Folder & {
-    /** The folder that the app mounts. */
-    readonly app: Folder;
-  };
+/** A volume. Its `fd` is the root folder, where the sidecar keeps the revisions. `app` is the folder that the app mounts. */
+export type OpenVolume = Volume & Folder & { readonly app: Folder };
 
 /** The app mounts this subfolder by subPath. The root of a tmpfs is sticky, so only a symlink's owner could follow it there. */
 const APP_FOLDER = 'files';
@@ -29,7 +42,7 @@ export const DATA = '..data';
 export const DATA_TMP = '..data_tmp';
 
 /** Such as `..2026_11_24_22_48_33.x7Kq2a`, as the kubelet names the folders of its revisions. */
-export function isTimestamped(name: string): boolean {
+function isTimestamped(name: string): boolean {
   return /^\.\.\d{4}(_\d\d){5}\./.test(name);
 }
 
@@ -73,10 +86,8 @@ export function getVolume(folders: Folders, volume: string): OpenVolume {
 /** Lists the locations of a revision's files, in all its volumes or in one. */
 export function locatePlaced(folders: Folders, placed: Placed, volume?: string): FileLocation[] {
   const names = new Set(volume === undefined ? placed.folders.map((each) => each.volume) : [volume]);
-  return locateFiles(
-    [...folders.values()].filter(({ name }) => names.has(name)),
-    placed.files,
-  );
+  const volumes = [...folders.values()].filter(({ name }) => names.has(name));
+  return locateFiles(volumes, placed.files);
 }
 
 /** Runs `work` in the revision's timestamped folder in this volume. */
@@ -87,13 +98,8 @@ export function inFolder<T>(folders: Folders, placed: Placed, volume: string, wo
 }
 
 /** Runs `work` with the parent folder and the name of a file. */
-export function atLocation<T>(
-  folders: Folders,
-  placed: Placed,
-  { volume, path: to }: FileLocation,
-  work: (inner: Folder, name: string) => T,
-): T {
-  return inFolder(folders, placed, volume, (inner) => alongPath(inner, to, work));
+export function atLocation<T>(folders: Folders, placed: Placed, location: FileLocation, work: (inner: Folder, name: string) => T): T {
+  return inFolder(folders, placed, location.volume, (inner) => alongPath(inner, location.path, work));
 }
 
 /**
@@ -104,7 +110,7 @@ export function makeMountPoints(folders: Folders, warn: (because: string) => voi
   for (const folder of asAppSees(folders).values()) {
     for (const path of folder.mountPoints ?? []) {
       try {
-        inVolume(folder.name, () => makeFolders(folder, path));
+        inVolume(folder.name, () => makeFolders(folder, path.split('/')));
       } catch (error) {
         warn(`nothing can be mounted at ${JSON.stringify(path)}: ${errorSummary(error)}`);
       }
@@ -112,15 +118,65 @@ export function makeMountPoints(folders: Folders, warn: (because: string) => voi
   }
 }
 
-function makeFolders(folder: Folder, path: string): void {
-  const names = path.split('/');
-  for (const i of names.keys()) alongPath(folder, names.slice(0, i + 1).join('/'), makeFolder);
+/** True if any volume has a `..data` symlink. */
+export function hasFiles(folders: Folders): boolean {
+  return [...asAppSees(folders).values()].some((folder) => linkTarget(folder, DATA) !== null);
 }
 
-function makeFolder(inner: Folder, name: string): void {
+/** Removes the timestamped folders that are neither in `keep` nor in use, and the leftovers of an interrupted swap. */
+export function collectGarbage(folders: Folders, keep: readonly Placed[]): void {
+  for (const [volume, folder] of folders) {
+    const kept = keep.flatMap((placed) => placed.folders).filter((each) => each.volume === volume);
+    const namesInUse = new Set([...kept.map(({ name }) => name), linkTarget(folder.app, DATA)]);
+    removeMatching(folder, (name) => isTemporaryLink(name) || (isTimestamped(name) && !namesInUse.has(name)));
+    removeMatching(folder.app, isTemporaryLink);
+  }
+}
+
+/** Deletes the files that the app saw before the last swap. This sends the event to apps that watch a single file. */
+export function deleteOld(folders: Folders): void {
+  for (const folder of folders.values()) {
+    const currentFolder = linkTarget(folder.app, DATA);
+    if (currentFolder !== null) removeMatching(folder.app, (name) => isTimestamped(name) && name !== currentFolder);
+  }
+}
+
+/** An interrupted swap leaves symlinks with these temporary names. */
+function isTemporaryLink(name: string): boolean {
+  return name === DATA_TMP || /^\.\.key\d+_tmp$/.test(name);
+}
+
+/** Errors are ignored: another container may have put something there, which only uses space. */
+function removeMatching(folder: Folder, isGarbage: (name: string) => boolean): void {
+  eachName(folder, (name) => isGarbage(name) && nullIfFails(() => removeAll(folder, name)));
+}
+
+export function readText(folders: Folders, placed: Placed, source: SourcePath, key: string): string {
+  const location = locatePlaced(folders, placed).find(({ file }) => file.source === source && file.key === key);
+  if (location === undefined) throw new Error(`${source}/${key} is shown by no volume of this pod`);
+  return atLocation(folders, placed, location, readBytes).toString('utf8');
+}
+
+/** Describes the first file of a revision that is missing or changed on the disk. Returns null if all are intact. */
+export function findDamage(folders: Folders, placed: Placed): string | null {
+  const missingVolume = placed.folders.find(({ volume }) => !folders.has(volume));
+  if (missingVolume !== undefined) return `volume ${JSON.stringify(missingVolume.volume)} is not in this pod any more`;
+  for (const location of locatePlaced(folders, placed)) {
+    const damage = damageAt(folders, placed, location);
+    if (damage !== null) return `volume ${JSON.stringify(location.volume)}: ${JSON.stringify(location.path)} ${damage}`;
+  }
+  return null;
+}
+
+function damageAt(folders: Folders, placed: Placed, location: FileLocation): string | null {
+  const { bytes, sha256 } = location.file;
   try {
-    fs.mkdirSync(pathIn(inner, name), 0o755);
+    const size = atLocation(folders, placed, location, sizeOf);
+    if (size !== bytes) return `has ${size} bytes, and had ${bytes}`;
+    return atLocation(folders, placed, location, digestOf) === sha256 ? null : 'has other bytes than it had';
   } catch (error) {
-    if (!isCode(error, 'EEXIST')) throw error;
+    if (isCode(error, 'ENOENT')) return 'is missing';
+    if (isCode(error, 'ELOOP', 'ENOTDIR')) return 'is a symlink now, or below one';
+    return `cannot be read: ${error instanceof Error ? error.message : String(error)}`;
   }
 }

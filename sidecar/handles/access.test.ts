@@ -11,7 +11,8 @@ import path from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
 import { testCa } from '../testing/certificate.ts';
-import { kindOf, readHandle, type HandleContext } from './index.ts';
+import { kindOf, readHandle } from './index.ts';
+import type { HandleContext } from './kind.ts';
 
 const SECRETS = {
   'secrets/prometheus-login/username': 'demo\n',

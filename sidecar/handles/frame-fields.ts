@@ -1,13 +1,16 @@
 /** Validators for the fields of a frame from the operator. Each one throws an error that names the invalid field, and never shows its value. */
 
-import { isSourcePath } from '../files/key-rules.ts';
-import type { SourcePath } from '../../lib/protocol/protocol.ts';
+import type { SourcePath, Access, MountedKey } from '../../lib/protocol/protocol.ts';
+import { isObject } from '../../lib/text/json.ts';
+import { ANY_2XX } from '../../lib/http/expect.ts';
+import { SCHEMES, LOGINS, type Expect } from '../../crds/access.ts';
+import { isSourcePath } from '../files/read-volumes.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 export function object(value: unknown, name: string): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error(`${name} is no object`);
-  return { ...value };
+  if (!isObject(value) || Array.isArray(value)) throw new Error(`${name} is no object`);
+  return value;
 }
 
 export function list(value: unknown, name: string, max: number): readonly unknown[] {
@@ -47,4 +50,42 @@ export function sourcePath(value: unknown): SourcePath {
   const text = string(value, 'source', 300);
   if (!isSourcePath(text)) throw new Error('source is no configmaps/NAME or secrets/NAME');
   return text;
+}
+
+/**
+ * An `Access` has the policy's settings for a request to the app. It has only the names of Secrets and ConfigMaps: the kubelet mounts their
+ * values into the sidecar, so they never pass through the operator. This is the default: HTTP without a login, and any 2xx is a success.
+ */
+export const PLAIN_HTTP: Access = { scheme: 'HTTP', ca: null, auth: null, expect: ANY_2XX };
+
+/** Parses the optional field `access` of a frame. Returns `{}` if it is absent, so the result can be spread. Throws if it is invalid. */
+export function readAccess(frame: Fields): { readonly access?: Access } {
+  if (frame['access'] === undefined) return {};
+  const { scheme, ca, auth, expect } = object(frame['access'], 'access');
+  return {
+    access: { scheme: oneOf(scheme, 'scheme', SCHEMES), ca: readKeyReference(ca, 'ca'), auth: readAuth(auth), expect: readExpect(expect) },
+  };
+}
+
+/** Parses null, or the reference to a key, such as `{ source: 'configmaps/trust', key: 'ca.crt' }`. */
+export function readKeyReference(value: unknown, name: string): MountedKey | null {
+  if (value === null) return null;
+  const { source, key } = object(value, name);
+  return { source: sourcePath(source), key: string(key, 'key', 253) };
+}
+
+/** Parses the reference to a login, such as `{ type: 'Bearer', secret: 'reload-token' }`. */
+export function readAuth(value: unknown): Access['auth'] {
+  if (value === null) return null;
+  const { type, secret } = object(value, 'auth');
+  return { type: oneOf(type, 'type', LOGINS), secret: string(secret, 'secret', 253) };
+}
+
+function readExpect(value: unknown): Expect {
+  const { status, jsonPath, matches } = object(value, 'expect');
+  return {
+    status: status === null ? null : list(status, 'status', 64).map((code) => integer(code, 'status', 100, 599)),
+    jsonPath: jsonPath === null ? null : string(jsonPath, 'jsonPath', 1024),
+    matches: matches === null ? null : string(matches, 'matches', 1024),
+  };
 }

@@ -3,13 +3,21 @@
 import type { HandleName } from '../../crds/handles/handle.ts';
 import type { Fields } from './frame-fields.ts';
 import { type Handle, TOO_OLD, type Verify } from '../../lib/protocol/protocol.ts';
-import { fileWatch } from './file-watch/file-watch.ts';
 import { http } from './http/http.ts';
-import type { HandleRunner } from './kind.ts';
+import { type HandleRunner, handleRunner } from './kind.ts';
 import { model } from './model/model.ts';
 import { signal } from './signal/signal.ts';
+import { failed } from '../state/work.ts';
 
-export type { HandleContext } from './kind.ts';
+/** The reload method for an app that watches its files. `swapTells` means that the swap of the files starts the reload. */
+export const fileWatch = handleRunner({
+  swapTells: true,
+  read: () => ({}),
+  name: () => 'the swap of its files',
+  /** The app watches its own files, so there is nothing to check or to send. */
+  precheck: () => ({ kind: 'seen', before: null }),
+  fire: (_handle, _before, _timeoutMs, _signal, { wallClock }) => ({ kind: 'fired', at: wallClock() }),
+});
 
 /** A runner for each kind of handle. CONTRIBUTING.md shows how to add one. */
 const RUNNERS = {
@@ -38,12 +46,4 @@ function findRunner(kind: string): AnyRunner | null {
 }
 
 /** The runner for a kind that only a newer operator knows. A new pod gets a newer sidecar. */
-const UNKNOWN_KIND_RUNNER: RunnerActions = {
-  name: () => 'nothing',
-  precheck: failAsTooOld,
-  fire: failAsTooOld,
-};
-
-function failAsTooOld() {
-  return { kind: 'failed', because: TOO_OLD, appReached: false } as const;
-}
+const UNKNOWN_KIND_RUNNER: RunnerActions = { name: () => 'nothing', precheck: () => failed(TOO_OLD), fire: () => failed(TOO_OLD) };

@@ -36,6 +36,9 @@ export type HandleContext = {
   readonly models: string;
 };
 
+/** The part of the context that is the same for all tries. */
+export type PodContext = Omit<HandleContext, 'quote' | 'placed' | 'isBack'>;
+
 export type Found = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
 export type Fired = Extract<WorkResult, { kind: 'fired' | 'failed' }>;
 
@@ -49,7 +52,7 @@ export type HandleRunner<Spec extends object> = {
   readonly name: (handle: Spec) => string;
   /** Checks that the app can be reloaded. It runs before any of the app's files change. */
   readonly precheck: (
-    handle: WithVerify<Spec>,
+    handle: Spec & { readonly verify: Verify | null },
     containerId: string | null,
     context: HandleContext,
     timeoutMs: number,
@@ -70,8 +73,6 @@ export type HandleRunner<Spec extends object> = {
    */
   readonly keep?: (handle: Spec, sinceMs: number, context: HandleContext, signal: AbortSignal) => Promise<string | null>;
 };
-
-export type WithVerify<Spec> = Spec & { readonly verify: Verify | null };
 
 /** Lets the compiler infer `Spec` from `read`. */
 export function handleRunner<Spec extends object>(runner: HandleRunner<Spec>): HandleRunner<Spec> {

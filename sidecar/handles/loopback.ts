@@ -1,15 +1,18 @@
-/** The sidecar's HTTP and gRPC clients for the app in the same pod. */
+/** The sidecar's HTTP client for the app in the same pod. */
 
+import path from 'node:path';
 import http from 'node:http';
 import https from 'node:https';
-import { isCode } from '../files/folder.ts';
-import type { Access } from '../../lib/protocol/protocol.ts';
+import { isCode, readOrEmpty } from '../files/folder.ts';
+import type { Access, MountedKey } from '../../lib/protocol/protocol.ts';
 import type { Quote } from '../log/json-log.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { loginKeys } from '../../crds/access.ts';
 import { authorization, tlsFor } from '../../lib/http/auth-headers.ts';
-import { PLAIN_HTTP, readMountedKeys } from './access.ts';
 import { type JudgeOptions, matchExpression, checkAnswer } from '../../lib/http/expect.ts';
+import { type Failure, failed } from '../state/work.ts';
+import { PLAIN_HTTP } from './frame-fields.ts';
+import type { HandleContext } from './kind.ts';
 
 /** A larger answer counts as a failure. */
 const MAX_BODY_BYTES = 64 * 1024;
@@ -23,16 +26,12 @@ export type AppRequest = {
   readonly access?: Access | undefined;
 };
 /** What a request needs from the pod. */
-export type AskContext = {
-  readonly quote: Quote;
-  /** The folder where logins and certificates are mounted. */
-  readonly logins: string;
-};
+export type AskContext = Pick<HandleContext, 'quote' | 'logins'>;
 export type AppAnswer =
   /** `asked` describes the request, such as `GET 127.0.0.1:8080/version`. */
   | { readonly kind: 'answer'; readonly asked: string; readonly body: Buffer; readonly encoding: string | undefined }
-  /** `appReached`: the app may have read the request. `absent`: the port is closed. `late`: the request timed out. */
-  | { readonly kind: 'failed'; readonly because: string; readonly appReached: boolean; readonly absent?: boolean; readonly late?: boolean };
+  /** `late`: the request timed out. */
+  | (Failure & { readonly late?: boolean });
 
 /**
  * Sends an HTTP request to the app on the pod's loopback. It uses no proxy, follows no redirect, and opens a new connection.
@@ -42,12 +41,12 @@ export async function ask(request: AppRequest, timeoutMs: number, signal: AbortS
   const startedAt = performance.now();
   const { access = PLAIN_HTTP } = request;
   const connectOptions = readConnectOptions(access, logins);
-  if (typeof connectOptions === 'string')
-    return { kind: 'failed', because: `${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions}`, appReached: false };
+  if (typeof connectOptions === 'string') return failed(`${describeRequest('127.0.0.1', request)} was not sent: ${connectOptions}`);
   const judgeOptions: JudgeOptions = {
     quote: quotingFor(access, quote),
     login: access.auth?.secret ?? null,
-    match: createMatcher(access.expect.matches),
+    // RE2 needs much memory, so it is loaded only if the policy has a regular expression.
+    match: async (value) => matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
   };
   const answer = await askAt('127.0.0.1', request, timeoutMs, signal, connectOptions, judgeOptions);
   if (answer.kind === 'answer' || answer.absent !== true) return answer;
@@ -76,14 +75,6 @@ function readConnectOptions({ scheme, ca, auth }: Access, logins: string): Conne
   };
 }
 
-/** RE2 needs much memory, so it is loaded only if the policy has a regular expression. */
-function createMatcher(matches: string | null): JudgeOptions['match'] {
-  return async (value) => {
-    const { RE2JS } = await import('re2js');
-    return matchExpression(RE2JS.compile(matches ?? ''), value);
-  };
-}
-
 /** Such as `GET 127.0.0.1:8080/version`. */
 function describeRequest(host: string, { port, path, method }: AppRequest): string {
   return `${method} ${hostAndPort(host, port)}${summaryLine(path, 80)}`;
@@ -102,23 +93,19 @@ function askAt(
   judgeOptions: JudgeOptions,
 ): Promise<AppAnswer> {
   const { port, path, method, headers, body = '', access = PLAIN_HTTP } = request;
-  const authority = hostAndPort(host, port);
   const description = describeRequest(host, request);
   return new Promise((resolve) => {
-    const fail = (what: string, appReached: boolean, absent = false) =>
-      end({ kind: 'failed', because: `${description} ${what}`, appReached, ...(absent && { absent }) });
-    const options = {
-      host,
-      port,
-      path,
-      method,
-      agent: false,
-      headers: [...headers.flatMap((each) => [each.name, each.value]), ...login, ...standardHeaders(method, authority, body)],
-    };
+    const fail = (what: string, appReached: boolean, absent = false) => end(failed(`${description} ${what}`, appReached, absent));
+    const allHeaders = [
+      ...headers.flatMap((each) => [each.name, each.value]),
+      ...login,
+      ...standardHeaders(method, hostAndPort(host, port), body),
+    ];
+    const options = { host, port, path, method, agent: false, headers: allHeaders };
     let connected = false;
     const onTimeout = () => {
       const what = connected ? 'did not answer' : 'could not be connected';
-      end({ kind: 'failed', because: `${description} ${what} within ${seconds(timeoutMs)}`, appReached: connected, late: true });
+      end({ ...failed(`${description} ${what} within ${seconds(timeoutMs)}`, connected), late: true });
     };
     const deadline = setTimeout(onTimeout, Math.max(0, timeoutMs));
     const abort = () => fail('was left', connected);
@@ -190,42 +177,22 @@ function explainResponseError(error: Error): string {
 }
 
 /**
- * Makes a unary gRPC call to the pod's loopback. It ignores the response body, and throws unless the status is OK.
- * HTTP/2 needs much memory, so it is loaded on first use.
+ * Reads the values of `keys` from their files, such as `<root>/secrets/reload-token/token`. Returns an error message if one is missing or empty.
+ * Nothing is cached, so the next request uses a rotated Secret.
  */
-export async function callGrpc(port: number, path: string, message: Buffer, timeoutMs: number, signal: AbortSignal): Promise<void> {
-  const http2 = await import('node:http2');
-  const name = path.slice(path.lastIndexOf('/') + 1);
-  const session = http2.connect(`http://127.0.0.1:${port}`);
-  const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs)))]);
-  try {
-    await new Promise<void>((resolve, reject) => {
-      const fail = (what: string) => reject(new Error(`${name} at port ${port} ${what}`));
-      const onTimeout = () => fail(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
-      if (abortedOrTimedOut.aborted) return onTimeout();
-      abortedOrTimedOut.addEventListener('abort', onTimeout, { once: true });
-      let isConnected = false;
-      session.on('connect', () => (isConnected = true));
-      // The call gets the same error, and reports it.
-      session.on('error', () => {});
-      const call = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
-      let status: unknown;
-      let grpcMessage = '';
-      const read = (headers: Readonly<Record<string, unknown>>) => {
-        status = headers['grpc-status'] ?? status;
-        grpcMessage = typeof headers['grpc-message'] === 'string' ? headers['grpc-message'] : grpcMessage;
-      };
-      call.on('response', read).on('trailers', read);
-      call.on('error', (error: Error) =>
-        fail(isConnected ? `broke off: ${errorSummary(error)}` : `could not be called: ${errorSummary(error.cause ?? error)}`),
-      );
-      call.on('end', () => (status === '0' ? resolve() : fail(`answered status ${String(status)}: ${summaryLine(grpcMessage, 200)}`)));
-      call.resume();
-      const length = Buffer.alloc(5);
-      length.writeUInt32BE(message.length, 1);
-      call.end(Buffer.concat([length, message]));
-    });
-  } finally {
-    session.destroy();
+export function readMountedKeys(root: string, keys: readonly MountedKey[]): { readonly values: readonly string[] } | string {
+  const values: string[] = [];
+  for (const mountedKey of keys) {
+    const value = readOrEmpty(path.join(root, mountedKey.source, mountedKey.key)).trim();
+    if (value === '') return describeMissingKey(mountedKey, keys);
+    values.push(value);
   }
+  return { values };
+}
+
+function describeMissingKey({ source, key }: MountedKey, required: readonly MountedKey[]): string {
+  const [resource, name] = source.split('/');
+  const kind = resource === 'secrets' ? 'Secret' : 'ConfigMap';
+  const keyNames = required.map((each) => each.key).join(' and ');
+  return `${kind} ${name} gives this pod no ${key}: create it with ${keyNames}. If it has them, restart the pod: it started before the policy named the ${kind}`;
 }

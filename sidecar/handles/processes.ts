@@ -1,5 +1,8 @@
+/** Reads the pod's processes, and the memory of their containers, from /proc. */
+
 import fs from 'node:fs';
 import type { Process } from '../state/journal.ts';
+import { readOrEmpty, nullIfFails } from '../files/folder.ts';
 
 export type Running = Process & { readonly name: string; readonly parent: number };
 
@@ -35,10 +38,6 @@ export function readCgroup(proc: string, pid: number): string {
   return read(`${proc}/${pid}/cgroup`);
 }
 
-export function isSame(a: Process, b: Process): boolean {
-  return a.pid === b.pid && a.startTime === b.startTime;
-}
-
 /** Node 24 names its main thread MainThread. In that case the name comes from the command. */
 function processName(proc: string, pid: number, comm: string): string {
   if (comm !== 'MainThread') return comm;
@@ -48,9 +47,59 @@ function processName(proc: string, pid: number, comm: string): string {
 
 /** Returns '' if the process has ended, or is hidden. */
 function read(file: string): string {
-  try {
-    return fs.readFileSync(file, 'latin1');
-  } catch {
-    return '';
+  return readOrEmpty(file, 'latin1');
+}
+
+/** A container's memory limit, and the free part of it, in bytes. */
+export type Memory = { readonly limit: number; readonly free: number };
+
+/**
+ * Reads the memory of the container whose process listens on the port.
+ * Returns null if the container has no limit, or if the sidecar cannot see the process: the pod does not share its processes, or the app
+ * has another user or more rights.
+ */
+export function readContainerMemory(port: number, proc: string): Memory | null {
+  const sockets = [...listeningSockets(`${proc}/net/tcp`, port), ...listeningSockets(`${proc}/net/tcp6`, port)];
+  if (sockets.length === 0) return null;
+  const namesIn = (folder: string) => nullIfFails(() => fs.readdirSync(folder)) ?? [];
+  const hasSocket = (pid: string) =>
+    namesIn(`${proc}/${pid}/fd`).some((fd) => sockets.includes(nullIfFails(() => fs.readlinkSync(`${proc}/${pid}/fd/${fd}`)) ?? ''));
+  const pid = namesIn(proc).find((name) => /^\d+$/.test(name) && hasSocket(name));
+  return pid === undefined ? null : readCgroupMemory(`${proc}/${pid}/root/sys/fs/cgroup`);
+}
+
+/** The inactive file cache counts as free, as it does for the kubelet. The second entry is for cgroup v1. */
+function readCgroupMemory(cgroup: string): Memory | null {
+  const files = [
+    { folder: cgroup, limitFile: 'memory.max', usageFile: 'memory.current', inactiveField: 'inactive_file' },
+    {
+      folder: `${cgroup}/memory`,
+      limitFile: 'memory.limit_in_bytes',
+      usageFile: 'memory.usage_in_bytes',
+      inactiveField: 'total_inactive_file',
+    },
+  ];
+  for (const { folder, limitFile, usageFile, inactiveField } of files) {
+    const [limit, used] = [numberIn(read(`${folder}/${limitFile}`)), numberIn(read(`${folder}/${usageFile}`))];
+    const reclaimable = numberIn(new RegExp(`^${inactiveField} (\\d+)$`, 'm').exec(read(`${folder}/memory.stat`))?.[1] ?? '');
+    if (limit !== null && used !== null && limit < NO_LIMIT) return { limit, free: Math.max(0, limit - used + (reclaimable ?? 0)) };
   }
+  return null;
+}
+
+/** cgroup v1 reports a larger number than this if there is no limit. */
+const NO_LIMIT = 2 ** 60;
+
+/** Returns the sockets that listen on the port, such as `socket:[4711]`. */
+function listeningSockets(table: string, port: number): readonly string[] {
+  const portSuffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+  // The columns are those of /proc/net/tcp. The state 0A is LISTEN.
+  return read(table)
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/))
+    .flatMap(([, local, , state, , , , , , inode]) => (local?.endsWith(portSuffix) && state === '0A' ? `socket:[${inode}]` : []));
+}
+
+function numberIn(text: string): number | null {
+  return /^\d+\s*$/.test(text) ? Number(text) : null;
 }

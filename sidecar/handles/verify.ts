@@ -4,15 +4,17 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import type { Placed, Process, Seen } from '../state/journal.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Placed, type Process, type Seen, isSame } from '../state/journal.ts';
 import type { Verify } from '../../lib/protocol/protocol.ts';
 import { seconds, summaryLine } from '../../lib/text/one-line.ts';
-import type { WorkResult, Work } from '../state/work.ts';
-import { kindOf, type HandleContext } from './index.ts';
-import { isQuitting, isSame, listProcesses, readProcess, readTitle } from './processes.ts';
+import { type WorkResult, type Work, failed } from '../state/work.ts';
+import { kindOf } from './index.ts';
+import { isQuitting, listProcesses, readProcess, readTitle } from './processes.ts';
 import type { Quote } from '../log/json-log.ts';
-import { atPath } from '../../lib/http/expect.ts';
 import { type AppAnswer, ask, type AskContext, quotingFor } from './loopback.ts';
+import { parseJson, toText, atPath } from '../../lib/text/json.ts';
+import type { HandleContext } from './kind.ts';
 
 type VerifyWork = Extract<Work, { kind: 'verify' }>;
 type NotYet = Extract<Check, { kind: 'not yet' }>;
@@ -27,19 +29,20 @@ const NEAR_DEADLINE_SHARE = 1 / 5;
 /** Polls until the app proves that it runs the new files, or until the timeout. */
 export async function verify(work: VerifyWork, context: HandleContext, signal: AbortSignal): Promise<WorkResult> {
   const { handle } = work.assign;
-  if (handle.verify === null) return failed('the policy has no `verify` that could tell whether the app took it');
+  if (handle.verify === null) return failed('the policy has no `verify` that could tell whether the app took it', true);
   const start = context.now();
   let previous: NotYet | null = null;
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, MAX_PAUSE_MS)) {
-    await sleep(Math.min(pause, work.timeoutMs - (context.now() - start)), signal);
+    // An abort only ends the pause.
+    await sleep(Math.max(0, Math.min(pause, work.timeoutMs - (context.now() - start))), null, { signal }).catch(() => {});
     const tookMs = context.now() - start;
     // On a busy machine the last check is late. The message still shows the policy's timeout.
     const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context, signal);
     if (check.kind === 'proved') return check;
-    if (check.kind === 'never') return failed(check.because);
+    if (check.kind === 'never') return failed(summaryLine(check.because, 400), true);
     // The last request may time out on a busy app. Then the previous answer is the better message.
     const bestResult: NotYet = check.late && isNearDeadline(work, tookMs) && previous !== null && !previous.absent ? previous : check;
-    if (signal.aborted || tookMs >= work.timeoutMs) return failed(bestResult.because, bestResult.absent);
+    if (signal.aborted || tookMs >= work.timeoutMs) return failed(summaryLine(bestResult.because, 400), true, bestResult.absent);
     previous = bestResult;
   }
 }
@@ -70,22 +73,6 @@ function expectedValue(equals: Extract<Verify, { kind: 'http' }>['equals'], plac
 
 function isNearDeadline({ timeoutMs }: VerifyWork, tookMs: number): boolean {
   return timeoutMs - tookMs < Math.min(NEAR_DEADLINE_MS, timeoutMs * NEAR_DEADLINE_SHARE);
-}
-
-function failed(because: string, absent = false): WorkResult {
-  return { kind: 'failed', because: summaryLine(because, 400), appReached: true, ...(absent && { absent }) };
-}
-
-function sleep(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(end, Math.max(0, ms));
-    signal.addEventListener('abort', end);
-  });
 }
 
 /** The result of one check. After `not yet` the polling continues. `never` ends it as a failure. */
@@ -120,10 +107,8 @@ export function checkWorkers(before: Seen, reloadName: string, tookMs: number, p
   const hasEnoughNewWorkers =
     newWorkers.length >= 1 && (newWorkers.length >= before.workers.length || oldWorkers.length === 0 || newConfigHasFewerWorkers);
   if (hasEnoughNewWorkers && !oldWorkers.some((child) => isServing(readTitle(proc, child.pid)))) return { kind: 'proved' };
-  return {
-    kind: 'not yet',
-    because: `${name} master ${pid} ${describeWorkers(oldWorkers, newWorkers)} for ${seconds(tookMs)} after ${reloadName}`,
-  };
+  const state = describeWorkers(oldWorkers, newWorkers);
+  return { kind: 'not yet', because: `${name} master ${pid} ${state} for ${seconds(tookMs)} after ${reloadName}` };
 }
 
 /** nginx renames a worker that is shutting down, so a worker with this title still serves. Other programs' titles never match. */
@@ -161,10 +146,7 @@ export async function checkOverHttp(
   if (reported.value === expected) return { kind: 'proved' };
   const isFromSecret = typeof equals === 'object' && equals?.source.startsWith('secrets/') === true;
   if (isFromSecret) return { kind: 'not yet', because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}` };
-  return {
-    kind: 'not yet',
-    because: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
-  };
+  return { kind: 'not yet', because: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}` };
 }
 
 /** `value` is null if the answer has nothing to compare. `shown` describes the answer for messages. */
@@ -177,26 +159,15 @@ function valueIn({ body, encoding }: Extract<AppAnswer, { kind: 'answer' }>, jso
   if (!isUtf8(body)) return { value: null, shown: 'bytes that are no UTF-8' };
   const text = body.toString('utf8');
   if (jsonPath === null) return reportText(text, quote);
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
+  const value = parseJson(text);
+  if (value === undefined) {
     const quotable = quote(text);
-    // The parser's message is not used, because it quotes a part of the body.
     return { value: null, shown: quotable === null ? 'no JSON' : `no JSON (${quoted(quotable)})` };
   }
   const found = atPath(value, jsonPath);
   if (found === undefined) return { value: null, shown: `nothing at ${jsonPath}` };
-  return reportText(typeof found === 'string' ? found : stringifySafely(found), quote);
-}
-
-/** JSON.stringify throws on very deep nesting. Such a value is never the expected one. */
-function stringifySafely(value: unknown): string {
-  try {
-    return JSON.stringify(value);
-  } catch {
-    return '[…';
-  }
+  // A value that is nested too deeply is never the expected one.
+  return reportText(toText(found) ?? '[…', quote);
 }
 
 function reportText(text: string, quote: Quote): Reported {

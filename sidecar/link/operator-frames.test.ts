@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromOperator } from './operator-frames.ts';
-import { kindOf, type HandleContext } from '../handles/index.ts';
+import { kindOf } from '../handles/index.ts';
 import { anAssignment } from '../testing/operator-double.ts';
+import type { HandleContext } from '../handles/kind.ts';
 
 const good = anAssignment({ 'configmaps/web': { 'a.conf': 'A', '../evil': 'B' }, 'secrets/tls': {} });
 const http = {

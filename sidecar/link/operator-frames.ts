@@ -3,8 +3,19 @@
  * for a gate), and `ca` (the CA of the operator's next certificate).
  */
 
-import { type Fields, integer, list, object, path, sourcePath, string } from '../handles/frame-fields.ts';
-import { PLAIN_HTTP, readAccess } from '../handles/access.ts';
+import { hash } from 'node:crypto';
+import {
+  type Fields,
+  integer,
+  list,
+  object,
+  path,
+  sourcePath,
+  string,
+  readKeyReference,
+  PLAIN_HTTP,
+  readAccess,
+} from '../handles/frame-fields.ts';
 import { readHandle } from '../handles/index.ts';
 import {
   type Assign,
@@ -20,6 +31,8 @@ import {
   type GateQuestion,
   type Verify,
 } from '../../lib/protocol/protocol.ts';
+import { parseJson } from '../../lib/text/json.ts';
+import { type Journal, revisionsIn } from '../state/journal.ts';
 
 /**
  * Parses a text frame of the operator. Returns null for an unknown type. Throws if it is malformed: the message goes into the close frame.
@@ -27,7 +40,7 @@ import {
  */
 export function fromOperator(text: string): FromOperator | null {
   if (text.length > MAX_TEXT_BYTES) throw new Error(`a text frame of more than ${MAX_TEXT_BYTES} bytes`);
-  const frame = object(parseJson(text), 'frame');
+  const frame = object(requireJson(text), 'frame');
   switch (frame['type']) {
     case 'assign':
       return readAssign(frame);
@@ -39,13 +52,10 @@ export function fromOperator(text: string): FromOperator | null {
   return null;
 }
 
-/** Node's own error message would quote the frame. */
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new Error('a text frame that is no JSON');
-  }
+function requireJson(text: string): unknown {
+  const json = parseJson(text);
+  if (json === undefined) throw new Error('a text frame that is no JSON');
+  return json;
 }
 
 function readAssign(frame: Fields): Assign {
@@ -66,11 +76,6 @@ function readAssign(frame: Fields): Assign {
     containerId: frame['containerId'] === null ? null : string(frame['containerId'], 'containerId', 256),
     appRuns: frame['appRuns'] !== false,
   };
-}
-
-/** Parses a list of files that came separately from its assignment. */
-export function filesIn(text: string, content: string): readonly FileEntry[] {
-  return readFiles(parseJson(text), content);
 }
 
 function readFiles(value: unknown, content: string): readonly FileEntry[] {
@@ -127,17 +132,13 @@ function readVerify(fields: Fields): Verify | 'unknown' {
     case 'workers':
       return { kind: 'workers' };
     case 'http': {
-      const equals = fields['equals'];
-      const expected = equals === 'Revision' || equals === null ? equals : object(equals, 'equals');
+      const { equals } = fields;
       return {
         kind: 'http',
         port: integer(fields['port'], 'port', 1, 65535),
         path: path(fields['path']),
         jsonPath: fields['jsonPath'] === null ? null : string(fields['jsonPath'], 'jsonPath', 1024),
-        equals:
-          expected === 'Revision' || expected === null
-            ? expected
-            : { source: sourcePath(expected['source']), key: string(expected['key'], 'key', 253) },
+        equals: equals === 'Revision' ? equals : readKeyReference(equals, 'equals'),
         ...readAccess(fields),
       };
     }
@@ -148,4 +149,44 @@ function readVerify(fields: Fields): Verify | 'unknown' {
 function readEpoch(value: unknown): Epoch {
   const [transitions, sequence] = list(value, 'epoch', 2);
   return [integer(transitions, 'epoch', 0, Number.MAX_SAFE_INTEGER), integer(sequence, 'epoch', 0, Number.MAX_SAFE_INTEGER)];
+}
+
+type PendingList = { readonly assign: Assign; readonly list: NonNullable<Assign['list']>; readonly pieces: Uint8Array[]; rest: number };
+
+/**
+ * Completes assignments whose list of files is too long for one frame. Such an assignment has only the size and the digest of the list.
+ * The sidecar requests the list, and the operator sends it in binary frames.
+ */
+export function fileLists(journal: () => Journal, requestList: (assign: Assign) => void) {
+  let pending: PendingList | null = null;
+  return {
+    /** Returns the assignment with its files if they are known. Otherwise it requests the list, and returns null. */
+    complete: (assign: Assign): Assign | null => {
+      const { list } = assign;
+      pending = null;
+      if (list === undefined) return assign;
+      const known = revisionsIn(journal()).find(({ content }) => content === assign.content);
+      if (known !== undefined) return { ...assign, files: known.files };
+      pending = { assign, list, pieces: [], rest: list.bytes };
+      requestList(assign);
+      return null;
+    },
+    isWaiting: () => pending !== null,
+    /** Adds a piece of the list. Returns null until the list is complete. Throws if its digest is wrong. */
+    take: (piece: Uint8Array): Assign | null => {
+      if (pending === null) return null;
+      const { assign, list, pieces } = pending;
+      pieces.push(piece);
+      pending.rest -= piece.length;
+      if (pending.rest > 0) return null;
+      pending = null;
+      const bytes = Buffer.concat(pieces);
+      if (hash('sha256', bytes) !== list.sha256) throw new Error('the list of files is not the one that was announced');
+      return { ...assign, files: readFiles(requireJson(bytes.toString('utf8')), assign.content) };
+    },
+    /** Forgets a partial list after the link was lost. The operator sends the assignment again. */
+    drop: () => {
+      pending = null;
+    },
+  };
 }

@@ -57,13 +57,12 @@ const MIN_HEALTHY_STREAM_MS = 15_000;
 /** Keeps one stream to the operator open, and reconnects until `close` is called. */
 export function session(link: Link): Session {
   let socket: WebSocket | null = null;
-  let reconnectTimer: NodeJS.Timeout | null = null;
+  let reconnectTimer: NodeJS.Timeout | undefined;
   let failedTries = 0;
   let lastLogged = '';
   let closed = false;
 
   const dial = (): void => {
-    reconnectTimer = null;
     try {
       socket = connect(link);
     } catch (error) {
@@ -94,10 +93,7 @@ export function session(link: Link): Session {
     current.on('ping', markAlive);
     current.on('error', (error) => (closeReason ||= summaryLine(error.message)));
     current.on('unexpected-response', (_, response) => {
-      response.once(
-        'data',
-        (body: Buffer) => (closeReason = `the operator answered ${response.statusCode}: ${summaryLine(body.toString('utf8'))}`),
-      );
+      response.once('data', (body: Buffer) => (closeReason += `: ${summaryLine(body.toString('utf8'))}`));
       response.once('close', () => current.terminate());
       response.once('end', () => current.terminate());
       closeReason = `the operator answered ${response.statusCode}`;
@@ -113,8 +109,7 @@ export function session(link: Link): Session {
       link.onLost();
       if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
       const because = summaryLine(reason.toString()) || closeReason || `closed with code ${code}`;
-      if (isNotLeader) return redialAfter(because, pauseForLeader(link.random()));
-      redialAfter(because, pauseBefore(failedTries++, link.random()));
+      redialAfter(because, isNotLeader ? pauseForLeader(link.random()) : pauseBefore(failedTries++, link.random()));
     });
   };
   const redialAfter = (because: string, ms: number): void => {
@@ -135,7 +130,7 @@ export function session(link: Link): Session {
     },
     close() {
       closed = true;
-      if (reconnectTimer !== null) clearTimeout(reconnectTimer);
+      clearTimeout(reconnectTimer);
       socket?.terminate();
     },
   };

@@ -4,9 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { hello } from './hello.ts';
+import { hello, keepCa, keptCa, trusted } from './hello.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
-import { keepCa, keptCa, trusted } from './trusted-ca.ts';
 
 test('the CA that came over a stream is trusted beside the mounted one, and a hello says its digest', (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'trust-'));

@@ -3,11 +3,9 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import { recover } from './boot.ts';
-import { bootstrap } from '../files/bootstrap.ts';
+import { recover, bootstrap } from './boot.ts';
 import { areInPlace, swap } from '../files/swap.ts';
-import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
-import { readJournal, writeJournal } from '../state/journal-file.ts';
+import { EMPTY_JOURNAL, type Journal, type Placed, readJournal, writeJournal } from '../state/journal.ts';
 import { aVolume, mountedSources } from '../testing/volume.ts';
 
 const journalOf = (placed: Placed): Journal => ({

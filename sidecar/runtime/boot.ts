@@ -3,15 +3,20 @@
  * They come from an assignment of the operator, or from the bootstrap volume, where the kubelet mounts the stable revision.
  */
 
-import { bootstrap } from '../files/bootstrap.ts';
-import { findDamage, hasFiles } from '../files/placed-files.ts';
-import type { Folders } from '../files/volume-folders.ts';
-import { EMPTY_JOURNAL, type Journal } from '../state/journal.ts';
+import fs from 'node:fs';
+import path from 'node:path';
+import { type Folders, findDamage, hasFiles } from '../files/volume-folders.ts';
+import { EMPTY_JOURNAL, type Journal, type Placed } from '../state/journal.ts';
 import type { Log } from '../log/json-log.ts';
 import type { SidecarEvent } from '../decide/decide.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import type { SidecarState } from '../state/work.ts';
+import { isByHand, isRequired, notFound, wrongKey } from '../files/layout.ts';
+import { volumesByHand } from '../files/read-volumes.ts';
+import { openFolder, eachPiece, type Folder, digestOf, sizeOf } from '../files/folder.ts';
+import { stage, discard, receive } from '../files/staging.ts';
+import { contentOf, type SourcePath, type FileEntry } from '../../lib/protocol/protocol.ts';
 
 /** The sidecar waits this long for an assignment. Then it uses the bootstrap volume. */
 export const TIMEOUT_MS = 3000;
@@ -74,4 +79,53 @@ export function awaitFiles({ folders, bootstrapRoot, pod: getState, post, log }:
   };
   if (getState().journal.good === null) setTimeout(poll, TIMEOUT_MS);
   return { because: () => because };
+}
+
+/**
+ * Puts the files of the bootstrap volume in place. A pod starts with them if the operator does not answer.
+ * The kubelet mounts the stable copy of each source (a ConfigMap or Secret) below `root`.
+ * Throws in the kubelet's words if a required source is missing.
+ */
+export function bootstrap(folders: Folders, root: string, now: Date): Placed {
+  const volumes = [...folders.values()];
+  // An injected pod adds the policy's sources that no volume shows, because they count for the digest.
+  const mounted = volumes.every(isByHand) ? [] : volumesByHand(root, new Set());
+  const sources = [...new Set([...volumes, ...mounted].flatMap((volume) => volume.sources.map(({ source }) => source)))];
+  const mounts = sources.flatMap((source) => findMount(source, root, isRequired(volumes, source)));
+  const opened = mounts.map((mount) => ({ ...mount, folder: openFolder(mount.at) }));
+  try {
+    const folderByFile = new Map(opened.flatMap(({ source, folder, keys }) => keys.map((key) => [readEntry(source, folder, key), folder])));
+    const files = [...folderByFile.keys()];
+    const { placed, lacking } = stage(folders, { content: contentOf(files), revision: null, files, sources }, [], now);
+    const receiver = receive(folders, placed, lacking);
+    try {
+      for (const file of lacking) eachPiece(folderByFile.get(file) as Folder, file.key, (piece) => void receiver.write(piece));
+      swap(folders, placed);
+      return placed;
+    } catch (error) {
+      discard(folders, placed);
+      throw error;
+    } finally {
+      receiver.close();
+    }
+  } finally {
+    for (const { folder } of opened) fs.closeSync(folder.fd);
+  }
+}
+
+type Mount = { readonly source: SourcePath; readonly at: string; readonly keys: readonly string[] };
+
+function findMount(source: SourcePath, root: string, required: boolean): Mount[] {
+  const mounted = path.join(root, source);
+  const data = path.join(mounted, '..data');
+  // The kubelet may swap `..data` during the read, so the symlink is resolved only once.
+  const resolvedPath = fs.existsSync(data) ? fs.realpathSync(data) : mounted;
+  const keys = fs.existsSync(resolvedPath) ? fs.readdirSync(resolvedPath).filter((key) => wrongKey(key) === null) : [];
+  if (keys.length > 0) return [{ source, at: resolvedPath, keys }];
+  if (!required) return [];
+  throw new Error(`${notFound(source)}: ${mounted} has no files`);
+}
+
+function readEntry(source: SourcePath, folder: Folder, key: string): FileEntry {
+  return { source, key, sha256: digestOf(folder, key), bytes: sizeOf(folder, key), mode: 0o644 };
 }

@@ -3,11 +3,11 @@
  * This file saves the journal (the persistent part of the state) first, and then runs the effects. So a restarted sidecar can continue.
  */
 
-import { durable, type Journal } from '../state/journal.ts';
-import { withoutLists } from '../state/journal-file.ts';
+import { durable, type Journal, withoutLists } from '../state/journal.ts';
 import { type SidecarEvent, step } from '../decide/decide.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import type { Effect, SidecarState, Decision } from '../state/work.ts';
+import { nullIfFails } from '../files/folder.ts';
 
 export type Driver = {
   /** Handles the event. An event that an effect posts waits until the current event is handled. */
@@ -16,7 +16,7 @@ export type Driver = {
   pod(): SidecarState;
 };
 
-export type DriverDependencies = {
+type DriverDependencies = {
   /** A monotonic clock, in ms. */
   now(): number;
   /** Returns after the journal is synced to the disk. */
@@ -51,11 +51,8 @@ export function drive(initialDecision: Decision, dependencies: DriverDependencie
       // The decision was not saved, so its effects must not run. The state machine gets the event `unwritable` instead.
       // The fallback only refuses the assignment and undoes changes, so it is safe even if it cannot be saved.
       const fallback = step(state, { kind: 'unwritable', because: errorSummary(error), lost: event }, dependencies.now());
-      try {
-        saveJournal(fallback.pod);
-      } catch {
-        // The refusal that goes to the operator already reports the first write error.
-      }
+      // The refusal that goes to the operator already reports the first write error.
+      nullIfFails(() => saveJournal(fallback.pod));
       return applyDecision(fallback);
     }
     applyDecision(decision);
@@ -71,4 +68,36 @@ export function drive(initialDecision: Decision, dependencies: DriverDependencie
   saveJournal(state);
   applyDecision(initialDecision);
   return { post, pod: () => state };
+}
+
+/**
+ * For tests only: hack/images/bundle.ts removes it from releases. Kills the sidecar with SIGKILL at a failpoint.
+ * A failpoint names a moment, a step and an attempt: `before swap of 2.1`, `in verify of 2.1`, `after fireBack of 2.1`, `before ack of
+ * 2.1`.
+ * `after` means that the work is done, but not yet in the journal.
+ */
+export function dyingAt(failpoint: string): typeof drive {
+  const killIfAt = (position: string): void => {
+    if (position === failpoint) process.kill(process.pid, 'SIGKILL');
+  };
+  return (start: Decision, dependencies: DriverDependencies): Driver => {
+    let driver: Driver | null = null;
+    const describeStep = (): string => {
+      const currentTry = (driver?.pod() ?? start.pod).journal.try;
+      return `${currentTry?.step} of ${currentTry?.assign.attempt}`;
+    };
+    const run = (effect: Effect): void => {
+      const action = effect.do === 'ack' ? `ack of ${effect.ack.attempt}` : describeStep();
+      killIfAt(`before ${action}`);
+      dependencies.run(effect);
+      killIfAt(`${effect.do === 'work' ? 'in' : 'after'} ${action}`);
+    };
+    const inner = drive(start, { ...dependencies, run });
+    driver = inner;
+    const post: Driver['post'] = (event) => {
+      if (event.kind === 'done') killIfAt(`after ${describeStep()}`);
+      inner.post(event);
+    };
+    return { ...inner, post };
+  };
 }

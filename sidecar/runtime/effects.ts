@@ -4,19 +4,19 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { collectGarbage, findDamage, deleteOld } from '../files/placed-files.ts';
-import type { Folders } from '../files/volume-folders.ts';
-import { kindOf, type HandleContext } from '../handles/index.ts';
+import { type Folders, collectGarbage, findDamage, deleteOld } from '../files/volume-folders.ts';
+import { kindOf } from '../handles/index.ts';
 import { verify } from '../handles/verify.ts';
-import type { Placed } from '../state/journal.ts';
+import type { Placed, Staged } from '../state/journal.ts';
 import { type Ack, type Assign, type FileEntry, inOrder, type AttemptStep, type StepsMs, type Want } from '../../lib/protocol/protocol.ts';
 import { quoting } from '../log/json-log.ts';
-import { receive, type Receiver } from '../files/receive.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
-import { discard, stage } from '../files/staging.ts';
+import { discard, stage, receive, type Receiver } from '../files/staging.ts';
 import { areInPlace, swap } from '../files/swap.ts';
-import type { Effect, WorkResult, Work } from '../state/work.ts';
+import { type Effect, type WorkResult, type Work, failed } from '../state/work.ts';
 import { isSameTry } from '../decide/tries.ts';
+import type { PodContext, HandleContext } from '../handles/kind.ts';
+import { nullIfFails } from '../files/folder.ts';
 
 /** Old files are deleted after this delay, so that a reader that is just opening one can finish. */
 const DELETE_DELAY_MS = 50;
@@ -25,41 +25,28 @@ const SILENCE_MS = 30_000;
 
 export type EffectDependencies = {
   readonly folders: Folders;
-  readonly context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'>;
+  readonly context: PodContext;
   /** Returns false if the stream is not connected. The next hello then reports the state. */
   readonly send: (frame: Want | Ack) => boolean;
   readonly ended: (ticket: number, result: WorkResult) => void;
 };
 
-type ContextInput = { readonly assign: Assign; readonly placed: Placed; readonly isBack?: boolean };
 type Enclosed = NonNullable<Assign['enclosed']>;
 
-export type Effects = {
-  run(effect: Effect): void;
-  /** Stores the files that came inside the newest assignment: base64 by sha256. */
-  enclose(files: Enclosed): void;
-  /** Takes a binary frame from the operator. */
-  take(piece: Uint8Array): void;
-};
-
 /** Runs the effects of the state machine. An error of a file or of the app becomes a failed result, and is never thrown. */
-export function effects(dependencies: EffectDependencies): Effects {
+export function effects(dependencies: EffectDependencies) {
   const { folders, context } = dependencies;
   let staged: Placed | null = null;
   let enclosed: Enclosed = {};
   /** The running transfer. `isShared`: one binary frame may have bytes of several files. */
-  let receiving: { readonly receiver: Receiver; readonly isShared: boolean; readonly ticket: number; silence: NodeJS.Timeout } | null =
-    null;
+  let receiving: { readonly receiver: Receiver; readonly isShared: boolean; readonly ticket: number; silence: NodeJS.Timeout } | undefined;
   let abortController = new AbortController();
 
   const mountedSources = [...folders.values()].flatMap(({ sources }) => sources.map(({ source }) => source));
   /** `quote` considers the sources of the volumes and of the assignment, because the app may know both. */
-  const contextFor = ({ assign, placed, isBack = false }: ContextInput): HandleContext => ({
-    ...context,
-    placed,
-    isBack,
-    quote: quoting([...mountedSources, ...assign.sources]),
-  });
+  const contextFor = ({ assign, placed, isBack = false }: Staged & { readonly isBack?: boolean }): HandleContext => {
+    return { ...context, placed, isBack, quote: quoting([...mountedSources, ...assign.sources]) };
+  };
   const writeEnclosedFiles = (placed: Placed, lacking: readonly FileEntry[]): WorkResult => {
     const receiver = receive(folders, placed, lacking);
     try {
@@ -71,14 +58,16 @@ export function effects(dependencies: EffectDependencies): Effects {
       receiver.close();
     }
   };
-  const startSilenceTimer = (ticket: number) =>
-    setTimeout(() => stopReceiving(ticket, failed(`its files did not come within ${seconds(SILENCE_MS)}`)), SILENCE_MS);
-  const stopReceiving = (ticket: number | null, result: WorkResult | null): void => {
-    if (receiving === null) return;
-    clearTimeout(receiving.silence);
-    receiving.receiver.close();
-    receiving = null;
-    if (ticket !== null && result !== null) dependencies.ended(ticket, result);
+  const startSilenceTimer = () =>
+    setTimeout(() => stopReceiving(failed(`its files did not come within ${seconds(SILENCE_MS)}`)), SILENCE_MS);
+  /** Without a result, the transfer was abandoned. */
+  const stopReceiving = (result?: WorkResult): void => {
+    if (receiving === undefined) return;
+    const { receiver, silence, ticket } = receiving;
+    clearTimeout(silence);
+    receiver.close();
+    receiving = undefined;
+    if (result !== undefined) dependencies.ended(ticket, result);
   };
 
   /** Returns null if the work waits for files from the operator. Then `take` or the silence timer reports the result. */
@@ -92,26 +81,18 @@ export function effects(dependencies: EffectDependencies): Effects {
       case 'receive': {
         if (staged === null) return failed('nothing is staged');
         if (task.lacking.every(({ sha256 }) => sha256 in enclosed)) return writeEnclosedFiles(staged, task.lacking);
-        receiving = {
-          receiver: receive(folders, staged, task.lacking),
-          isShared: task.assign.list !== undefined,
-          ticket,
-          silence: startSilenceTimer(ticket),
-        };
+        const receiver = receive(folders, staged, task.lacking);
+        receiving = { receiver, isShared: task.assign.list !== undefined, ticket, silence: startSilenceTimer() };
         dependencies.send({ type: 'want', epoch: task.assign.epoch, files: filesToRequest(task.assign, task.lacking) });
         return null;
       }
-      case 'precheck':
-        return kindOf(task.assign.handle).precheck(
-          task.assign.handle,
-          task.assign.containerId,
-          contextFor(task),
-          task.timeoutMs,
-          abortController.signal,
-        );
+      case 'precheck': {
+        const { handle, containerId } = task.assign;
+        return kindOf(handle).precheck(handle, containerId, contextFor(task), task.timeoutMs, abortController.signal);
+      }
       case 'swap': {
         const damage = task.checked ? null : findDamage(folders, task.to);
-        if (damage !== null) return failed(`its files were changed on the disk: ${damage}`);
+        if (damage !== null) return failed(summaryLine(`its files were changed on the disk: ${damage}`, 400));
         swap(folders, task.to);
         staged = null;
         return sleep(DELETE_DELAY_MS).then(() => {
@@ -138,36 +119,39 @@ export function effects(dependencies: EffectDependencies): Effects {
   };
 
   return {
-    run(effect) {
+    run(effect: Effect): void {
       switch (effect.do) {
         case 'work':
           return void runAndReport(effect.ticket, effect.work);
         case 'abandon':
           abortController.abort();
           abortController = new AbortController();
-          stopReceiving(null, null);
+          stopReceiving();
           if (staged !== null) discard(folders, staged);
           staged = null;
           return;
         case 'ack':
           return void dependencies.send(effect.ack);
         case 'collect':
-          return removeUnusedFolders(folders, effect.keep);
+          // Leftover folders only use space, and the cleanup runs again after the next try.
+          return void nullIfFails(() => collectGarbage(folders, effect.keep));
       }
     },
-    enclose(files) {
+    /** Stores the files that came inside the newest assignment: base64 by sha256. */
+    enclose(files: Enclosed): void {
       enclosed = files;
     },
-    take(piece) {
+    /** Takes a binary frame from the operator. */
+    take(piece: Uint8Array): void {
       // The piece belongs to an abandoned assignment.
-      if (receiving === null) return;
-      const { receiver, isShared, ticket } = receiving;
+      if (receiving === undefined) return;
+      const { receiver, isShared } = receiving;
       try {
-        if (isShared ? receiver.writeShared(piece) : receiver.write(piece)) return stopReceiving(ticket, { kind: 'received' });
+        if (isShared ? receiver.writeShared(piece) : receiver.write(piece)) return stopReceiving({ kind: 'received' });
         clearTimeout(receiving.silence);
-        receiving.silence = startSilenceTimer(ticket);
+        receiving.silence = startSilenceTimer();
       } catch (error) {
-        stopReceiving(ticket, failed(describeFileError(error)));
+        stopReceiving(failed(describeFileError(error)));
       }
     },
   };
@@ -178,19 +162,6 @@ function filesToRequest({ list, files }: Assign, lacking: readonly FileEntry[]):
   if (list === undefined) return lacking.map(({ source, key }) => ({ source, key }));
   const indexes = new Map(inOrder(files).map((file, i) => [file, i]));
   return lacking.flatMap((file) => indexes.get(file) ?? []);
-}
-
-/** Errors are ignored: leftover folders only use space. */
-function removeUnusedFolders(folders: Folders, keep: readonly Placed[]): void {
-  try {
-    collectGarbage(folders, keep);
-  } catch {
-    // The cleanup runs again after the next try.
-  }
-}
-
-function failed(because: string, appReached = false): WorkResult {
-  return { kind: 'failed', because: summaryLine(because, 400), appReached };
 }
 
 /** Returns `ENOSPC: no space left on device` without the rest of the message. A path below /proc/self/fd does not help a user. */
@@ -228,16 +199,7 @@ export function createStopwatch(now: () => number): (effect: Effect) => Effect {
 }
 
 function tracedStep(work: Work): AttemptStep {
-  switch (work.kind) {
-    case 'stage':
-    case 'receive':
-    case 'precheck':
-      return 'assign';
-    case 'swap':
-      // Only a swap back to the last good files has `checked: false`.
-      return work.checked ? 'swap' : 'back';
-    case 'fire':
-    case 'verify':
-      return work.kind;
-  }
+  // Only a swap back to the last good files has `checked: false`.
+  if (work.kind === 'swap') return work.checked ? 'swap' : 'back';
+  return work.kind === 'fire' || work.kind === 'verify' ? work.kind : 'assign';
 }

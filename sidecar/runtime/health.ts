@@ -1,5 +1,5 @@
 import http from 'node:http';
-import type { Socket } from 'node:net';
+import type { Socket, AddressInfo } from 'node:net';
 import type { Startup } from './startup-probe.ts';
 
 /** These limits are enough for the kubelet. They stop other clients from filling the sidecar's memory, or blocking the probe. */
@@ -29,10 +29,7 @@ export function health(port: number, startup: Startup, onListening: (port: numbe
     const [oldest] = openSockets;
     if (openSockets.size > MAX_CONNECTIONS) oldest?.destroy();
   });
-  server.on('listening', () => {
-    const address = server.address();
-    onListening(typeof address === 'object' && address !== null ? address.port : port);
-  });
+  server.on('listening', () => onListening((server.address() as AddressInfo).port));
   server.on('error', (error) => {
     onError(error);
     if (!server.listening) setTimeout(() => server.listen(port), LISTEN_AGAIN_MS);

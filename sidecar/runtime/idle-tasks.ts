@@ -1,17 +1,14 @@
 /** Two tasks that run between reloads: one keeps the app in line with its files, and one frees memory. */
 
-import { kindOf, type HandleContext } from '../handles/index.ts';
+import { kindOf } from '../handles/index.ts';
 import { type Log, quoting } from '../log/json-log.ts';
 import { errorSummary } from '../../lib/text/one-line.ts';
 import type { SidecarState } from '../state/work.ts';
+import type { PodContext } from '../handles/kind.ts';
 
 const KEEP_INTERVAL_MS = 2000;
 
-export type KeeperOptions = {
-  readonly pod: () => SidecarState;
-  readonly context: Omit<HandleContext, 'quote' | 'placed' | 'isBack'>;
-  readonly log: Log;
-};
+type KeeperOptions = { readonly pod: () => SidecarState; readonly context: PodContext; readonly log: Log };
 
 /**
  * A handle is the way in which an app is reloaded. Some handles have a function `keep`, which restores state that the app has lost.

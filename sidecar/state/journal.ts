@@ -4,6 +4,8 @@
  * To "swap" is to switch the app's files. To "fire" is to tell the app to reload them.
  */
 
+import fs from 'node:fs';
+import path from 'node:path';
 import type { Assign, Attempt, Epoch, FileEntry, Handle, Proof } from '../../lib/protocol/protocol.ts';
 
 /** The sidecar's persistent state. It is written to the disk before any effect that depends on it. */
@@ -62,42 +64,29 @@ export type Refused = {
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
   | { readonly step: 'stage'; readonly assign: Assign }
-  | { readonly step: 'receive'; readonly assign: Assign; readonly placed: Placed; readonly lacking: readonly FileEntry[] }
+  | (Staged & { readonly step: 'receive'; readonly lacking: readonly FileEntry[] })
   /** Checks that the app can be reloaded. `swapped`: the try resumed after a restart, so its files may already be in place. */
-  | { readonly step: 'precheck'; readonly assign: Assign; readonly placed: Placed; readonly swapped: boolean; readonly since: number }
-  /** Recorded before the swap, so the old or the new files may be in place. */
-  | {
-      readonly step: 'swap';
-      readonly assign: Assign;
-      readonly placed: Placed;
-      readonly before: Seen | null;
-      /** The app is not running, and will start with these files. */
-      readonly absent?: boolean;
-    }
+  | (Staged & { readonly step: 'precheck'; readonly swapped: boolean; readonly since: number })
+  /** Recorded before the swap, so the old or the new files may be in place. `absent`: the app is not running. */
+  | (Staged & { readonly step: 'swap'; readonly before: Seen | null; readonly absent?: boolean })
   /** The intent to reload the app. It is recorded before the reload. */
-  | { readonly step: 'fire'; readonly assign: Assign; readonly placed: Placed; readonly before: Seen | null; readonly since: number }
-  | Verifying
+  | (Staged & Reloading & { readonly step: 'fire' })
+  /** `resumed`: the try resumed after a restart of the sidecar. Then it is unknown whether the app was reloaded. */
+  | (Staged & Reloading & { readonly step: 'verify'; readonly firedAt: number | null; readonly resumed: boolean })
   /** After a refusal, restores the last good files. `fired`: the app must also be reloaded. */
   | (Returning & { readonly step: 'back'; readonly fired: boolean })
   | (Returning & { readonly step: 'precheckBack' })
   /** The intent to reload the app with the last good files. */
-  | (Returning & { readonly step: 'fireBack'; readonly before: Seen | null; readonly since: number })
-  | (Returning & { readonly step: 'verifyBack'; readonly before: Seen | null; readonly since: number })
+  | (Returning & Reloading & { readonly step: 'fireBack' })
+  | (Returning & Reloading & { readonly step: 'verifyBack' })
   /** A newer assignment came after the swap. Restores the last good files, and sends no ack. */
   | { readonly step: 'leave'; readonly assign: Assign; readonly fired: boolean };
 
-export type Verifying = {
-  readonly step: 'verify';
-  readonly assign: Assign;
-  readonly placed: Placed;
-  readonly before: Seen | null;
-  readonly since: number;
-  readonly firedAt: number | null;
-  /** True if the try resumed after a restart of the sidecar. Then it is unknown whether the app was reloaded. */
-  readonly resumed: boolean;
-};
+export type Staged = { readonly assign: Assign; readonly placed: Placed };
+/** `before`: the app's processes before the reload. `since`: when the reload began. */
+type Reloading = { readonly before: Seen | null; readonly since: number };
 
-type Returning = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
+export type Returning = { readonly assign: Assign; readonly because: string; readonly firedAt: number | null };
 
 /** The process that gets a signal, and its children before the signal. Pids are reused, so each has its start time too. */
 export type Seen = Process & {
@@ -121,6 +110,15 @@ export const EMPTY_JOURNAL: Journal = {
   refused: null,
   fired: [],
 };
+
+/** The revisions that are on the disk, newest first. */
+export function storedRevisions({ good, previous }: Journal): readonly Placed[] {
+  return [good, previous].filter((placed) => placed !== null);
+}
+
+export function isSame(a: Process, b: Process): boolean {
+  return a.pid === b.pid && a.startTime === b.startTime;
+}
 
 /**
  * Returns the part of the journal that must be on the disk. Steps before the swap are dropped, because the assignment comes again.
@@ -155,3 +153,56 @@ function durableTry(currentTry: Try): Try | null {
       return currentTry;
   }
 }
+
+/**
+ * The file has `{ version, journal, lists }`. `lists` has each list of files once, by the digest of the files (`content`).
+ * Returns null if the file is missing, unreadable, or of another version.
+ */
+export function readJournal(folder: string): Journal | null {
+  try {
+    const { version, journal, lists } = JSON.parse(fs.readFileSync(path.join(folder, JOURNAL_FILE), 'utf8'));
+    if (version !== JOURNAL_VERSION) return null;
+    const restored: Journal = { ...EMPTY_JOURNAL, ...journal };
+    for (const revision of revisionsIn(restored))
+      if (revision.content in lists) Object.assign(revision, { files: lists[revision.content] });
+    return restored;
+  } catch {
+    return null;
+  }
+}
+
+/** Serializes a journal without its lists of files. The lists may be long and repeated, and `content` identifies each one. */
+export function withoutLists(journal: Journal): string {
+  return JSON.stringify(journal, (key, value) => (key === 'files' ? [] : value));
+}
+
+/** Every part of the journal that has a list of files. */
+export function revisionsIn({ good, previous, try: currentTry }: Journal): readonly Pick<Placed, 'content' | 'files'>[] {
+  const staged = currentTry !== null && 'placed' in currentTry ? currentTry.placed : null;
+  return [good, previous, currentTry?.assign, staged].filter((revision) => revision != null);
+}
+
+/** Writes atomically, and returns after the file is synced to the disk. */
+export function writeJournal(folder: string, journal: Journal): void {
+  const lists = JSON.stringify(Object.fromEntries(revisionsIn(journal).map(({ content, files }) => [content, files])));
+  writeAtomically(path.join(folder, JOURNAL_FILE), `{"version":${JOURNAL_VERSION},"journal":${withoutLists(journal)},"lists":${lists}}`);
+}
+
+export function writeAtomically(file: string, text: string): void {
+  withSync(fs.openSync(`${file}.tmp`, 'w', 0o600), (fd) => fs.writeFileSync(fd, text));
+  fs.renameSync(`${file}.tmp`, file);
+  withSync(fs.openSync(path.dirname(file), 'r'), () => {});
+}
+
+/** Runs `work`, and then syncs and closes the file or folder. */
+function withSync(fd: number, work: (fd: number) => void): void {
+  try {
+    work(fd);
+    fs.fsyncSync(fd);
+  } finally {
+    fs.closeSync(fd);
+  }
+}
+
+const JOURNAL_FILE = 'journal.json';
+const JOURNAL_VERSION = 1;

@@ -4,7 +4,7 @@
  * Each step of a try is one piece of `Work`. To "fire" is to tell the app to reload, for example with a signal.
  */
 
-import type { Journal, Placed, Seen, Try } from './journal.ts';
+import { type Journal, type Placed, type Seen, type Try, storedRevisions } from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
 export type SidecarState = {
@@ -33,22 +33,9 @@ export type Work =
   | { readonly kind: 'precheck'; readonly assign: Assign; readonly placed: Placed; readonly isBack: boolean; readonly timeoutMs: number }
   /** `checked`: the digests of the files were just checked, during staging. */
   | { readonly kind: 'swap'; readonly to: Placed; readonly checked: boolean }
-  | {
-      readonly kind: 'fire';
-      readonly assign: Assign;
-      readonly placed: Placed;
-      readonly before: Seen | null;
-      readonly timeoutMs: number;
-    }
-  | {
-      readonly kind: 'verify';
-      readonly assign: Assign;
-      readonly placed: Placed;
-      readonly before: Seen | null;
-      readonly timeoutMs: number;
-      /** True after a restart of the sidecar. Then the sidecar first checks that these files are in place. */
-      readonly resumed: boolean;
-    };
+  | (AppWork & { readonly kind: 'fire' })
+  /** `resumed` is true after a restart of the sidecar. Then the sidecar first checks that these files are in place. */
+  | (AppWork & { readonly kind: 'verify'; readonly resumed: boolean });
 
 export type WorkResult =
   | { readonly kind: 'staged'; readonly placed: Placed; readonly lacking: readonly FileEntry[] }
@@ -59,13 +46,14 @@ export type WorkResult =
   /** `at` is wall-clock time, for reports only. `proved`: the handle has confirmed the reload, so no `verify` is needed. */
   | { readonly kind: 'fired'; readonly at: number; readonly proved?: true }
   | { readonly kind: 'proved' }
-  /** `appReached`: the app may have got the signal or the request. `absent`: the app's process or port was not found. */
-  | {
-      readonly kind: 'failed';
-      readonly because: string;
-      readonly appReached: boolean;
-      readonly absent?: boolean;
-    };
+  | Failure;
+
+/** `appReached`: the app may have got the signal or the request. `absent`: the app's process or port was not found. */
+export type Failure = { readonly kind: 'failed'; readonly because: string; readonly appReached: boolean; readonly absent?: boolean };
+
+export function failed(because: string, appReached = false, absent = false): Failure {
+  return { kind: 'failed', because, appReached, ...(absent && { absent }) };
+}
 
 /** The timeout to reload and verify after a refusal. The operator waits two seconds longer than the policy's timeout. */
 const ROLLBACK_TIMEOUT_MS = 1500;
@@ -74,6 +62,14 @@ const ROLLBACK_TIMEOUT_MS = 1500;
 export function stay(state: SidecarState): Decision {
   return { pod: state, effects: [] };
 }
+
+/** Adds effects that run before those of the decision. */
+export function withEffects(first: readonly Effect[], decision: Decision): Decision {
+  return { ...decision, effects: [...first, ...decision.effects] };
+}
+
+/** What a handle needs to reload the app, or to check it. `before` has the app's processes, if the reload uses a signal. */
+type AppWork = { readonly assign: Assign; readonly placed: Placed; readonly before: Seen | null; readonly timeoutMs: number };
 
 /** Enters a step of a try. The work depends only on the step, so it can resume from the journal. */
 export function enter(state: SidecarState, currentTry: Try, now: number): Decision {
@@ -87,17 +83,13 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
   const { assign } = currentTry;
   switch (currentTry.step) {
     case 'stage':
-      return { kind: 'stage', assign, reuse: [journal.good, journal.previous].filter((placed) => placed !== null) };
+      return { kind: 'stage', assign, reuse: storedRevisions(journal) };
     case 'receive':
       return { kind: 'receive', assign, lacking: currentTry.lacking };
-    case 'precheck':
-      return {
-        kind: 'precheck',
-        assign,
-        placed: currentTry.placed,
-        isBack: currentTry.placed.content === journal.previous?.content,
-        timeoutMs: assign.timeoutMs,
-      };
+    case 'precheck': {
+      const { placed } = currentTry;
+      return { kind: 'precheck', assign, placed, isBack: placed.content === journal.previous?.content, timeoutMs: assign.timeoutMs };
+    }
     case 'precheckBack':
       return { kind: 'precheck', assign, placed: lastGood, isBack: true, timeoutMs: assign.timeoutMs };
     case 'swap':
@@ -113,15 +105,10 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       return { kind: 'swap', to: lastGood, checked: false };
     case 'fireBack':
       return { kind: 'fire', assign, placed: lastGood, before: currentTry.before, timeoutMs: ROLLBACK_TIMEOUT_MS };
-    case 'verifyBack':
-      return {
-        kind: 'verify',
-        assign,
-        placed: lastGood,
-        before: currentTry.before,
-        timeoutMs: ROLLBACK_TIMEOUT_MS - (now - currentTry.since),
-        resumed: false,
-      };
+    case 'verifyBack': {
+      const timeoutMs = ROLLBACK_TIMEOUT_MS - (now - currentTry.since);
+      return { kind: 'verify', assign, placed: lastGood, before: currentTry.before, timeoutMs, resumed: false };
+    }
   }
 }
 

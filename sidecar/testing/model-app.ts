@@ -1,6 +1,7 @@
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
-import { kindOf, readHandle, type HandleContext } from '../handles/index.ts';
+import { kindOf, readHandle } from '../handles/index.ts';
 import type { Placed } from '../state/journal.ts';
+import type { HandleContext } from '../handles/kind.ts';
 
 /** A request in the Open Inference Protocol, V2. */
 export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","data":[0]}]}';

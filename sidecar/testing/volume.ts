@@ -7,8 +7,7 @@ import { type Folders, createFolders } from '../files/volume-folders.ts';
 import type { Placed } from '../state/journal.ts';
 import type { Volume } from '../files/layout.ts';
 import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/protocol.ts';
-import { receive } from '../files/receive.ts';
-import { stage } from '../files/staging.ts';
+import { stage, receive } from '../files/staging.ts';
 import { volumesByHand, volumesFrom } from '../files/read-volumes.ts';
 
 export type Texts = { readonly [source in SourcePath]?: Readonly<Record<string, string | Buffer>> };

@@ -6,13 +6,13 @@ import { test } from 'node:test';
 import { setImmediate as others } from 'node:timers/promises';
 import fc from 'fast-check';
 import { effects } from '../../sidecar/runtime/effects.ts';
-import type { HandleContext } from '../../sidecar/handles/index.ts';
 import { swap } from '../../sidecar/files/swap.ts';
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';
 import { aVolume } from '../../sidecar/testing/volume.ts';
 import type { WorkResult } from '../../sidecar/state/work.ts';
 import { aSpoiling } from './mutate.ts';
 import { converseOften, FRAMES } from './rounds.ts';
+import type { HandleContext } from '../../sidecar/handles/kind.ts';
 
 /** Each conversation writes files to the disk. */
 const ENOUGH = FRAMES / 5;

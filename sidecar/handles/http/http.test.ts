@@ -5,7 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Handle, handleToWire } from '../../../crds/handles/handle.ts';
-import { kindOf, readHandle, type HandleContext } from '../index.ts';
+import { kindOf, readHandle } from '../index.ts';
+import type { HandleContext } from '../kind.ts';
 
 const { signal } = new AbortController();
 

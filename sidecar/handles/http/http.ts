@@ -1,9 +1,9 @@
-import { integer, list, object, oneOf, path, string } from '../frame-fields.ts';
+import { integer, list, object, oneOf, path, string, readAccess } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
-import { readAccess } from '../access.ts';
 import { type HandleContext, handleRunner, readKeyText } from '../kind.ts';
 import { ask } from '../loopback.ts';
 import { METHODS } from '../../../crds/access.ts';
+import { failed } from '../../state/work.ts';
 
 /** Reloads the app with an HTTP request on the loopback. `precheck` runs before the files change, and `fire` sends the request. */
 export const http = handleRunner({
@@ -20,8 +20,7 @@ export const http = handleRunner({
   }),
   name: ({ method, path: urlPath }) => `${method} ${urlPath}`,
   precheck: ({ verify, bodyKey }, _containerId, context) => {
-    if (verify?.kind === 'workers')
-      return { kind: 'failed', because: 'verify.workers needs handle.signal, which names the process', appReached: false };
+    if (verify?.kind === 'workers') return failed('verify.workers needs handle.signal, which names the process');
     const body = readBody(bodyKey, context);
     return typeof body === 'string' ? { kind: 'seen', before: null } : body;
   },
@@ -40,6 +39,6 @@ function readBody(key: string | undefined, context: HandleContext) {
   try {
     return key === undefined ? '' : readKeyText(key, context, 'handle.http.body');
   } catch (error) {
-    return { kind: 'failed', because: errorSummary(error), appReached: false } as const;
+    return failed(errorSummary(error));
   }
 }

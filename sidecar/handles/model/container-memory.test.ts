@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { appAt } from '../../testing/model-app.ts';
 import { modelServer } from '../../testing/model-server.ts';
-import { readContainerMemory } from './container-memory.ts';
+import { readContainerMemory } from '../processes.ts';
 
 const MiB = 2 ** 20;
 const V2 = {

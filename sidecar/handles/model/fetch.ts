@@ -5,14 +5,28 @@ import fs from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { inVolume } from '../../files/disk-errors.ts';
-import { eachName, type Folder, isCode, isFolder, openBelow, openFolder, pathIn, remove, removeAll, within } from '../../files/folder.ts';
+import {
+  eachName,
+  type Folder,
+  isFolder,
+  openBelow,
+  openFolder,
+  pathIn,
+  remove,
+  removeAll,
+  within,
+  makeFolders,
+  closing,
+  alongPath,
+  writePiece,
+  inVolume,
+} from '../../files/folder.ts';
 import type { Access } from '../../../lib/protocol/protocol.ts';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
 import { loginKeys, signingKeys } from '../../../crds/access.ts';
-import { authorization, signAwsRequest } from '../../../lib/http/auth-headers.ts';
-import { readMountedKeys } from '../access.ts';
+import { authorization, signS3Request } from '../../../lib/http/auth-headers.ts';
 import { idOf, isVersionOf, type Model, type ModelFile } from './pointer.ts';
+import { readMountedKeys } from '../loopback.ts';
 
 /** `handle.model.fetch`, as it arrives in a frame. */
 export type Fetching = {
@@ -57,7 +71,8 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
 export async function fetchModel(model: Model, fetching: Fetching, context: FetchContext): Promise<number> {
   const { volume, most: maxBytes } = fetching;
   const root = onDisk(volume, () => openFolder(context.models));
-  const store = onDisk(volume, () => ensureFolder(root, STORE));
+  onDisk(volume, () => makeFolders(root, [STORE]));
+  const store = onDisk(volume, () => openBelow(root, STORE));
   try {
     let bytesLeft = maxBytes;
     for (const file of model.files) {
@@ -77,7 +92,7 @@ export async function fetchModel(model: Model, fetching: Fetching, context: Fetc
 /** Deletes the downloaded versions that are not in `keep`. Folders that the sidecar did not create stay. */
 export function forgetModels(name: string, keep: readonly string[], { models }: Pick<FetchContext, 'models'>): void {
   const root = openFolder(models);
-  try {
+  closing(root.fd, () => {
     if (!isFolder(root, STORE)) return;
     within(root, STORE, (store) => {
       const names: string[] = [];
@@ -90,41 +105,21 @@ export function forgetModels(name: string, keep: readonly string[], { models }: 
       for (const sha256 of names.filter((each) => /^[0-9a-f]{64}$/.test(each)))
         if (fs.lstatSync(pathIn(store, sha256)).nlink === 1) remove(store, sha256);
     });
-  } finally {
-    fs.closeSync(root.fd);
-  }
+  });
 }
 
 /** Creates a hard link at `path` to the stored file with this sha256. */
 function link(root: Folder, store: Folder, path: string, sha256: string): void {
-  const parts = path.split('/');
-  const [id = ''] = parts;
+  const folders = path.split('/').slice(0, -1);
+  const [id = ''] = folders;
   // This marker file records that the sidecar created the version's folder, and may delete it.
   if (!isFolder(root, id)) fs.closeSync(fs.openSync(pathIn(store, id), O_RDWR | O_CREAT | O_NOFOLLOW, 0o600));
-  const linkBelow = (folder: Folder, [part = '', ...rest]: readonly string[]): void => {
-    if (rest.length > 0) {
-      const inner = ensureFolder(folder, part);
-      try {
-        return linkBelow(inner, rest);
-      } finally {
-        fs.closeSync(inner.fd);
-      }
-    }
-    const existing = fs.lstatSync(pathIn(folder, part), { throwIfNoEntry: false });
-    if (existing?.ino === fs.lstatSync(pathIn(store, sha256)).ino) return;
-    if (existing !== undefined) remove(folder, part);
-    fs.linkSync(pathIn(store, sha256), pathIn(folder, part));
-  };
-  linkBelow(root, parts);
-}
-
-function ensureFolder(folder: Folder, name: string): Folder {
-  try {
-    fs.mkdirSync(pathIn(folder, name), 0o755);
-  } catch (error) {
-    if (!isCode(error, 'EEXIST')) throw error;
-  }
-  return openBelow(folder, name);
+  makeFolders(root, folders);
+  alongPath(root, path, (folder, name) => {
+    if (fs.lstatSync(pathIn(folder, name), { throwIfNoEntry: false })?.ino === fs.lstatSync(pathIn(store, sha256)).ino) return;
+    remove(folder, name);
+    fs.linkSync(pathIn(store, sha256), pathIn(folder, name));
+  });
 }
 
 /** Only a complete file gets its sha256 as its name. After a broken connection, the download resumes at the last byte. */
@@ -135,7 +130,7 @@ async function download(file: ModelFile, store: Folder, fetching: Fetching, cont
     const partial = await resumeDownload(fd);
     for (let failures = 0; !(await receive(file, partial, fetching, context)); await sleep(PAUSE_MS)) {
       context.check();
-      failures = partial.hasCome ? 0 : failures + 1;
+      failures = partial.hasProgressed ? 0 : failures + 1;
       if (failures >= MAX_FAILURES) throw new Error(`${file.path} could not be fetched: ${partial.because}`);
     }
     const actual = partial.hash.digest('hex');
@@ -153,12 +148,13 @@ async function download(file: ModelFile, store: Folder, fetching: Fetching, cont
   }
 }
 
-/** A partial file and its digest so far. `hasCome`: the last try received bytes. `because`: the error of the last try. */
-type Download = { readonly fd: number; hash: Hash; bytes: number; hasCome: boolean; because: string };
+/** A partial file and its digest so far. `hasProgressed`: the last try received bytes. `because`: the error of the last try. */
+type Download = { readonly fd: number; hash: Hash; bytes: number; hasProgressed: boolean; because: string };
 
 async function resumeDownload(fd: number): Promise<Download> {
-  const partial: Download = { fd, hash: createHash('sha256'), bytes: 0, hasCome: false, because: '' };
+  const partial: Download = { fd, hash: createHash('sha256'), bytes: 0, hasProgressed: false, because: '' };
   const piece = Buffer.allocUnsafe(64 * 1024);
+  const read = () => fs.readSync(fd, piece, 0, piece.length, partial.bytes);
   for (let length = read(); length > 0; length = read()) {
     partial.hash.update(piece.subarray(0, length));
     partial.bytes += length;
@@ -166,10 +162,6 @@ async function resumeDownload(fd: number): Promise<Download> {
     if (partial.bytes % (16 * 1024 * 1024) === 0) await sleep(0);
   }
   return partial;
-
-  function read(): number {
-    return fs.readSync(fd, piece, 0, piece.length, partial.bytes);
-  }
 }
 
 function restartDownload(partial: Download): void {
@@ -180,7 +172,7 @@ function restartDownload(partial: Download): void {
 
 /** Returns true if the file is complete, and false if the connection failed. Throws PermanentError if a retry cannot help. */
 async function receive(file: ModelFile, partial: Download, fetching: Fetching, context: FetchContext): Promise<boolean> {
-  partial.hasCome = false;
+  partial.hasProgressed = false;
   try {
     const response = await requestFile(new URL(file.uri), partial.bytes, fetching, context);
     const { statusCode = 0, headers } = response;
@@ -191,7 +183,8 @@ async function receive(file: ModelFile, partial: Download, fetching: Fetching, c
     }
     if (statusCode !== 200 && statusCode !== 206) {
       response.destroy();
-      if (isRetryable(statusCode)) throw new Error(`${hostOf(file.uri)} answered ${statusCode}`);
+      // These codes mean that the host is overloaded or unhealthy, so a retry may help.
+      if (statusCode >= 500 || statusCode === 408 || statusCode === 429) throw new Error(`${hostOf(file.uri)} answered ${statusCode}`);
       throw new PermanentError(`${file.path} could not be downloaded: ${hostOf(file.uri)} answered ${statusCode}`);
     }
     const isContinued = statusCode === 206 && headers['content-range']?.startsWith(`bytes ${partial.bytes}-`);
@@ -206,12 +199,10 @@ async function receive(file: ModelFile, partial: Download, fetching: Fetching, c
     for await (const piece of response as AsyncIterable<Buffer>) {
       context.check();
       if (partial.bytes + piece.length > fetching.most) throw tooLarge();
-      onDisk(fetching.volume, () => {
-        for (let written = 0; written < piece.length; ) written += fs.writeSync(partial.fd, piece, written);
-      });
+      onDisk(fetching.volume, () => writePiece(partial.fd, piece));
       partial.hash.update(piece);
       partial.bytes += piece.length;
-      partial.hasCome = true;
+      partial.hasProgressed = true;
     }
     return expected === null || partial.bytes === expected;
   } catch (error) {
@@ -220,11 +211,6 @@ async function receive(file: ModelFile, partial: Download, fetching: Fetching, c
     partial.because = errorSummary(error);
     return false;
   }
-}
-
-/** These codes mean that the host is overloaded or unhealthy, so a retry may help. */
-function isRetryable(statusCode: number): boolean {
-  return statusCode >= 500 || statusCode === 408 || statusCode === 429;
 }
 
 /** An error that a retry cannot fix. */
@@ -254,10 +240,7 @@ async function requestFile(
   const certificates = ca === null ? {} : { ca: readValues([ca]) as string[] };
   const login = auth === null ? {} : { Authorization: authorization(auth.type, readValues(loginKeys(auth))) };
   // Each request gets a new signature: a presigned URL could expire during a long download.
-  const signature =
-    bucket === null
-      ? {}
-      : signAwsRequest(firstUrl, { service: 's3', region: bucket.region, login: readValues(signingKeys(bucket.secret)), at: new Date() });
+  const signature = bucket === null ? {} : signS3Request(firstUrl, bucket.region, readValues(signingKeys(bucket.secret)), new Date());
   let url = firstUrl;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     if (url.protocol !== 'https:')

@@ -3,15 +3,14 @@
  * `precheck` loads and tests that version, and `fire` sends the clients to it. `keep` runs every few seconds between reloads.
  */
 
-import { boolean, type Fields, integer, list, object, oneOf, path, string } from '../frame-fields.ts';
+import { boolean, type Fields, integer, list, object, oneOf, path, string, readKeyReference, readAuth } from '../frame-fields.ts';
 import { errorSummary } from '../../../lib/text/one-line.ts';
-import { readAuth, readCa } from '../access.ts';
 import { handleRunner, type HandleContext } from '../kind.ts';
 import type { Fetching } from './fetch.ts';
-import { Failed, createRun, type ModelHandle } from './run.ts';
-import { type HttpStep, type HttpSteps, STEP_NAMES } from './servers/server.ts';
-import { serves, stepsToProve, stepsToSwap, stepsToTidy } from './steps.ts';
+import { StepError, createRun, type ModelHandle } from './run.ts';
+import { type HttpStep, type HttpSteps, STEP_NAMES, serves, stepsToProve, stepsToSwap, stepsToTidy } from './servers/server.ts';
 import { SERVER_NAMES } from '../../../crds/access.ts';
+import { failed } from '../../state/work.ts';
 
 export const model = handleRunner({
   read: (fields): ModelHandle => ({
@@ -33,12 +32,7 @@ export const model = handleRunner({
       await loadAndTest(handle, timeoutMs, signal, context);
       return { kind: 'seen', before: null };
     } catch (error) {
-      return {
-        kind: 'failed',
-        because: errorSummary(error),
-        appReached: false,
-        ...(error instanceof Failed && error.absent && { absent: true }),
-      };
+      return failed(errorSummary(error), false, error instanceof StepError && error.absent);
     }
   },
   fire: async (handle, _before, timeoutMs, signal, context) => {
@@ -47,7 +41,7 @@ export const model = handleRunner({
       await run.take(stepsToSwap(run.id, await run.state()));
       return { kind: 'fired', at: context.wallClock(), proved: true };
     } catch (error) {
-      return { kind: 'failed', because: errorSummary(error), appReached: true };
+      return failed(errorSummary(error), true);
     }
   },
   /** Loads the version again if the server has restarted. Otherwise it unloads the old versions, once `drainMs` has passed. */
@@ -90,7 +84,7 @@ async function loadAndTest(handle: ModelHandle, timeoutMs: number, signal: Abort
         .take([{ do: 'unload', id: run.id }])
         .catch(() => {});
     // The server's error comes last, because a long message is cut at its end.
-    throw new Failed(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`);
+    throw new StepError(`${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`);
   }
 }
 
@@ -109,7 +103,7 @@ function readFetch(fields: Fields): Fetching {
     volume: string(fields['volume'], 'volume', 63),
     hosts: list(fields['hosts'], 'hosts', 64).map((host) => string(host, 'host', 253)),
     most: integer(fields['most'], 'most', 1, Number.MAX_SAFE_INTEGER),
-    ca: readCa(fields['ca']),
+    ca: readKeyReference(fields['ca'], 'ca'),
     auth: readAuth(fields['auth']),
     bucket: fields['bucket'] == null ? null : readBucket(object(fields['bucket'], 'bucket')),
   };

@@ -1,3 +1,5 @@
+import { parseJson, isObject } from '../../../lib/text/json.ts';
+
 /** The content of `model.json`: the model and the version that a pod should serve. */
 export type Model = {
   readonly name: string;
@@ -33,7 +35,9 @@ export function isVersionOf(name: string, id: string): boolean {
 
 /** Parses `model.json`. Throws an error that names the invalid field. */
 export function readPointer(text: string, key: string): Model {
-  const { name, version, uri = null, files = [], memory = null } = parseObject(text, key);
+  const json = parseJson(text);
+  if (!isObject(json)) throw new Error(`${key} must be a JSON object such as {"name": "fraud", "version": "2"}`);
+  const { name, version, uri = null, files = [], memory = null } = json;
   const value = typeof version === 'number' ? String(version) : version;
   if (typeof name !== 'string' || !NAME.test(name)) throw new Error(`${key}: name must be a model's name, such as "fraud"`);
   if (typeof value !== 'string' || !VERSION.test(value))
@@ -61,17 +65,7 @@ function parseFiles(value: unknown, key: string): readonly ModelFile[] {
   return files;
 }
 
-const UNITS: Readonly<Record<string, number>> = {
-  '': 1,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-};
+const UNITS: Readonly<Record<string, number>> = { Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40, k: 1e3, M: 1e6, G: 1e9, T: 1e12 };
 
 function parseMemory(value: unknown, key: string): number | null {
   if (value === null) return null;
@@ -79,14 +73,4 @@ function parseMemory(value: unknown, key: string): number | null {
     /^(\d{1,15})([KMGT]i|[kMGT])?$/.exec(typeof value === 'number' || typeof value === 'string' ? String(value) : '') ?? [];
   if (number === undefined) throw new Error(`${key}: memory must be a quantity such as "4Gi"`);
   return Number(number) * (UNITS[unit] ?? 1);
-}
-
-function parseObject(text: string, key: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(text);
-    if (typeof value === 'object' && value !== null) return { ...value };
-  } catch {
-    // The parser's message is not used, because it quotes a part of the file.
-  }
-  throw new Error(`${key} must be a JSON object such as {"name": "fraud", "version": "2"}`);
 }

@@ -2,16 +2,18 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorSummary, seconds } from '../../../lib/text/one-line.ts';
-import { PLAIN_HTTP } from '../access.ts';
 import { type HandleContext, readKeyText } from '../kind.ts';
-import { ask, callGrpc } from '../loopback.ts';
+import { ask } from '../loopback.ts';
 import { type Fetching, fetchModel, forgetModels } from './fetch.ts';
 import { idOf, type Model, readPointer } from './pointer.ts';
-import { readContainerMemory } from './container-memory.ts';
 import { SERVERS } from './servers/index.ts';
-import type { Call, HttpSteps, Connection, Send } from './servers/server.ts';
-import type { ServerState, ModelStep } from './steps.ts';
+import type { Call, HttpSteps, Connection, Send, ServerState, ModelStep } from './servers/server.ts';
 import type { ServerName } from '../../../crds/access.ts';
+import { parseJson, isObject } from '../../../lib/text/json.ts';
+import { nullIfFails } from '../../files/folder.ts';
+import { PLAIN_HTTP } from '../frame-fields.ts';
+import { callGrpc } from './servers/tensorflow.ts';
+import { readContainerMemory } from '../processes.ts';
 
 /** `handle.model`, as it arrives in a frame. */
 export type ModelHandle = {
@@ -31,7 +33,7 @@ export type ModelHandle = {
 };
 
 /** The error of a failed step. */
-export class Failed extends Error {
+export class StepError extends Error {
   /** True if the server's port is closed. */
   readonly absent: boolean;
   constructor(because: string, absent = false) {
@@ -60,15 +62,15 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
   const id = idOf(model);
   const deadline = context.now() + timeoutMs;
   const throwIfStopped = (): void => {
-    if (signal.aborted) throw new Failed('cancelled: the operator sent another assignment');
-    if (context.now() >= deadline) throw new Failed(`it was not done within ${seconds(timeoutMs)}`);
+    if (signal.aborted) throw new StepError('cancelled: the operator sent another assignment');
+    if (context.now() >= deadline) throw new StepError(`it was not done within ${seconds(timeoutMs)}`);
   };
   const send: Send = async (call) => {
     throwIfStopped();
     const answer = await ask(toRequest(call, handle.port), deadline - context.now(), signal, context);
-    if (answer.kind === 'answer') return parseJson(answer.body);
+    if (answer.kind === 'answer') return parseJson(answer.body.toString('utf8')) ?? null;
     if (call.isQuestion && answer.appReached && !answer.late) return undefined;
-    throw new Failed(answer.because, answer.absent);
+    throw new StepError(answer.because, answer.absent);
   };
   const connection: Connection = {
     send,
@@ -108,7 +110,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
       const newAnswer = server.answer(await send(server.infer(newId, sample, connection)));
       const difference = findDifference(oldAnswer, newAnswer, tolerance);
       if (difference !== null)
-        throw new Failed(`sample ${i + 1}: ${context.quote(difference) ?? 'the answers differ'}, which ${servingId} answers`);
+        throw new StepError(`sample ${i + 1}: ${context.quote(difference) ?? 'the answers differ'}, which ${servingId} answers`);
     }
   };
   /** Skips the check if the container has no limit, or if the size of the version is unknown. */
@@ -117,7 +119,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
     const memory = neededBytes === null ? null : readContainerMemory(handle.port, context.proc);
     if (neededBytes === null || memory === null || memory.free >= neededBytes) return;
     const [needs, free, limit] = [neededBytes, memory.free, memory.limit].map((bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`);
-    throw new Failed(
+    throw new StepError(
       `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
     );
   };
@@ -125,7 +127,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
   /** The size of the downloaded files, in bytes. */
   let fetchedBytes: number | null = null;
   const fetchFiles = async (): Promise<void> => {
-    if (handle.fetch === null) throw new Failed(`${handle.key} has files, and the policy has no handle.model.fetch`);
+    if (handle.fetch === null) throw new StepError(`${handle.key} has files, and the policy has no handle.model.fetch`);
     forget();
     fetchedBytes = await fetchModel(model, handle.fetch, { ...context, signal, check: throwIfStopped });
   };
@@ -139,7 +141,7 @@ export function createRun(handle: ModelHandle, timeoutMs: number, signal: AbortS
         try {
           await runStep(step);
         } catch (error) {
-          throw new Failed(`${step.do} ${step.id}: ${errorSummary(error)}`, error instanceof Failed && error.absent);
+          throw new StepError(`${step.do} ${step.id}: ${errorSummary(error)}`, error instanceof StepError && error.absent);
         }
       }
     },
@@ -152,27 +154,13 @@ function readModel(key: string, context: Pick<HandleContext, 'placed' | 'read'>)
 
 /** Returns the models of the revisions on the disk, newest first. An unreadable file is skipped. */
 function readKnownModels(key: string, context: HandleContext): readonly Model[] {
-  return [context.placed, ...context.known()].flatMap((placed) => {
-    try {
-      return [readModel(key, { placed, read: context.read })];
-    } catch {
-      return [];
-    }
-  });
+  return [context.placed, ...context.known()].flatMap((placed) => nullIfFails(() => readModel(key, { placed, read: context.read })) ?? []);
 }
 
 function toRequest({ method, path, body, status }: Call, port: number) {
   const text = typeof body === 'object' ? JSON.stringify(body) : body;
   const headers = text === undefined ? [] : [{ name: 'Content-Type', value: 'application/json' }];
   return { port, path, method, headers, body: text, access: { ...PLAIN_HTTP, expect: { ...PLAIN_HTTP.expect, status: status ?? null } } };
-}
-
-function parseJson(body: Buffer): unknown {
-  try {
-    return JSON.parse(body.toString('utf8'));
-  } catch {
-    return null;
-  }
 }
 
 /**
@@ -192,10 +180,6 @@ export function findDifference(expected: unknown, actual: unknown, tolerance: nu
     return null;
   }
   return Object.is(expected, actual) ? null : `${at} is ${abbreviate(actual)} in place of ${abbreviate(expected)}`;
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null;
 }
 
 function abbreviate(value: unknown): string {

@@ -1,9 +1,10 @@
 import { oneOf, string } from '../frame-fields.ts';
-import { type Fired, type Found, handleRunner } from '../kind.ts';
+import { type Fired, type Found, handleRunner, type HandleContext } from '../kind.ts';
 import { isCode } from '../../files/folder.ts';
-import type { Seen } from '../../state/journal.ts';
-import { readCgroup, isQuitting, isSame, listProcesses, readProcess, type Running, readTitle } from '../processes.ts';
+import { type Seen, isSame } from '../../state/journal.ts';
+import { readCgroup, isQuitting, listProcesses, readProcess, type Running, readTitle } from '../processes.ts';
 import { SIGNALS } from '../../../crds/access.ts';
+import { failed } from '../../state/work.ts';
 
 /** Reloads the app with a Unix signal. `precheck` finds the process before the files change, and `fire` sends the signal. */
 export const signal = handleRunner({
@@ -15,7 +16,7 @@ export const signal = handleRunner({
   name: (handle) => handle.signal,
   precheck: (handle, containerId, { proc, self: ownPid }) => findTarget(handle, containerId, proc, ownPid),
   fire: (handle, before, _timeoutMs, _signal, context) => {
-    if (before === null) return { kind: 'failed', because: `no process was found for ${handle.signal}`, appReached: false };
+    if (before === null) return failed(`no process was found for ${handle.signal}`);
     return sendSignal(handle, before, context.proc, context.kill, context.wallClock);
   },
 });
@@ -31,7 +32,7 @@ export type Signal = {
 /** Finds the process that gets the signal, and its children. Without a container name, only the process name counts. */
 export function findTarget({ process: wanted, container }: Signal, containerId: string | null, proc: string, ownPid: number): Found {
   // A process with the same name in another container must not get the signal.
-  if (container !== null && containerId === null) return { ...refuse(`container ${container} does not run`), absent: true };
+  if (container !== null && containerId === null) return failed(`container ${container} does not run`, false, true);
   const name = wanted.slice(0, COMM_LENGTH);
   const all = listProcesses(proc);
   const byPid = new Map(all.map((each) => [each.pid, each]));
@@ -41,13 +42,14 @@ export function findTarget({ process: wanted, container }: Signal, containerId: 
   const masters = matching.filter((each) => each.pid !== 1 && byPid.get(each.parent)?.name !== name);
   const where = container === null ? '' : ` in container ${container}`;
   const [master] = masters.toSorted(byAge);
-  if (master === undefined)
-    return matching.some(({ pid }) => pid === 1)
-      ? refuse(`${name} is process 1${where}, which is never signalled: ${SHARE_ADVICE}`)
-      : { ...refuse(describeMissing(name, where, ownPid)), ...(ownPid !== 1 && { absent: true }) };
+  if (master === undefined) {
+    if (matching.some(({ pid }) => pid === 1)) return failed(`${name} is process 1${where}, which is never signalled: ${SHARE_ADVICE}`);
+    // If the sidecar is process 1, the pod does not share its processes. Otherwise the app is not running.
+    return failed(`no process named ${name} runs${where}${ownPid === 1 ? `: ${SHARE_ADVICE}` : ''}`, false, ownPid !== 1);
+  }
   if (new Set(masters.map(({ pid }) => readCgroup(proc, pid))).size > 1) {
     const pids = masters.map(({ pid }) => pid).join(', ');
-    return refuse(`several processes named ${name} run in different containers (${pids}): name the container in handle.signal.container`);
+    return failed(`several processes named ${name} run in different containers (${pids}): name the container in handle.signal.container`);
   }
   const children = all.filter(({ parent }) => parent === master.pid);
   // If some children have the master's name, the other children are helpers and not workers.
@@ -64,21 +66,21 @@ export function sendSignal(
   { signal, container }: Signal,
   target: Seen,
   proc: string,
-  kill: (pid: number, signal: string) => void,
-  wallClock: () => number,
+  kill: HandleContext['kill'],
+  now: () => number,
 ): Fired {
   const { pid, name } = target;
   const current = readProcess(proc, pid);
-  if (pid <= 1 || current === null || !isSame(current, target)) return refuse(`${name} ${pid} was gone before ${signal} was sent`);
+  if (pid <= 1 || current === null || !isSame(current, target)) return failed(`${name} ${pid} was gone before ${signal} was sent`);
   try {
     kill(pid, signal);
-    return { kind: 'fired', at: wallClock() };
+    return { kind: 'fired', at: now() };
   } catch (error) {
     if (isCode(error, 'EPERM')) {
       const owner = container === null ? 'its' : `container ${container}'s`;
-      return refuse(`may not send ${signal} to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it ${owner} runAsUser`);
+      return failed(`may not send ${signal} to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it ${owner} runAsUser`);
     }
-    if (isCode(error, 'ESRCH')) return refuse(`${name} ${pid} was gone when ${signal} was sent`);
+    if (isCode(error, 'ESRCH')) return failed(`${name} ${pid} was gone when ${signal} was sent`);
     throw error;
   }
 }
@@ -89,13 +91,4 @@ const SHARE_ADVICE = 'set shareProcessNamespace: true in the pod';
 
 function byAge(a: Running, b: Running): number {
   return Number(a.startTime) - Number(b.startTime) || a.pid - b.pid;
-}
-
-/** If the sidecar is process 1, the pod does not share its processes. */
-function describeMissing(name: string, where: string, ownPid: number): string {
-  return `no process named ${name} runs${where}${ownPid === 1 ? `: ${SHARE_ADVICE}` : ''}`;
-}
-
-function refuse(because: string): Extract<Fired, { kind: 'failed' }> {
-  return { kind: 'failed', because, appReached: false };
 }

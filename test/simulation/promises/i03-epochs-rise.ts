@@ -1,7 +1,7 @@
-import { compareEpochs } from '../../../operator/link/seen-epochs.ts';
 import type { Journal } from '../../../sidecar/state/journal.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
+import { compareEpochs } from '../../../lib/protocol/protocol.ts';
 
 /** I3: a sidecar never applies an assignment with a lower (epoch, sequence) than one that it has seen; nor does an older leader overwrite a status. */
 export function epochsRise({ check, heardBy }: Judge): Partial<Hooks> {

@@ -1,6 +1,7 @@
 import type { Model } from '../pointer.ts';
 import { idOf } from '../pointer.ts';
 import { type Connection, record, records, type ModelServer, textIn } from './server.ts';
+import type { Fields } from '../../frame-fields.ts';
 
 const APPLICATIONS = '/api/serve/applications/';
 
@@ -35,12 +36,7 @@ export const RayServe: ModelServer = {
   unload: async () => {},
 };
 
-type Fields = Readonly<Record<string, unknown>>;
-
-async function fetchDeployment(
-  { name }: Model,
-  { send }: Connection,
-): Promise<{ details: Fields; application: Fields; deployment: Fields }> {
+async function fetchDeployment({ name }: Model, { send }: Connection): Promise<Record<'details' | 'application' | 'deployment', Fields>> {
   const details = record(await send({ method: 'GET', path: APPLICATIONS }));
   for (const application of Object.values(record(details['applications'])).map(record)) {
     const deployment = record(application['deployments'])[name];
@@ -61,11 +57,7 @@ function withVersion(details: Fields, { name, version, uri }: Model): Fields {
     const user_config = { ...record(modelDeployment['user_config']), version, ...(uri !== null && { uri }) };
     return { ...record(config), deployments: [...others, { ...modelDeployment, name, user_config }] };
   });
+  // JSON leaves out the options that are undefined.
   const { proxy_location, http_options, grpc_options } = details;
-  return {
-    ...(proxy_location !== undefined && { proxy_location }),
-    ...(http_options !== undefined && { http_options }),
-    ...(grpc_options !== undefined && { grpc_options }),
-    applications,
-  };
+  return { proxy_location, http_options, grpc_options, applications };
 }

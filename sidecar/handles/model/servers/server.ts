@@ -1,7 +1,10 @@
-/** The interface that each kind of ML model server implements. An `id` is the name of one version on the server, such as `fraud-2`. */
+/**
+ * The interface that each kind of ML model server implements, and the steps that remain for a server in a given state.
+ * The steps are computed purely, so interrupted work resumes from the server's state. An `id` names one version, such as `fraud-2`.
+ */
 
 import type { Model } from '../pointer.ts';
-import type { ServerState } from '../steps.ts';
+import { isObject } from '../../../../lib/text/json.ts';
 
 /** One request to the server. */
 export type Call = {
@@ -47,7 +50,7 @@ export type ModelServer = {
 
 /** Returns the fields of a JSON object, and `{}` for a value that is no object. */
 export function record(value: unknown): Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null ? { ...value } : {};
+  return isObject(value) ? value : {};
 }
 
 export function records(value: unknown): readonly Readonly<Record<string, unknown>>[] {
@@ -57,4 +60,62 @@ export function records(value: unknown): readonly Readonly<Record<string, unknow
 /** Returns a string or a number as text, and '' for any other value. */
 export function textIn(value: unknown): string {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
+}
+
+/** The versions of one model on a server. Each has its name on the server, such as `fraud-2`. */
+export type ServerState = {
+  readonly loaded: readonly string[];
+  /** The version that the model's name points at, or null. Undefined if the server has no aliases, and clients name a version. */
+  readonly serving: string | null | undefined;
+  /** True if the server cannot report which version is serving. Then each reload sends the swap. */
+  readonly isSwapSilent?: boolean;
+  /** True if the server holds one version, and replaces it in a single step. */
+  readonly isOneAtATime?: boolean;
+};
+
+/** `measure` checks the free memory. `warm up` sends the sample requests. `swap` sends the clients to the version. */
+export type ModelStep =
+  | { readonly do: 'fetch' | 'measure' | 'load' | 'warm up' | 'swap' | 'unload'; readonly id: string }
+  /** `to` is the version that is serving. */
+  | { readonly do: 'compare'; readonly id: string; readonly to: string };
+
+type LoadOptions = {
+  /** True if two versions do not fit into memory. */
+  readonly unloadFirst: boolean;
+  /** True if the version has files that the sidecar must download. */
+  readonly hasFiles: boolean;
+};
+
+/** The steps that load and test a version. Other versions keep serving, unless `unloadFirst` is set. */
+export function stepsToProve(
+  id: string,
+  { loaded, serving, isOneAtATime }: ServerState,
+  { unloadFirst, hasFiles }: LoadOptions,
+): readonly ModelStep[] {
+  if (loaded.includes(id)) return isOneAtATime ? [] : [{ do: 'warm up', id }];
+  const fetchSteps: readonly ModelStep[] = hasFiles ? [{ do: 'fetch', id }] : [];
+  if (isOneAtATime) return fetchSteps;
+  if (unloadFirst) return [...fetchSteps, ...stepsToTidy(id, { loaded }), { do: 'load', id }, { do: 'warm up', id }];
+  const baseline = loaded.find((each) => each === serving) ?? loaded.at(-1);
+  const testSteps: readonly ModelStep[] = [
+    { do: 'load', id },
+    { do: 'warm up', id },
+    ...(baseline === undefined ? [] : [{ do: 'compare', id, to: baseline } as const]),
+  ];
+  return [...fetchSteps, { do: 'measure', id }, ...testSteps];
+}
+
+/** The steps that send the clients to this version. */
+export function stepsToSwap(id: string, { serving }: ServerState): readonly ModelStep[] {
+  return serving === undefined || serving === id ? [] : [{ do: 'swap', id }];
+}
+
+/** The steps that unload all other versions. */
+export function stepsToTidy(id: string, { loaded }: Pick<ServerState, 'loaded'>): readonly ModelStep[] {
+  return loaded.filter((each) => each !== id).map((each) => ({ do: 'unload', id: each }));
+}
+
+/** True if the version is loaded, and needs no swap. */
+export function serves(id: string, state: ServerState): boolean {
+  return state.loaded.includes(id) && (state.isSwapSilent === true || stepsToSwap(id, state).length === 0);
 }

@@ -1,5 +1,6 @@
 import { idOf, type Model } from '../pointer.ts';
 import { type Connection, record, records, type ModelServer, textIn } from './server.ts';
+import { seconds, errorSummary, summaryLine } from '../../../../lib/text/one-line.ts';
 
 /** Clients use this label: `/v1/models/fraud/labels/stable:predict`. */
 const LABEL = 'stable';
@@ -78,5 +79,46 @@ function varint(value: bigint): Buffer {
     const isLast = rest < 128n;
     bytes.push(Number(rest & 127n) | (isLast ? 0 : 128));
     if (isLast) return Buffer.from(bytes);
+  }
+}
+
+/**
+ * Makes a unary gRPC call to the pod's loopback. It ignores the response body, and throws unless the status is OK.
+ * HTTP/2 needs much memory, so it is loaded on first use.
+ */
+export async function callGrpc(port: number, path: string, message: Buffer, timeoutMs: number, signal: AbortSignal): Promise<void> {
+  const http2 = await import('node:http2');
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  const session = http2.connect(`http://127.0.0.1:${port}`);
+  const abortedOrTimedOut = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.floor(timeoutMs)))]);
+  try {
+    await new Promise<void>((resolve, reject) => {
+      const fail = (what: string) => reject(new Error(`${name} at port ${port} ${what}`));
+      const onTimeout = () => fail(signal.aborted ? 'was left' : `did not answer within ${seconds(timeoutMs)}`);
+      if (abortedOrTimedOut.aborted) return onTimeout();
+      abortedOrTimedOut.addEventListener('abort', onTimeout, { once: true });
+      let isConnected = false;
+      session.on('connect', () => (isConnected = true));
+      // The call gets the same error, and reports it.
+      session.on('error', () => {});
+      const call = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
+      let status: unknown;
+      let grpcMessage = '';
+      const read = (headers: Readonly<Record<string, unknown>>) => {
+        status = headers['grpc-status'] ?? status;
+        grpcMessage = typeof headers['grpc-message'] === 'string' ? headers['grpc-message'] : grpcMessage;
+      };
+      call.on('response', read).on('trailers', read);
+      call.on('error', (error: Error) =>
+        fail(isConnected ? `broke off: ${errorSummary(error)}` : `could not be called: ${errorSummary(error.cause ?? error)}`),
+      );
+      call.on('end', () => (status === '0' ? resolve() : fail(`answered status ${String(status)}: ${summaryLine(grpcMessage, 200)}`)));
+      call.resume();
+      const length = Buffer.alloc(5);
+      length.writeUInt32BE(message.length, 1);
+      call.end(Buffer.concat([length, message]));
+    });
+  } finally {
+    session.destroy();
   }
 }
