@@ -655,11 +655,12 @@ spec:
                     - Enforce
                     - Observe
                 releases:
-                  description: "What happens when a Deployment gets another pod template. Canary: its first new pod has to prove itself, through the bake of the first wave and the gates, and the other new pods wait for it, for two minutes after it is Ready at most. If it fails, they wait until the release is undone. It needs strategy.rollingUpdate.maxUnavailable: 0. None, or left out: the Deployment replaces its pods at its own pace."
+                  description: "Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources. All: every template. None: Kubernetes rolls templates out at its own pace."
                   type: string
                   enum:
+                    - WithConfig
+                    - All
                     - None
-                    - Canary
                 revisionHistoryLimit:
                   description: How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.
                   type: integer

@@ -113,6 +113,9 @@ spec:
                           live:
                             description: "With restart: the app reads the source again by itself. It is never pinned, and no pod is replaced for it."
                             type: boolean
+                          together:
+                            description: All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.
+                            type: boolean
                       secret:
                         description: A Secret to watch. Its bytes never appear in a status, log, event or metric.
                         type: object
@@ -146,6 +149,9 @@ spec:
                             default: false
                           live:
                             description: "With restart: the app reads the source again by itself. It is never pinned, and no pod is replaced for it."
+                            type: boolean
+                          together:
+                            description: All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.
                             type: boolean
                     x-kubernetes-validations:
                       - rule: has(self.configMap) != has(self.secret)
@@ -1663,11 +1669,12 @@ spec:
                     - Enforce
                     - Observe
                 releases:
-                  description: "What happens when a Deployment gets another pod template. Canary: its first new pod has to prove itself, through the bake of the first wave and the gates, and the other new pods wait for it, for two minutes after it is Ready at most. If it fails, they wait until the release is undone. It needs strategy.rollingUpdate.maxUnavailable: 0. None, or left out: the Deployment replaces its pods at its own pace."
+                  description: "Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources. All: every template. None: Kubernetes rolls templates out at its own pace."
                   type: string
                   enum:
+                    - WithConfig
+                    - All
                     - None
-                    - Canary
                 change:
                   description: "A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation fleetreload.dev/change, they also wait until it has the same value."
                   type: string
@@ -2030,57 +2037,6 @@ spec:
                         type: boolean
                         enum:
                           - true
-                releases:
-                  description: "With releases: Canary, releases that are under way, and those that failed."
-                  type: array
-                  maxItems: 10
-                  items:
-                    type: object
-                    required:
-                      - owner
-                      - template
-                      - spec
-                      - state
-                      - since
-                    properties:
-                      owner:
-                        description: The workload, such as Deployment web.
-                        type: string
-                        maxLength: 270
-                      template:
-                        description: Its ReplicaSet or ControllerRevision, such as web-5d9c7b.
-                        type: string
-                        maxLength: 253
-                      spec:
-                        description: A digest of the spec of its pods, without annotations and hashes of config.
-                        type: string
-                        maxLength: 16
-                      state:
-                        description: "Proving: new pods wait for the first one. Failed: the first one failed, and the others wait until the release is undone. Passed: no pod waits."
-                        type: string
-                        enum:
-                          - Proving
-                          - Failed
-                          - Passed
-                      revision:
-                        description: The revision with which its pods start. Another one is another try.
-                        type: string
-                        maxLength: 16
-                        x-kubernetes-validations:
-                          - rule: self.matches("^[0-9a-f]{16}$")
-                            message: "revision must be a revision's name: 16 hex digits"
-                      since:
-                        description: Since when.
-                        type: string
-                        format: date-time
-                      readyAt:
-                        description: When the first pod was Ready. The others wait for two minutes more at most.
-                        type: string
-                        format: date-time
-                      message:
-                        description: Why it failed, or why no pod waited.
-                        type: string
-                        maxLength: 180
                 renewed:
                   description: Sources that machines renew. Pods read them live, and are replaced in waves for a new content.
                   type: array

@@ -6,8 +6,6 @@ import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from 
 import { GATES_MAX } from './gates/gates.ts';
 import {
   Outcome,
-  Release,
-  RELEASES_MAX,
   revisionName,
   RevisionSources,
   rolloutNumber,
@@ -228,11 +226,6 @@ export const ReloadPolicyStatus = z.object({
     .max(TEMPLATES_MAX)
     .optional()
     .describe('Which revision belongs to which template, the newest one first. Written where a workload gets pods with another spec.'),
-  releases: z
-    .array(Release)
-    .max(RELEASES_MAX)
-    .optional()
-    .describe('With releases: Canary, releases that are under way, and those that failed.'),
   renewed: z
     .array(Renewed)
     .max(SOURCES_MAX)

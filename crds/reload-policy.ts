@@ -98,10 +98,10 @@ const SpecFields = z.object({
       'Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Enforce, or left out: edits are rolled out.',
     ),
   releases: z
-    .enum(['None', 'Canary'])
+    .enum(['WithConfig', 'All', 'None'])
     .optional()
     .describe(
-      'What happens when a Deployment gets another pod template. Canary: its first new pod has to prove itself, through the bake of the first wave and the gates, and the other new pods wait for it, for two minutes after it is Ready at most. If it fails, they wait until the release is undone. It needs strategy.rollingUpdate.maxUnavailable: 0. None, or left out: the Deployment replaces its pods at its own pace.',
+      'Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources. All: every template. None: Kubernetes rolls templates out at its own pace.',
     ),
   change: changeName()
     .optional()

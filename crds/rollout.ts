@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { WAVES_MAX } from './action.ts';
-import { LISTED_MESSAGE_MAX, messageField, time } from './status-fields.ts';
+import { time } from './status-fields.ts';
 import { matches, ruled } from './rule.ts';
 import { SOURCES_MAX } from './source.ts';
 
@@ -59,20 +59,3 @@ export const templateFields = {
   owner: z.string().max(270).describe('The workload, such as Deployment web.'),
   template: z.string().max(253).describe('Its ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
 };
-
-export const RELEASES_MAX = 10;
-
-/** The state of a Deployment's release, for a policy with `releases: Canary`. */
-export const Release = z.object({
-  ...templateFields,
-  spec: z.string().max(16).describe('A digest of the spec of its pods, without annotations and hashes of config.'),
-  state: z
-    .enum(['Proving', 'Failed', 'Passed'])
-    .describe(
-      'Proving: new pods wait for the first one. Failed: the first one failed, and the others wait until the release is undone. Passed: no pod waits.',
-    ),
-  revision: revisionName('revision').optional().describe('The revision with which its pods start. Another one is another try.'),
-  since: time().describe('Since when.'),
-  readyAt: time().optional().describe('When the first pod was Ready. The others wait for two minutes more at most.'),
-  message: messageField(LISTED_MESSAGE_MAX).optional().describe('Why it failed, or why no pod waited.'),
-});

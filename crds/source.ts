@@ -17,8 +17,13 @@ const live = z
   .optional()
   .describe('With restart: the app reads the source again by itself. It is never pinned, and no pod is replaced for it.');
 
-const ConfigMapSource = z.object({ name: objectName('name').describe("The ConfigMap's name."), keys, optional, live });
-const SecretSource = z.object({ name: objectName('name').describe("The Secret's name."), keys, optional, live });
+const together = z
+  .boolean()
+  .optional()
+  .describe('All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.');
+
+const ConfigMapSource = z.object({ name: objectName('name').describe("The ConfigMap's name."), keys, optional, live, together });
+const SecretSource = z.object({ name: objectName('name').describe("The Secret's name."), keys, optional, live, together });
 
 const exactlyOne: Rule<SourceEntry> = {
   cel: 'has(self.configMap) != has(self.secret)',
@@ -41,6 +46,8 @@ export type Source = {
   readonly optional: boolean;
   /** The app rereads this source by itself, so pods keep reading the object itself, and not an immutable copy. */
   readonly live?: boolean | undefined;
+  /** All pods need the same content, so an edit of this source has no waves. */
+  readonly together?: boolean | undefined;
 };
 
 /** The maximum number of sources in a policy or a revision. */
@@ -91,8 +98,8 @@ export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
 
 /** Converts sources back into entries of `spec.sources`. The `live` field is dropped. */
 export function entriesOf(sources: readonly Source[]): z.output<typeof Sources> {
-  return sources.map(({ kind, name, keys, optional }) => {
-    const source = { name, optional, ...(keys !== null && { keys: [...keys] }) };
+  return sources.map(({ kind, name, keys, optional, together }) => {
+    const source = { name, optional, ...(together && { together }), ...(keys !== null && { keys: [...keys] }) };
     return kind === 'Secret' ? { secret: source } : { configMap: source };
   });
 }

@@ -4,7 +4,6 @@ import { isUsage } from '../lib/process/flags.ts';
 import { injectEach } from '../lib/inject/inject.ts';
 import { createLeaderClient } from './webhook/slots/ask-slot.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
-import { freeWhileNobodyLeads, createHolding } from './webhook/hold-releases.ts';
 import { CA, followSecret, servingIn, type SecretTexts, TOKEN } from './webhook/keys.ts';
 import { createPinning } from './webhook/pinning.ts';
 import { type WebhookServer, serveWebhook } from './webhook/serve.ts';
@@ -107,7 +106,7 @@ async function run(options: WebhookOptions): Promise<void> {
 
   const leaderHost = `${options.service}.${namespace}.svc`;
   const sidecarOptions = { image: options.sidecarImage, operator: `${leaderHost}:${LINK_PORT}` };
-  const { askSlot, askHold } = createLeaderClient({
+  const { askSlot } = createLeaderClient({
     origin: `https://${leaderHost}:${SLOT_PORT}`,
     servername: leaderHost,
     access: () => access,
@@ -115,7 +114,6 @@ async function run(options: WebhookOptions): Promise<void> {
   });
   const knownPolicies = (policyNamespace?: string) =>
     policies.list(policyNamespace).flatMap((entry) => (entry.kind === 'policy' ? entry.policy : []));
-  const heldPodReleaser = freeWhileNobodyLeads({ askHold, policies: knownPolicies, kube, clock, log });
   const answer = createWebhook({
     inject: (pod, selecting) => injectEach(pod, selecting, sidecarOptions),
     policiesFor: createPolicyFinder({
@@ -124,7 +122,6 @@ async function run(options: WebhookOptions): Promise<void> {
       clock,
     }),
     pin: createPinning({ askSlot, newSlot: randomUUID }),
-    holds: createHolding(askHold, heldPodReleaser.nobodyLeads),
     onAnswer: metrics.reviewed,
     log,
     now: () => performance.now(),
@@ -137,7 +134,6 @@ async function run(options: WebhookOptions): Promise<void> {
     await shutdownRequested;
     await webhook.close();
   }
-  heldPodReleaser.stop();
   for (const server of servers) server.close();
   await kube.close();
   log.info({}, 'the webhook ended');

@@ -38,11 +38,6 @@ const CLUSTER: Readonly<Record<string, object>> = {
     metadata: { uid: 'a', labels: { 'pod-template-hash': 'released-5d9c7b' } },
     spec: { containers: [{ envFrom: [{ configMapRef: { name: 'web-0123456789abcdef' } }] }] },
   },
-  '/api/v1/namespaces/shop/pods/web-2': {
-    metadata: { uid: 'b' },
-    spec: { schedulingGates: [{ name: 'fleetreload.dev/wave' }, { name: 'example.com/quota' }] },
-    status: { phase: 'Pending' },
-  },
   [`${configMaps}/web-0123456789abcdef`]: { metadata: { labels: { 'fleetreload.dev/kept': 'revision' } } },
   [`${configMaps}/web-fedcba9876543210`]: { metadata: { labels: { 'fleetreload.dev/kept': 'revision' } } },
   [`${configMaps}/web`]: { metadata: {} },
@@ -129,14 +124,10 @@ test('what was copied from elsewhere does not go with its ExternalConfig', async
   assert.deepEqual(patches.get(`${configMaps}/limits`), { metadata: { ownerReferences: [{ uid: 'other' }] } });
 });
 
-test('pods keep what they start their containers with, and are gated or let go no more', async () => {
+test('pods keep what they start their containers with, and are detached no more', async () => {
   const { patches } = await uninstall('--yes');
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'web-1', uid: 'a' };
   assert.deepEqual(patches.get(`${configMaps}/web-0123456789abcdef`), { metadata: { ownerReferences: [owner] } });
-  assert.deepEqual(patches.get('/api/v1/namespaces/shop/pods/web-2'), {
-    metadata: { labels: { 'fleetreload.dev/held': null } },
-    spec: { schedulingGates: [{ name: 'example.com/quota' }] },
-  });
   const detached = patches.get('/api/v1/namespaces/shop/pods/web-1') as { metadata: { labels: object } };
   assert.deepEqual(detached.metadata.labels, { 'pod-template-hash': '5d9c7b' });
   assert.deepEqual(patches.get('/api/v1/namespaces/shop'), { metadata: { labels: { 'fleetreload.dev/inject': null }, annotations: {} } });

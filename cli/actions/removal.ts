@@ -5,7 +5,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { pathIn, pathOf, POLICIES, type Resource } from '../../lib/kube/paths.ts';
-import { HELD_LABEL, DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
+import { DETACHED, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/kube/references.ts';
 import { KEPT_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER, poll } from '../cluster/cluster.ts';
@@ -27,7 +27,7 @@ type Named = { readonly name: string };
 type ExternalConfig = Listed & { readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } } };
 type Workload = Listed & { readonly spec: { readonly template: { readonly spec: Referring } } };
 type Pod = Listed & {
-  readonly spec: Referring & { readonly schedulingGates?: readonly { readonly name: string }[] };
+  readonly spec: Referring;
   readonly status?: { readonly phase?: string };
 };
 
@@ -62,7 +62,6 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
   deleteOperators,
   async (kube) =>
     (await Promise.all(ADMISSION_POLICY_KINDS.map((rule) => deleteSteps(kube, rule, 'admission rules', { query: BY_OUR_LABEL })))).flat(),
-  ungatePods,
   reattachPods,
   deleteRevisionCopies,
   orphanExternalCopies,
@@ -74,19 +73,11 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
 /** After the uninstall, new pods read the live sources, even if their content failed. */
 async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
   const policies = await listObjects<ReloadPolicy>(kube, POLICIES);
-  const releases = policies.flatMap(({ metadata: { namespace }, status }) =>
-    (status?.releases ?? [])
-      .filter(({ state }) => state === 'Failed')
-      .map(({ owner, message }) => ({
-        description: `undo the release of ${owner} in ${namespace} first, since its pods start now, and its first one failed: ${message}`,
-      })),
-  );
-  const edits = policies
+  return policies
     .filter(({ status }) => status?.phase === 'Degraded' || status?.reasons?.some(({ reason }) => reason === 'HeldByUndo'))
     .map(({ metadata: { namespace, name }, status }) => ({
       description: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
     }));
-  return [...releases, ...edits];
 }
 
 async function deleteWebhooks(kube: Kube): Promise<readonly RemovalStep[]> {
@@ -105,27 +96,6 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
   return steps.length === 0
     ? []
     : [...steps, { description: 'operators that have to end first', run: () => poll(arePodsGone, DELETION_TIMEOUT_MS) }];
-}
-
-/** Removes our scheduling gates. Without the operator, these pods would stay Pending. */
-async function ungatePods(kube: Kube): Promise<readonly RemovalStep[]> {
-  const pods = await listObjects<Pod>(kube, PODS, {}, 'status.phase=Pending');
-  const isOurs = ({ name }: { readonly name: string }) => name.startsWith(KEY_PREFIX);
-  return pods
-    .filter(({ spec }) => spec.schedulingGates?.some(isOurs))
-    .map(({ metadata, spec }) => ({
-      description: 'pods that waited for a release, and start now',
-      run: () =>
-        kube.patch(
-          objectPath(PODS, metadata),
-          {
-            metadata: { labels: { [HELD_LABEL]: null } },
-            spec: { schedulingGates: spec.schedulingGates?.filter((gate) => !isOurs(gate)) },
-          },
-          'merge',
-          { query: MANAGER },
-        ),
-    }));
 }
 
 /**

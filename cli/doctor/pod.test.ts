@@ -28,11 +28,6 @@ test('of a pod that is well nothing is wrong', () => {
   assert.deepEqual(wrongOf(POD), []);
 });
 
-test('of a pod that waits for a release only that is said', () => {
-  const held = withSpec({ schedulingGates: [{ name: 'fleetreload.dev/wave' }] });
-  assert.deepEqual(wrongOf(held), ['it waits for the first pod of its release: see until when, and what to do, by get web']);
-});
-
 const signalsProxy = aPolicy(healthy, 'web', { handle: { signal: { process: 'envoy', container: 'proxy' } } });
 /** With a native sidecar of its own. */
 const proxied = (runAsUser: number) =>

@@ -3,7 +3,7 @@
 
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { identify, policiesSelecting, provingPolicy, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
+import { identify, policiesSelecting, sidecarOf, conflictWith } from '../../lib/inject/claim.ts';
 import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { allContainers, type PodManifest } from '../../lib/inject/pod-spec.ts';
@@ -46,15 +46,6 @@ export function checkPod(
     });
     return selectingPolicies.length === 1 ? findings : findings.map((it) => ({ ...it, title: `${name}: ${it.title}` }));
   });
-  // A scheduling gate holds the pod until the first pod of a new pod template (a release) has passed. The pod does not run yet.
-  if (strippedPod.isHeld) {
-    const name = provingPolicy(identify(pod.metadata), policies)?.metadata.name ?? selectingPolicies[0]?.metadata.name;
-    const problem = `it waits for the first pod of its release: see until when, and what to do, by get ${name}`;
-    return [
-      { title: selectedTitle, problem: null },
-      { title: 'it may start', problem },
-    ];
-  }
   return [{ title: selectedTitle, problem: null }, ...policyFindings];
 }
 

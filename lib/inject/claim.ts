@@ -7,7 +7,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf, type Pod } from '../kube/pods.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
-import { SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
+import { INJECT_LABEL, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */
@@ -27,14 +27,17 @@ export function replacingPolicy(pod: Selectable, policies: readonly ReloadPolicy
   return policiesSelecting(pod, policies).find(replacesPods) ?? null;
 }
 
-/** Whether new pods of a release (a new pod template) wait until its first pod has run well. */
-export function provesReleases(policy: ReloadPolicy): boolean {
-  return policy.spec.releases === 'Canary' && !takesNoPods(policy);
-}
-
-/** Returns the oldest policy that selects the pod and has `releases: Canary`. */
-export function provingPolicy(pod: Selectable, policies: readonly ReloadPolicy[]): ReloadPolicy | null {
-  return policiesSelecting(pod, policies).find(provesReleases) ?? null;
+/**
+ * The one policy that holds a workload's new templates to its waves: the policy that replaces the pods, or else the oldest. A `Template` fits
+ * the first argument. `isLabelled`: the namespace has our label, so the webhook also gets pods that have none.
+ */
+export function boundingPolicy({ labels, owner }: Selectable, policies: readonly ReloadPolicy[], isLabelled: boolean): ReloadPolicy | null {
+  const selecting = policiesSelecting({ labels, owner }, policies);
+  const policy = selecting.find(replacesPods) ?? selecting[0];
+  if (policy === undefined || !(labels[INJECT_LABEL] === 'true' || (isLabelled && labels[INJECT_LABEL] !== 'false'))) return null;
+  const { spec, status } = policy;
+  const hasConflict = status?.reasons?.some(({ reason }) => reason === 'PolicyConflict') === true;
+  return spec.releases === 'None' || spec.leave === true || status?.stableRevision === undefined || hasConflict ? null : policy;
 }
 
 type OwnerMetadata = {

@@ -24,7 +24,6 @@ export type PodSpec = {
   readonly hostNetwork?: boolean | undefined;
   readonly dnsPolicy?: string | undefined;
   readonly nodeName?: string | undefined;
-  readonly schedulingGates?: readonly { readonly name: string }[] | undefined;
   readonly nodeSelector?: Readonly<Record<string, string>> | undefined;
   readonly os?: { readonly name: string } | undefined;
   /** The resources of all containers together. */

@@ -38,10 +38,6 @@ export const LEFT_OUT_ANNOTATION = 'fleetreload.dev/left-out';
 export const DETACHED = 'released-';
 export const TEMPLATE_HASH = 'pod-template-hash';
 
-/** The scheduling gate of a pod that waits for the first pod of a new template. HELD_LABEL is set as long as the gate. */
-export const WAVE_GATE = 'fleetreload.dev/wave';
-export const HELD_LABEL = 'fleetreload.dev/held';
-
 /** Without it, a cluster autoscaler keeps a node for a pod that no ReplicaSet has. */
 export const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';
 

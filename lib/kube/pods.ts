@@ -20,7 +20,6 @@ import {
   sizeOfText,
   TEMPLATE_HASH,
   UNPINNABLE_ANNOTATION,
-  WAVE_GATE,
 } from './pod-marks.ts';
 import { optionalIn, readOnceIn, type Referring, referencesIn, variablesIn } from './references.ts';
 import {
@@ -88,8 +87,6 @@ export type Pod = {
   readonly isDetached?: true;
   /** The pod is detached and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
   readonly isOrphan?: true;
-  /** The pod has our scheduling gate: it waits for the first pod of its release. */
-  readonly isHeld?: true;
   /** The pod had the annotation SAFE_TO_EVICT when we first saw it. */
   readonly saysEviction?: true;
   /** The pod has activeDeadlineSeconds set already. */
@@ -131,7 +128,6 @@ export type RawPod = KubeObject & {
     readonly nodeName?: string;
     readonly restartPolicy?: string;
     readonly activeDeadlineSeconds?: number;
-    readonly schedulingGates?: readonly { readonly name: string }[];
     readonly securityContext?: { readonly runAsUser?: number };
     readonly initContainers?: readonly RawContainer[];
     readonly containers?: readonly RawContainer[];
@@ -174,7 +170,6 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     node: spec?.nodeName ?? null,
     ip: status?.podIP ?? null,
     ...ownerOf(metadata),
-    ...(spec?.schedulingGates?.some(({ name }) => name === WAVE_GATE) && { isHeld: true }),
     ...sidecars,
     containers: (status?.containerStatuses ?? [])
       .filter(({ name }) => !isSidecar(name))

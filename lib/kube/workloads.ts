@@ -1,8 +1,9 @@
 /** Reduces workloads and their pod templates (ReplicaSets, ControllerRevisions) to the fields that the operator needs. */
 
 import { createHash } from 'node:crypto';
+import type { Bound } from '../../operator/plan/situation.ts';
 import { cut } from '../text/cut.ts';
-import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER } from './pod-marks.ts';
+import { boundLabels, controllerIn, controllerUid, SIDECAR_CONTAINER, TEMPLATE_HASH } from './pod-marks.ts';
 import type { KubeObject } from './watch-events.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
@@ -31,6 +32,12 @@ export type Workload = {
   readonly stuckSince?: number;
   /** The controller has not observed the last change yet, which may be a new template. */
   readonly isChanging?: true;
+  /** A Deployment's `spec.paused`. */
+  readonly isPaused?: true;
+  /** The workload cannot go in waves: its strategy is Recreate, or Flagger or Kruise drives it. */
+  readonly ownPace?: 'Recreate' | 'Driven';
+  /** With Recreate: the `digest` of the template that it wants. */
+  readonly digest?: string;
   /** Somebody wrote the sidecar into its template, by hand or by `kubectl reload inject`. */
   readonly hasSidecar?: true;
 };
@@ -51,15 +58,17 @@ type IntOrPercent = number | string;
 export type RawWorkload = KubeObject & {
   readonly metadata: {
     readonly generation?: number;
-    readonly ownerReferences?: readonly { readonly uid?: string; readonly controller?: boolean }[];
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly ownerReferences?: readonly { readonly apiVersion?: string; readonly uid?: string; readonly controller?: boolean }[];
   };
   readonly spec?: {
     readonly replicas?: number;
+    readonly paused?: boolean;
     readonly minReadySeconds?: number;
     readonly strategy?: RawStrategy;
     readonly updateStrategy?: RawStrategy;
     readonly ordinals?: { readonly start?: number };
-    readonly template?: { readonly spec?: { readonly initContainers?: readonly { readonly name: string }[] } };
+    readonly template?: PodTemplate & { readonly spec?: { readonly initContainers?: readonly { readonly name: string }[] } };
   };
   readonly status?: {
     readonly observedGeneration?: number;
@@ -85,6 +94,9 @@ export function stripWorkload(kind: (typeof WORKLOADS)[number]['kind'], { metada
   const keepsPods = keepsPodsOf(kind, spec, status);
   const failure = status?.conditions?.find((it) => it.type === 'ReplicaFailure' && it.status === 'True');
   const controller = controllerUid(metadata.ownerReferences);
+  const isDriven =
+    metadata.ownerReferences?.some(({ apiVersion }) => apiVersion?.startsWith('flagger.app/')) ||
+    Object.keys(metadata.annotations ?? {}).some((key) => key.includes('rollouts.kruise.io/'));
   return {
     namespace: metadata.namespace ?? '',
     owner: `${kind} ${metadata.name}`,
@@ -97,6 +109,9 @@ export function stripWorkload(kind: (typeof WORKLOADS)[number]['kind'], { metada
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
     ...(failure === undefined ? { stuck: null } : stuckFor(failure.message, failure.lastTransitionTime)),
     ...((status?.observedGeneration ?? 0) < (metadata.generation ?? 0) && { isChanging: true }),
+    ...(spec?.paused === true && { isPaused: true }),
+    ...(spec?.strategy?.type === 'Recreate' && { ownPace: 'Recreate', digest: digestTemplate(spec.template) }),
+    ...(isDriven && { ownPace: 'Driven' }),
     ...(spec?.template?.spec?.initContainers?.some(({ name }) => name === SIDECAR_CONTAINER) && { hasSidecar: true }),
   };
 }
@@ -164,7 +179,23 @@ export type Template = {
   readonly isBack: boolean;
   /** When its owner began to make pods from it, as far as we saw. */
   readonly since: number;
+  /** Of a ReplicaSet: its `spec.replicas`. */
+  readonly size?: number;
+  /** Of a ReplicaSet: the replicas that its Deployment wanted at the last write of `size`. */
+  readonly desired?: number;
+  /** Of a ReplicaSet: a digest of its whole pod template. */
+  readonly digest?: string;
+  readonly bound?: Bound;
 };
+
+/** The label with a ReplicaSet's `Bound`. It is no annotation, because `kubectl rollout undo` copies those to the Deployment and its later sets. */
+export const BOUND_LABEL = 'fleetreload.dev/reach';
+
+/** Reads a label such as `candidate.2`. Null for any other text. */
+export function parseBound(label: string | undefined): Bound | null {
+  const [, role, pods] = /^(candidate|refused|stable|rest)\.(\d{1,9})$/.exec(label ?? '') ?? [];
+  return role === undefined ? null : { role: role as Bound['role'], pods: Number(pods) };
+}
 
 export const TEMPLATES = [
   { kind: 'ReplicaSet', plural: 'replicasets' },
@@ -182,12 +213,13 @@ type PodTemplate = { readonly metadata?: { readonly labels?: Readonly<Record<str
 export type RawTemplate = KubeObject &
   Owned & {
     /** A ReplicaSet has its template here. */
-    readonly spec?: { readonly template?: PodTemplate };
+    readonly spec?: { readonly template?: PodTemplate; readonly replicas?: number };
     /** A ControllerRevision has its template here. */
     readonly data?: { readonly spec?: { readonly template?: PodTemplate } };
     readonly revision?: number;
   };
 
+const DESIRED_ANNOTATION = 'deployment.kubernetes.io/desired-replicas';
 const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
 /** The numbers that a ReplicaSet had before: its Deployment has gone back to it. */
 const REVISION_HISTORY_ANNOTATION = 'deployment.kubernetes.io/revision-history';
@@ -199,6 +231,7 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
   const template = spec?.template ?? data?.spec?.template;
   const number = revision ?? (Number(annotations[REVISION_ANNOTATION]) || 0);
   const isRenumbered = before !== undefined && before.number !== number;
+  const bound = parseBound(metadata.labels?.[BOUND_LABEL]);
   return {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
@@ -209,6 +242,12 @@ export function stripTemplate({ metadata, spec, data, revision }: RawTemplate, b
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
     isBack: annotations[REVISION_HISTORY_ANNOTATION] !== undefined || before?.isBack === true || isRenumbered,
     since: isRenumbered ? now() : (before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0)),
+    ...(spec !== undefined && {
+      size: spec.replicas ?? 1,
+      desired: Number(annotations[DESIRED_ANNOTATION]) || 0,
+      digest: before?.digest ?? digestTemplate(template),
+    }),
+    ...(bound !== null && { bound }),
   };
 }
 
@@ -239,5 +278,11 @@ function digestSpec(spec: object): string {
     if (key === 'name' || key === 'secretName') return value.replace(KUSTOMIZE_SUFFIX, '');
     return key === 'value' && DIGEST.test(value) ? '' : value;
   });
+  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+}
+
+/** Equal for a Deployment's template and for the ReplicaSet that was made from it, which has one label more. */
+function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
+  const text = JSON.stringify([{ ...metadata, labels: { ...metadata?.labels, [TEMPLATE_HASH]: undefined } }, spec]);
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }

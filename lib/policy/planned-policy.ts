@@ -28,6 +28,7 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
     deadlineMs: millis(spec.deadline),
     onFailure: spec.onFailure,
     onNewRevision: spec.onNewRevision,
+    releases: spec.releases ?? 'WithConfig',
     gates: mapGates(spec.gates, (kind, entry) => kind.plan(entry)),
   };
 }

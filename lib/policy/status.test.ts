@@ -111,19 +111,6 @@ function progresses(): fc.Arbitrary<Progress> {
       ),
     ),
     templates: fc.array(plain({ owner: words(60), template: words(60), spec: revision, revision }), { maxLength: 5 }),
-    releases: fc.array(
-      plain({
-        owner: words(60),
-        template: words(60),
-        spec: revision,
-        state: fc.constantFrom('Proving', 'Failed', 'Passed'),
-        revision: fc.option(revision),
-        since: at,
-        readyAt: fc.option(at),
-        message: fc.option(words(LISTED_MESSAGE_MAX)),
-      }),
-      { maxLength: 3 },
-    ),
     edits: fc.array(
       plain({
         revision,

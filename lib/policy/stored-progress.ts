@@ -3,37 +3,12 @@
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { Millis, Progress, ProvenRelease, Reason, Share, StartCause } from '../../operator/plan/situation.ts';
+import type { Millis, Progress, Reason, Share, StartCause } from '../../operator/plan/situation.ts';
 import { APPROVED_BY_MAX } from '../../crds/rollout.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
 import { WAVES_MAX } from '../../crds/action.ts';
 import { readFailure, readReason, sayReasons } from '../../operator/plan/reasons.ts';
 import type { ObservedEdit } from '../../operator/plan/progress.ts';
-
-type StoredRelease = NonNullable<ReloadPolicyStatus['releases']>[number];
-
-export function storeRelease({ owner, template, spec, state, revision, since, readyAt, message }: ProvenRelease): StoredRelease {
-  return {
-    owner,
-    template,
-    spec,
-    state,
-    ...(revision !== null && { revision }),
-    since: timeOf(since),
-    ...(readyAt !== null && { readyAt: timeOf(readyAt) }),
-    ...(message !== null && { message: cut(message, LISTED_MESSAGE_MAX) }),
-  };
-}
-
-function readRelease({ revision, since, readyAt, message, ...rest }: StoredRelease): ProvenRelease {
-  return {
-    ...rest,
-    revision: revision ?? null,
-    since: Date.parse(since),
-    readyAt: readyAt === undefined ? null : Date.parse(readyAt),
-    message: message ?? null,
-  };
-}
 
 /** The newest RECENT_QUARANTINED_COUNT quarantined revisions keep their whole message. Older messages are cut to OLD_MESSAGE_MAX. */
 const RECENT_QUARANTINED_COUNT = 4;
@@ -83,7 +58,6 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     })),
     undone: status.undone ?? null,
     templates: status.templates ?? [],
-    releases: (status.releases ?? []).map(readRelease),
     renewed: (status.renewed ?? []).map(({ source, digest, at }) => ({ source, digest, at: parseTime(at) })),
     edits: (status.edits ?? []).map(({ revision, at, first = false, pods, ready, wave = null, message = null }) => ({
       revision,
@@ -120,7 +94,6 @@ export function storeProgress(progress: Progress): ReloadPolicyStatus {
     heard,
     undone,
     templates,
-    releases,
     edits,
     renewed,
     request,
@@ -150,7 +123,6 @@ export function storeProgress(progress: Progress): ReloadPolicyStatus {
     ...(heard.length > 0 && { heard: acknowledgedOf(progress) }),
     ...(undone !== null && { undone }),
     ...(templates.length > 0 && { templates: [...templates] }),
-    ...(releases.length > 0 && { releases: releases.map(storeRelease) }),
     ...(renewed.length > 0 && {
       // Sources that are gone come first in the list, so they are dropped first.
       renewed: renewed.slice(-SOURCES_MAX).map(({ source, digest, at }) => ({ source, digest, ...(at !== null && { at: timeOf(at) }) })),

@@ -36,9 +36,7 @@ export function planExemptions(
   if (situation.isLeaving === true || situation.isObserving === true) return EMPTY_PLAN;
   const isPinning = isReplacing(policy);
   const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
-  const activePods = selected.filter(
-    ({ phase, terminating, isJob, isHeld }) => phase !== 'ended' && !terminating && isJob !== true && isHeld !== true,
-  );
+  const activePods = selected.filter(({ phase, terminating, isJob }) => phase !== 'ended' && !terminating && isJob !== true);
   const pollTimes: number[] = [];
   const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner);
   const workloads = [...newestTemplates(templates)].flatMap(([owner, { name: template, labels }]): readonly StartingWorkload[] => {

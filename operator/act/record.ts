@@ -134,7 +134,6 @@ function significantFields(status: ReloadPolicyStatus | undefined) {
       status.heard,
       status.undone,
       status.templates,
-      status.releases,
       // How many pods started on an edit is a count.
       (status.edits ?? []).map(({ pods: _pods, ready: _ready, ...edit }) => edit),
       status.renewed,

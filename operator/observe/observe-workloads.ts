@@ -1,14 +1,13 @@
 /** Observes the workloads of the selected pods: their pod templates, and their releases. A release is a workload's change to a new pod spec. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { provesReleases, replacesPods } from '../../lib/inject/claim.ts';
+import { replacesPods } from '../../lib/inject/claim.ts';
 import { lacksPods } from '../../lib/kube/kube-events.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
-import { type PodInput, podRevisions } from './restarting-pods.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
-import type { HeldPod, Millis, NewestTemplate, Progress, Release, Releases, StartedPod, TargetPod } from '../plan/situation.ts';
+import type { Millis, NewestTemplate, Progress, TargetPod } from '../plan/situation.ts';
 import type { Context } from '../runtime/context.ts';
 
 /** The pods that a policy selects, and their workloads. */
@@ -113,71 +112,4 @@ function replacesUntil(pods: readonly Pod[], changedAt: Millis): Millis {
 
 function isStartingOrEnding({ terminating, containers }: Pod): boolean {
   return terminating || containers.length === 0 || containers.some(({ ready }) => !ready);
-}
-
-/** Deployments whose pods get another spec, for a policy with `releases: Canary`. Undefined for other policies. */
-export function releasesUnderWay(
-  policy: ReloadPolicy,
-  { selected, newest, templates, workloadOf }: Workloads,
-  input: Pick<PodInput, 'contents' | 'stable'>,
-): Releases | undefined {
-  if (!provesReleases(policy)) return undefined;
-  const templateOf = createTemplateLookup(templates);
-  const activePods = selected.filter(({ phase, terminating, isJob }) => phase !== 'ended' && !terminating && isJob !== true);
-  const unpassedReleases = (policy.status?.releases ?? []).filter(({ state }) => state !== 'Passed');
-  const isOfUnpassedRelease = (pod: Pod) => unpassedReleases.some((it) => it.owner === pod.owner && it.spec === templateOf(pod)?.spec);
-  const adviceByUnfitOwner = new Map(
-    [...new Set(activePods.map(({ owner }) => owner))].flatMap((owner) => whyNotHoldable(owner, workloadOf)),
-  );
-  const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner);
-  const underWay = newest.map(({ owner, template, spec, changedAt, isBack }): Release => {
-    const isNew = (pod: Pod) => templateOf(pod)?.spec === spec;
-    const pods = podsByOwner.get(owner) ?? [];
-    const newPods = pods.filter(isNew);
-    const olderPods = pods.filter((pod) => !isNew(pod) && pod.isHeld !== true);
-    const passedPods = olderPods.filter((pod) => !isOfUnpassedRelease(pod));
-    // If one release follows another, there may be no other pods that serve.
-    const older = passedPods.length > 0 ? passedPods : olderPods.filter(({ readySince }) => readySince !== undefined);
-    return {
-      owner,
-      template,
-      spec,
-      changedAt,
-      isBack,
-      isFit: !adviceByUnfitOwner.has(owner),
-      held: newPods.filter(({ isHeld }) => isHeld).map((pod) => heldPod(pod, input)),
-      started: newPods.filter(({ isHeld, isDetached }) => isHeld !== true && isDetached !== true).map(startedPod),
-      older: { pods: older.length, ready: older.filter(({ readySince }) => readySince !== undefined).length },
-      wanted: workloadOf(owner)?.wanted ?? 0,
-      startupMs: Math.max(0, ...newPods.map(({ startupMs = 0 }) => startupMs)),
-    };
-  });
-  return { unfit: [...adviceByUnfitOwner.values()].filter((message) => message !== ''), underWay };
-}
-
-/** Returns an entry `[owner, advice]` if the workload's new pods cannot be held. The advice is '' if no setting would help. */
-function whyNotHoldable(owner: string | null, workloadOf: Workloads['workloadOf']): readonly (readonly [string, string])[] {
-  if (owner === null) return [];
-  const workload = workloadOf(owner);
-  // A StatefulSet already waits for each pod. A Deployment with one pod has no other pod to serve during the wait.
-  if (workload === undefined || !owner.startsWith('Deployment ') || workload.wanted < 2) return [[owner, '']];
-  return workload.unavailable === 0 ? [] : [[owner, `${owner} needs strategy.rollingUpdate.maxUnavailable: 0`]];
-}
-
-function heldPod(pod: Pod, input: Pick<PodInput, 'contents' | 'stable'>): HeldPod {
-  const { uid, bornAt, slot } = pod;
-  return { uid, bornAt, on: slot === undefined ? null : podRevisions(pod, input) };
-}
-
-function startedPod({ uid, name, bornAt, readySince, firstReadyAt, unreadySince, containers }: Pod): StartedPod {
-  const restarts = containers.flatMap(({ starts }) => starts.slice(1)).filter((at) => firstReadyAt !== undefined && at > firstReadyAt);
-  return {
-    uid,
-    name,
-    bornAt,
-    ready: readySince !== undefined,
-    firstReadyAt: firstReadyAt ?? null,
-    unreadySince,
-    restarts: restarts.length,
-  };
 }

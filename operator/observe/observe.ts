@@ -22,11 +22,21 @@ import { findConflict, waitForTurn } from './other-policies.ts';
 import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
 import { editedSince, restlessSources } from './edits.ts';
 import { observePods } from './observe-pods.ts';
-import { observeWorkloads, releasesUnderWay } from './observe-workloads.ts';
+import { observeWorkloads } from './observe-workloads.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { renewalFirst, regroup } from './derived-revisions.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
-import { heldBy, heldByPreflight, isNewChange, type Judged, judgedSpec, sourceOf, skippedReading, withSources } from './source-state.ts';
+import {
+  changesTogether,
+  heldBy,
+  heldByPreflight,
+  isNewChange,
+  type Judged,
+  judgedSpec,
+  sourceOf,
+  skippedReading,
+  withSources,
+} from './source-state.ts';
 import { freezeOf, windowNow } from '../../lib/policy/windows.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
@@ -121,7 +131,6 @@ export async function observe(key: string, context: Context): Promise<Observed |
   const podInput = { policy, planned: plannerPolicy, progress, workloads, reading, contents, hasConflict, now };
   const { addresses, isReplacing, situation } = observePods(podInput, context);
   const { restart, restartOn } = policy.spec.handle;
-  const releases = hasConflict ? undefined : releasesUnderWay(policy, workloads, { contents, stable: progress?.stable ?? null });
   const isKept = (revision: string | null) => contents.some((it) => it.name === revision);
   return {
     policy,
@@ -142,7 +151,7 @@ export async function observe(key: string, context: Context): Promise<Observed |
       ...situation,
       policy: isReplacing && restartOn ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) } : plannerPolicy,
       edited: editedSince(context.cache.bursts, uid, reading, progress, now),
-      source: (isObserving ? null : held) ?? sourceOf(reading, isRenewal),
+      source: (isObserving ? null : held) ?? sourceOf(reading, isRenewal, changesTogether(regroupedPolicy, reading)),
       ...(renewed !== undefined && { renewed }),
       ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
       ...(context.webhookPods.areDown() && { isWebhookAway: true }),
@@ -161,7 +170,6 @@ export async function observe(key: string, context: Context): Promise<Observed |
         return { ...newest, ranOn: isKept(ranOn) ? ranOn : null };
       }),
       ...(workloads.isChanging && { isChanging: true }),
-      ...(releases !== undefined && { releases }),
       measured: context.gates.measured(policy),
       bootable,
     },

@@ -38,9 +38,9 @@ export async function withOtherWorkloads(pods: readonly Pod[], { workloadFor }: 
   return { pods: found, workloads };
 }
 
-/** The pod counts in rollouts: it has not ended, and is not terminating, detached from its ReplicaSet, or held by our scheduling gate. A Job's pod has nothing to reload. */
+/** The pod counts in rollouts: it has not ended, and is not terminating or detached from its ReplicaSet. A Job's pod has nothing to reload. */
 export function isTargetPod(pod: Pod): boolean {
-  return isThere(pod) && pod.isDetached !== true && pod.isHeld !== true && pod.isJob !== true;
+  return isThere(pod) && pod.isDetached !== true && pod.isJob !== true;
 }
 
 /** Counts the active pods of Jobs. The operator does not change them. */

@@ -100,10 +100,20 @@ export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
     : { generation: metadata.generation ?? 0, change: spec.change };
 }
 
-export function sourceOf(reading: Reading, isRenewal = false): Source {
+/** Whether a source with `together: true` differs from stable. */
+export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading): boolean {
+  const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
+  if (reading.kind !== 'present' || stable === undefined) return false;
+  return sourcesOf(spec.sources).some(({ kind, name, together }) => {
+    const [before, after] = [stable, reading.revision].map(({ sources }) => sources.find((it) => it.kind === kind && it.name === name));
+    return together === true && (before?.digest ?? null) !== (after?.digest ?? null);
+  });
+}
+
+export function sourceOf(reading: Reading, isRenewal = false, isTogether = false): Source {
   switch (reading.kind) {
     case 'present':
-      return { kind: 'present', revision: reading.revision.name, ...(isRenewal && { isRenewal }) };
+      return { kind: 'present', revision: reading.revision.name, ...(isRenewal && { isRenewal }), ...(isTogether && { isTogether }) };
     case 'unknown':
       return { kind: 'unknown', message: reading.message };
     case 'held':

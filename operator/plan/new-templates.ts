@@ -35,14 +35,14 @@ export function unknownTemplates({ newest, progress, now }: Pick<Snapshot, 'newe
  * reloads and had no recent release.
  */
 export function nextTemplateUntil(snapshot: Snapshot): Millis | null {
-  const { edited, newest, now, releases, owners, isReplacingNext = false, isChanging = false, source } = snapshot;
+  const { edited, newest, now, policy, owners, isReplacingNext = false, isChanging = false, source } = snapshot;
   const isRenewal = source.kind === 'present' && source.isRenewal === true;
   if (edited === null || isRenewal) return null;
   const until = edited.last + (isChanging ? CONTROLLER_TIMEOUT_MS : TEMPLATE_WAIT_MS);
   if (now >= until) return null;
   const recent = newest.filter((it) => isNewTemplate(it, now));
   const onlyReloads = owners === undefined && !isReplacingNext;
-  if (onlyReloads && releases === undefined && recent.length === 0) return null;
+  if (onlyReloads && policy.releases !== 'All' && recent.length === 0) return null;
   // The template changed after the edit, or just before it. A rollback to an older template does not count.
   const hasArrived = recent.some(({ changedAt, isBack }) => !isBack && edited.first < changedAt + TEMPLATE_WAIT_MS + SECOND_MS);
   if (hasArrived || unknownTemplates(snapshot).length > 0) return null;

@@ -41,6 +41,8 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
     measure: null,
     gates: [],
     restarts: null,
+    sets: [],
+    held: [],
     wakeAt: judged?.wakeAt ?? null,
   };
 }

@@ -11,7 +11,6 @@ import type { Assignment, Millis, Plan, Progress, Situation, StepResult } from '
 import { acknowledgeAction } from './steps/actions.ts';
 import { awaitReturn, reconsider, rest } from './steps/between-rollouts.ts';
 import { judgeGates, planMeasurement } from './steps/measured-gates.ts';
-import { proveReleases } from './steps/prove-release.ts';
 import { followTemplates } from './steps/release.ts';
 import { takeRequest } from './steps/requests.ts';
 import { followSources } from './steps/start.ts';
@@ -25,7 +24,7 @@ const HELD_POLL_MS: Millis = 30_000;
 
 /** Decides what every pod should run, and when to reconcile again. The same situation always gives the same plan. A reconcile opens at most one wave. */
 export function plan(situation: Situation): Plan {
-  return proveReleases(situation, planRollout(situation));
+  return planRollout(situation);
 }
 
 /**
@@ -46,6 +45,8 @@ function planRollout(situation: Situation): Plan {
     assignments,
     answer,
     restarts,
+    sets: [],
+    held: [],
     measure: planMeasurement(view, assignments),
     gates: progress.bakeStartedAt === null ? [] : judgeGates(view),
     wakeAt: earliest([

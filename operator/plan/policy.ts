@@ -29,6 +29,8 @@ export type Policy = {
   readonly deadlineMs: Millis;
   readonly onFailure: 'Rollback' | 'Pause';
   readonly onNewRevision: 'Supersede' | 'Finish';
+  /** Which new pod templates go in waves: those that come with other content, all, or none. */
+  readonly releases: 'WithConfig' | 'All' | 'None';
   /** The measured gates. The readiness gate is always on, and is not in this list. */
   readonly gates: readonly Gate[];
 };

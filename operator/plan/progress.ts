@@ -34,8 +34,6 @@ export type Progress = {
   readonly undone: Revision | null;
   /** The revision of each template's pods, newest template first. A template that has the candidate came together with it, as a release. */
   readonly templates: readonly TemplateRevision[];
-  /** With `releases: Canary`, releases that are under way, and those that failed. */
-  readonly releases: readonly ProvenRelease[];
   /** The renewed sources, each with the digest that pods should have. */
   readonly renewed: readonly Renewed[];
   /** The results of edits in `mode: Observe`, oldest first. The last one is the current content. */
@@ -69,22 +67,6 @@ export type TemplateRevision = {
   readonly revision: Revision;
   /** Another revision came before all pods had this one. Pods of the template keep it, and have it again if their workload goes back. */
   readonly isOvertaken?: true | undefined;
-};
-
-/**
- * A Deployment's new template under `releases: Canary`.
- * `Proving`: the new pods wait for the first one. `Failed`: they wait until the release is undone. `Passed`: no pod waits. `since`: when the state began.
- * `readyAt`: when the first pod was Ready. `revision`: the config of the new pods. `message`: why the release failed, or why no pod waited.
- */
-export type ProvenRelease = {
-  readonly owner: string;
-  readonly template: string;
-  readonly spec: string;
-  readonly state: 'Proving' | 'Failed' | 'Passed';
-  readonly revision: Revision | null;
-  readonly since: Millis;
-  readonly readyAt: Millis | null;
-  readonly message: string | null;
 };
 
 /** `at`: when the replacement of pods for this digest began. Null for the digest that the policy saw first. */
@@ -151,7 +133,6 @@ export const INITIAL_PROGRESS: Progress = {
   heard: [],
   undone: null,
   templates: [],
-  releases: [],
   edits: [],
   renewed: [],
   request: null,

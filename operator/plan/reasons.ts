@@ -74,21 +74,6 @@ const REASONS = {
     ({ revision, names }) =>
       `${revision} came with a release of ${sayNames(names)}: new pods start with it, and older ones keep what they have`,
   ),
-  ReleaseStarting: reason(
-    ['names', 'at'],
-    ({ names, at }) => `${sayNames(names)} has a new version: its first pod starts, and the others wait for it since ${at}`,
-  ),
-  ReleaseProving: reason(
-    ['names', 'at'],
-    ({ names, at }) =>
-      `the first pod of the new version of ${sayNames(names)} is Ready and proves itself: the others wait for it until ${at} at the latest`,
-  ),
-  ReleaseStopped: reason(
-    ['names', 'at', 'text'],
-    ({ names, at, text }) =>
-      `the new version of ${sayNames(names)} failed, so its first pod was deleted, and its other pods wait since ${at}: ${text}. Undo it by kubectl rollout undo ${names.join('').replace('Deployment ', 'deployment/')}, or release a fix`,
-  ),
-  ReleaseUnheld: reason(['text'], ({ text }) => `releases: Canary holds no pods: ${text}`),
   AwaitingStablePods: reason(
     ['revision'],
     ({ revision }) => `${revision} is tried once more when the pods on stable have been healthy for a while`,

@@ -9,7 +9,6 @@ export type {
   Acknowledged,
   Outcome,
   Progress,
-  ProvenRelease,
   Quarantined,
   Renewed,
   Attribution,
@@ -50,8 +49,6 @@ export type Situation = {
   readonly newest: readonly NewestTemplate[];
   /** A workload has a change that its controller has not observed yet, so another template may follow. */
   readonly isChanging?: boolean;
-  /** Releases whose first pod has to prove itself. Absent for a policy without `releases: Canary`. */
-  readonly releases?: Releases;
   /** The PodDisruptionBudgets that cover the pods. Empty if pods reload, because a reload is no disruption. */
   readonly budgets: readonly Budget[];
   /** The measurements of the open wave's bake. Null before the first one. */
@@ -123,43 +120,6 @@ export type NewestTemplate = {
   readonly ranOn: Revision | null;
 };
 
-export type Releases = {
-  /** For each Deployment whose new pods cannot be held: the setting that it needs. */
-  readonly unfit: readonly string[];
-  readonly underWay: readonly Release[];
-};
-
-/** A Deployment whose pods get another spec. */
-export type Release = Pick<NewestTemplate, 'owner' | 'template' | 'spec' | 'changedAt' | 'isBack'> & {
-  /** The Deployment keeps all older pods until new ones are Ready. */
-  readonly isFit: boolean;
-  /** New pods that wait, unscheduled. */
-  readonly held: readonly HeldPod[];
-  /** The other new pods. */
-  readonly started: readonly StartedPod[];
-  /** Counts the pods of older templates that passed their release. If there are none, it counts the older pods that are Ready. */
-  readonly older: { readonly pods: number; readonly ready: number };
-  /** How many pods the Deployment wants. */
-  readonly wanted: number;
-  /** How long the startup probes of a new pod let the app take to start. */
-  readonly startupMs: Millis;
-};
-
-/** `on`: the known revisions whose objects the pod refers to. Null where it gets its config as it starts. */
-export type HeldPod = { readonly uid: Uid; readonly bornAt: Millis; readonly on: readonly Revision[] | null };
-
-export type StartedPod = {
-  readonly uid: Uid;
-  readonly name: string;
-  readonly bornAt: Millis;
-  readonly ready: boolean;
-  /** Null if the pod was never Ready. */
-  readonly firstReadyAt: Millis | null;
-  readonly unreadySince: Millis | null;
-  /** How often the pod's containers started after it was first Ready. */
-  readonly restarts: number;
-};
-
 /** A policy without `windows` is always open. `mistake`: the windows cannot be read, so none counts as open. */
 export type Window =
   | { readonly open: true; readonly changesAt: Millis | null }
@@ -208,19 +168,22 @@ export type Plan = {
   readonly answer: { readonly reload: string; readonly refused: string | null } | null;
   /** Null where sidecars bring the config. */
   readonly restarts: Restarts | null;
-  /** Absent for a policy without `releases: Canary`. */
-  readonly holding?: PodHolds;
+  /** The ReplicaSets that differ from what was observed. They are written in this order, up to the first write that fails. */
+  readonly sets: readonly SetChange[];
+  /** StatefulSets and DaemonSets whose controller may not delete healthy pods of older templates. `isDeciding`: a template waits for an edit. */
+  readonly held: readonly { readonly owner: string; readonly isDeciding: boolean }[];
 };
 
-/** Says which new pods of a release wait, start, or are deleted. */
-export type PodHolds = {
-  /** The templates, such as `web-5d9c7b`, whose new pods wait. */
-  readonly templates: readonly string[];
-  /** Pods that waited, and start now. */
-  readonly start: readonly Uid[];
-  /** Pods that failed, or wait with older config, and are deleted. Their successors wait. */
-  readonly remove: readonly Uid[];
-};
+/**
+ * The label `fleetreload.dev/reach: <role>.<pods>` on a ReplicaSet. The webhook keeps the set's size within it.
+ * - `candidate`, `refused`: at most `pods`.
+ * - `stable`: at least the Deployment's replicas minus `pods`.
+ * - `rest`: like `stable`, between rollouts. A Deployment without surge would lower the set before anybody has decided.
+ */
+export type Bound = { readonly role: 'candidate' | 'refused' | 'stable' | 'rest'; readonly pods: number };
+
+/** The bound and the size that a ReplicaSet should have. `template` is the ReplicaSet's name. */
+export type SetChange = { readonly owner: string; readonly template: string; readonly bound: Bound | null; readonly size: number };
 
 export type Restarts = {
   /** How many more new pods may start on the candidate. All others start on stable. */
@@ -239,8 +202,8 @@ export type Assignment = { readonly uid: Uid; readonly pod: string; readonly rev
 
 /** The sources' present content. `unknown`: reading failed. That is never a change. */
 export type Source =
-  /** `isRenewal`: the revision combines renewed content with the last good edit. */
-  | { readonly kind: 'present'; readonly revision: Revision; readonly isRenewal?: boolean }
+  /** `isRenewal`: the revision combines renewed content with the last good edit. `isTogether`: it changes a source with `together: true`. */
+  | { readonly kind: 'present'; readonly revision: Revision; readonly isRenewal?: boolean; readonly isTogether?: boolean }
   | { readonly kind: 'unknown'; readonly message: string }
   /** A source is missing, too large, or cannot be stored, or preflight holds it. Nothing new rolls out. */
   | { readonly kind: 'held'; readonly reason: SourceFault; readonly message: string };

@@ -103,8 +103,6 @@ function describeRequestEffect(before: Progress, after: Progress): string {
 
 /** The Event for a failure, for a candidate that was dropped, or for the policy's first stable revision. */
 function failedEvent(before: Progress, after: Progress): Event | null {
-  const hasStopped = (progress: Progress) => progress.reasons.some(({ reason }) => reason === 'ReleaseStopped');
-  if (hasStopped(after) && !hasStopped(before)) return warning('ReleaseStopped', sayReasons(after.reasons));
   const { rollout, candidate, stable, reasons, quarantined, failed } = after;
   const message = sayReasons(reasons);
   const known = before.quarantined;

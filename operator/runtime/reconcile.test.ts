@@ -127,7 +127,6 @@ test('among a quarter of a million references no sources are looked for, and the
 
 for (const [what, more] of [
   ['rolls back', {}],
-  ['proves releases', { releases: 'Canary' }],
   ['pins its pods', { pin: true }],
   ['leaves', { leave: true }],
 ] as const)

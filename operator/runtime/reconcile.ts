@@ -17,7 +17,6 @@ import { newlyAcknowledged, emitLeftOut, transitionsOf } from '../report/events.
 import { planExemptions, removeFailed } from '../act/exempt.ts';
 import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
-import { holdPods } from '../act/hold-pods.ts';
 import { offer, restart } from '../act/restart.ts';
 import type { RevisionContent, SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
@@ -57,8 +56,6 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   // The status is written before pods get anything: a crash between them repeats an assignment, and never forgets a wave.
   const { policy, requeueAt } = await record(observed, planned, exemptionPlan.exemptions, context);
   if (!context.lead.isLeading()) return null;
-  // The webhook waits for two answers about a new pod: whether it must wait (`holdPods`), and which revision it gets (`assign`).
-  const holdAgainAt = await holdPods(observed, planned.holding, context);
   const tryAgainAt = isObserving ? null : await assign(observed, planned, context);
   if (!context.lead.isLeading()) return null;
   context.gates.keep(policy, planned.measure);
@@ -74,7 +71,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   await keepHistory(observed, policy, planned, context);
   if (!isObserving) await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);
-  return earliest([planned.wakeAt, requeueAt, holdAgainAt, tryAgainAt, exemptionPlan.wakeAt]);
+  return earliest([planned.wakeAt, requeueAt, tryAgainAt, exemptionPlan.wakeAt]);
 }
 
 function trace({ policy, situation, pods }: Observed, planned: Plan, { traces, cache, reloads }: Context): void {

@@ -100,25 +100,14 @@ test('a pod that nobody makes again is never pinned: it would stay on that confi
   assert.deepEqual(results, ['none']);
 });
 
-test('a pod that has to wait for the first one of its release gets a gate and a label, beside its own', async () => {
-  const { answer } = aWebhook({ kind: 'none', message: 'none' }, undefined, true);
-  const object = { ...aPod, spec: { ...aPod.spec, schedulingGates: [{ name: 'example.com/quota' }] } };
-  const { patch } = answerIn((await answer(aReview({ object }))).body);
-  assert.deepEqual(patch, [
-    { op: 'add', path: '/spec/schedulingGates/1', value: { name: 'fleetreload.dev/wave' } },
-    { op: 'add', path: '/metadata/labels/fleetreload.dev~1held', value: 'true' },
-  ]);
-});
-
 /** `pinning`: the policy restarts its pods, and this is what becomes of one. */
-function aWebhook(injection: Injection | (() => never), pinning?: Pinning, isHeld = false) {
+function aWebhook(injection: Injection | (() => never), pinning?: Pinning) {
   const results: string[] = [];
   const asked: string[] = [];
   const logged: { readonly level: string }[] = [];
   const log = (level: string) => (fields: object) => void logged.push({ level, ...fields });
   const answer = createWebhook({
     inject: (_pod: PodManifest) => [typeof injection === 'function' ? injection() : injection],
-    holds: async () => isHeld,
     pin: async () => pinning ?? { kind: 'none', message: 'no pod restarts here' },
     policiesFor: async (namespace) => {
       asked.push(namespace);

@@ -1,8 +1,7 @@
 /**
- * The admission webhook's decision about a new pod. It can make three changes:
+ * The admission webhook's decision about a new pod. It can make two changes:
  * - Inject: add a sidecar for each policy that reloads the pod.
  * - Pin: point the pod at the immutable copies of one revision, for a policy that replaces pods.
- * - Hold: add a scheduling gate, until the first pod of the same new template (release) is healthy.
  */
 
 import { cut } from '../../lib/text/cut.ts';
@@ -14,7 +13,6 @@ import type { PinRequest, Pinning } from './pinning.ts';
 import { identify, isRecreatedByController, isReplacing, replacingPolicy } from '../../lib/inject/claim.ts';
 import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
-import { heldPod } from './hold-releases.ts';
 import { buildResponse, type PodReview, parseReview, patchOf } from './admission-review.ts';
 import type { PodManifest } from '../../lib/inject/pod-spec.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
@@ -25,8 +23,6 @@ export type ReviewOptions = {
   readonly policiesFor: FindPolicies;
   /** Pins a pod for a policy that replaces its pods. */
   readonly pin: (request: PinRequest) => Promise<Pinning>;
-  /** Whether the pod must wait for the first pod of its release. */
-  readonly holds: (pod: PodManifest, policies: readonly ReloadPolicy[], isHurried: boolean) => Promise<boolean>;
   readonly onAnswer: (result: ReviewResult, tookMs: number) => void;
   readonly log: Log;
   /** A monotonic clock, in ms. */
@@ -83,7 +79,7 @@ async function reviewPod(
   review: PodReview,
   isHurried: boolean,
   fields: object,
-  { inject, pin, policiesFor, holds }: ReviewOptions,
+  { inject, pin, policiesFor }: ReviewOptions,
 ): Promise<Verdict> {
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
@@ -97,11 +93,7 @@ async function reviewPod(
   // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
   const pinningPolicy =
     eligiblePolicy && (isReplacing(eligiblePolicy) || hasSidecarOf(eligiblePolicy, withSidecars)) ? eligiblePolicy : null;
-  const mayWait = !review.dryRun && labels[INJECT_LABEL] !== 'false';
-  const [pinning, isHeld] = await Promise.all([
-    pinningPolicy && pin({ policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried }),
-    mayWait && holds(newPod, policies, isHurried),
-  ]);
+  const pinning = pinningPolicy && (await pin({ policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried }));
 
   // Collect the result of each policy, for the pod's annotations, the warning and the log.
   const results = [
@@ -112,8 +104,7 @@ async function reviewPod(
   const firstSuccess = results.find(({ result }) => result === 'pinned' || result === 'injected');
   const noPolicyMessages = results.length > 0 ? [] : injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
   const messages = [...noPolicyMessages, ...results.flatMap(({ message }) => message ?? [])];
-  const annotated = annotateRefusals(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refusals);
-  const pod = isHeld ? heldPod(annotated) : annotated;
+  const pod = annotateRefusals(pinning?.kind === 'pinned' ? pinning.pod : withSidecars, refusals);
   const patch = patchOf(review.pod, pod);
   return {
     answer: { status: 200, body: buildResponse(review, patch, firstSuccess ? warningsFor(refusals, newPod, pod) : unchangedWarning()) },
@@ -123,7 +114,6 @@ async function reviewPod(
       ...fields,
       ...(results.length > 0 && { policy: results.map(({ policy }) => policy).join(', ') }),
       ...(pinning?.kind === 'pinned' && { revision: pinning.pod.metadata?.annotations?.[REVISION_ANNOTATION] }),
-      ...(isHeld && { waits: true }),
       ...(messages.length > 0 && { message: messages.join('; ') }),
     },
   };

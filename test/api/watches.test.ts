@@ -33,7 +33,7 @@ before(async () => {
     policyGone: nothing,
     podUnclaimed: nothing,
     podGone: nothing,
-    podDetachedOrHeld: nothing,
+    podDetached: nothing,
     freezeChanged: (namespace: string) => void frozen.push(namespace),
   };
   const log = createLog('silent', 'watches');

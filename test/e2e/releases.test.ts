@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
-import type { Pod } from '../support/containers.ts';
 import { createReleasedFleet, type ReleasedFleet, type Shape, type Way } from '../support/released-fleet.ts';
 import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
@@ -15,15 +14,6 @@ const APPROVAL = {
     { upTo: '100%', bake: '1s', approval: 'Required' },
   ],
 };
-const CANARY = {
-  releases: 'Canary',
-  gates: { http: [{ name: 'order', port: 8080, path: '/order', interval: '1s' }] },
-  waves: [
-    { upTo: 1, bake: '5s' },
-    { upTo: '100%', bake: '1s' },
-  ],
-};
-const isHeld = ({ metadata }: Pod) => metadata.labels?.['fleetreload.dev/held'] === 'true';
 const both = (said: string) => [said, said];
 
 function row(title: string, shape: Shape, act: (fleet: ReleasedFleet, way: Way) => Promise<void>): void {
@@ -135,40 +125,6 @@ suite('releases', { concurrency: 2 }, () => {
       );
       assert.deepEqual([...said].filter((it) => it.startsWith('v')).toSorted(), ['v1 1', 'v1 2']);
       await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
-    },
-  );
-
-  row(
-    'with releases: Canary, a bad version costs one pod until it is mended or undone',
-    { values: { replicas: 4 }, policy: CANARY },
-    async (fleet) => {
-      let max = 0;
-      const wrong = new Set<string>();
-      const serving = async (text: string) => {
-        const said = await fleet.says();
-        const isWrong = said.filter((it) => it.includes('wrong'));
-        for (const it of isWrong) wrong.add(it);
-        max = Math.max(max, isWrong.length);
-        return said.filter((it) => it === text).length;
-      };
-      const four = (text: string) => Array.from({ length: 4 }, () => text);
-      await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-      const isFailed = () => fleet.status().releases?.some(({ state }) => state === 'Failed') === true;
-      await until('the first pod failed', async () => (await serving('v1 1')) >= 3 && isFailed(), 180_000);
-      await until('it is gone, and the others wait', async () => (await serving('v2 wrong')) === 0 && fleet.pods().some(isHeld), 60_000);
-      assert.ok((await serving('v1 1')) >= 3);
-      assert.match(fleet.status().message ?? '', /kubectl rollout undo deployment\/web/);
-      // The fix changes the config alone.
-      await fleet.upgrade({ config: '3' });
-      await fleet.comesTo(...four('v2 3'));
-      await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
-      assert.ok(!fleet.pods().some(isHeld));
-      await fleet.upgrade({ version: 'v3', config: 'wrong again' }, { wait: false });
-      await until('the next one failed', async () => (await serving('v2 3')) >= 3 && isFailed(), 180_000);
-      await fleet.kubectl('rollout', 'undo', 'deployment/web');
-      await fleet.comesTo(...four('v2 3'));
-      assert.ok(max <= 1, `${max} pods had the bad version at once`);
-      assert.deepEqual([...wrong], ['v2 wrong', 'v3 wrong again'], 'no pod had the config of another version');
     },
   );
 

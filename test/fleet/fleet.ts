@@ -26,9 +26,8 @@ export class Fleet {
   now = 1_000_000;
 
   policy: Policy;
-  /** `handle.restartOn`, `releases: Canary`, `spec.leave` and `spec.pin`. */
+  /** `handle.restartOn`, `spec.leave` and `spec.pin`. */
   hasRestartOn = false;
-  isProving = false;
   isLeaving = false;
   isPinning = false;
   progress: Progress | null = null;
@@ -60,8 +59,6 @@ export class Fleet {
 
   /** Scripted pods, by name. */
   readonly scriptedPods = new Map<string, TargetPod>();
-  /** Scripted pods of a release that wait for its first pod. */
-  readonly waiting = new Set<string>();
   /** With `restartOn`, by revision: the part that scripted pods read only as they start. */
   readonly starts = new Map<Revision, string>();
 
@@ -149,7 +146,6 @@ export class Fleet {
     const next = { ...aTemplate(this.workload.owner, spec, (this.templates.at(-1)?.number ?? 0) + 1), isBack, since: this.now };
     this.templates = [...this.templates.filter((it) => it.spec !== spec), next];
     // The Deployment deletes the pods that wait first.
-    this.waiting.clear();
   }
 
   /** The content of ConfigMap web. In `good 1, port 80` the second part is listen.conf, which apps read only as they start. */

@@ -26,18 +26,13 @@ export async function runControllers(fleet: Fleet): Promise<void> {
   }
 }
 
-/** A Deployment's rolling update: some extra pods, and one old pod less for each new one that is Ready. Old pods that wait go first. */
+/** A Deployment's rolling update: some extra pods, and one old pod less for each new one that is Ready. */
 function scaleTemplates(fleet: Fleet): void {
   const { sizes } = fleet.controller;
   const { wanted } = fleet.workload;
   const sizeOf = (spec: string) => sizes.get(spec) ?? 0;
   const newest = fleet.templates.at(-1)?.spec ?? '';
   const olds = fleet.templates.slice(0, -1).filter(({ spec }) => sizeOf(spec) > 0);
-  for (const { spec } of olds) {
-    const held = fleet.pods.filter((pod) => pod.templateHash === spec && pod.isHeld && !pod.terminating);
-    for (const { uid } of held) fleet.change(uid, { terminating: true });
-    sizes.set(spec, sizeOf(spec) - held.length);
-  }
   const old = olds.reduce((sum, { spec }) => sum + sizeOf(spec), 0);
   if (old === 0) return void sizes.set(newest, wanted);
   const [oldest] = olds;
@@ -54,7 +49,6 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
   const ordinal = Array.from({ length: workload.wanted }, (_, i) => `web-${i}`).find((it) => !taken.has(it));
   const template = templateName(workload.owner, spec);
   const pin = cluster.webhook === 'answers' ? await slots.take('web', { template }) : null;
-  const isHeld = fleet.isProving && cluster.webhook === 'answers' && (await slots.waits('web', template));
   const renewed = pin?.renewed?.map((it) => `${it.source}=${it.digest}`).join(',');
   fleet.startedWith.set(uid, secret);
   if (pin !== null && !fleet.hasRestartOn) fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
@@ -76,7 +70,6 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     refersTo: [`ConfigMap/${pin === null ? 'web' : pinnedName('web', pin.sources[0]?.digest)}`, ...(secret === null ? [] : ['Secret/db'])],
     ...(pin !== null && { slot: pin.slot }),
     ...(renewed && { renewed }),
-    ...(isHeld && { isHeld }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
   };
   if (cluster.lateMs > 0) controller.coming.push({ pod, at: now + cluster.lateMs });
@@ -98,7 +91,7 @@ export function runKubelet(fleet: Fleet): void {
 function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   const { cluster, app } = fleet;
   // A sidecar lets the app start when it has the files.
-  if (pod.isHeld || (fleet.hasRestartOn && !fleet.files.has(pod.uid))) return pod;
+  if (fleet.hasRestartOn && !fleet.files.has(pod.uid)) return pod;
   if (pod.begunAt === undefined && (!cluster.node || cluster.unschedulable.has(pod.name)))
     return { ...pod, trouble: { cause: 'outside', message: 'no node takes it (Unschedulable)', words: null } };
   const pinned = fleet.textOf(pod);

@@ -4,15 +4,13 @@
  */
 
 import type { Pod } from '../../lib/kube/pods.ts';
-import { changedTemplates, createTemplateLookup, releasesUnderWay } from '../../operator/observe/observe-workloads.ts';
+import { changedTemplates, createTemplateLookup } from '../../operator/observe/observe-workloads.ts';
 import { budgetsOver, isTargetPod, sidecarPod } from '../../operator/observe/selected-pods.ts';
-import { storeRelease } from '../../lib/policy/stored-progress.ts';
 import { templateRule } from '../../operator/plan/pods/order.ts';
 import { bootAssignments } from '../../operator/plan/replace/replace.ts';
-import type { Assignment, PodHolds, TargetPod, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
+import type { Assignment, TargetPod, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
 import { leavingPod, type PodInput, observeOwners, reloadedPod, restartingPod } from '../../operator/observe/restarting-pods.ts';
 import { isReplacedNow } from '../../operator/observe/observe-pods.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { runControllers, runKubelet } from './kubernetes.ts';
 import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
@@ -79,7 +77,6 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
     isChanging: fleet.workload.isChanging === true,
     ...(isReplacing && { owners: observeOwners(pods, looking) }),
-    ...(fleet.isProving && { releases: findReleases(fleet, newest, looking) }),
   };
 }
 
@@ -100,14 +97,7 @@ function asReloading(fleet: Fleet, pod: Pod): TargetPod {
 const hasReports = ({ now, leaderSince }: Fleet) => now >= leaderSince + REPORT_MS;
 const reportedFiles = (fleet: Fleet, { uid }: Pod) => (hasReports(fleet) ? fleet.files.get(uid) : undefined);
 
-function findReleases({ pods, templates, progress }: Fleet, newest: Situation['newest'], looking: PodInput) {
-  const policy = { spec: { releases: 'Canary' }, status: { releases: (progress?.releases ?? []).map(storeRelease) } } as ReloadPolicy;
-  const found = { selected: pods, others: [], workloadOf: looking.workloadOf, templates, newest, isChanging: false };
-  return releasesUnderWay(policy, found, looking) ?? { unfit: [], underWay: [] };
-}
-
-function act(fleet: Fleet, situation: Situation, { progress, restarts, holding, assignments }: Plan): readonly Assignment[] {
-  if (holding !== undefined) holdPods(fleet, holding);
+function act(fleet: Fleet, situation: Situation, { progress, restarts, assignments }: Plan): readonly Assignment[] {
   if (restarts !== null || fleet.hasRestartOn) offerPlaces(fleet, { ...situation, progress }, restarts?.slots ?? 0);
   for (const { uid, way } of restarts?.replace ?? []) if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
   for (const uid of restarts?.leave ?? []) takePod(fleet, 'leave', uid);
@@ -125,15 +115,6 @@ function act(fleet: Fleet, situation: Situation, { progress, restarts, holding, 
 function takePod(fleet: Fleet, way: string, uid: string): void {
   fleet.tell(`${way} ${uid}`);
   fleet.change(uid, way === 'release' ? { isDetached: true } : { terminating: true });
-}
-
-function holdPods(fleet: Fleet, { templates, start, remove }: PodHolds): void {
-  fleet.slots.hold('web', { known: new Set(fleet.templates.map(({ name }) => name)), held: new Set(templates) });
-  for (const uid of start) {
-    fleet.tell(`start ${uid}`);
-    fleet.pods = fleet.pods.map(({ isHeld, ...pod }) => (pod.uid === uid || isHeld !== true ? pod : { ...pod, isHeld }));
-  }
-  for (const uid of remove) takePod(fleet, 'remove', uid);
 }
 
 /** `room`: how many new pods may start on the candidate. */

@@ -2,7 +2,7 @@
 
 import { needsSending } from '../../operator/plan/pods/state.ts';
 import { replacesNow } from '../../operator/plan/replace/replace.ts';
-import type { Assignment, TargetPod, NewestTemplate, Owner, Plan, Policy, Release, Situation } from '../../operator/plan/situation.ts';
+import type { Assignment, TargetPod, NewestTemplate, Owner, Plan, Policy, Situation } from '../../operator/plan/situation.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 
@@ -77,8 +77,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     isDetached && !it.template ? { ...it, template: { owner: OWNER, spec: 'v1' } } : it,
   );
   const newest = findNewest(fleet, pods);
-  const releases = { unfit: [], underWay: newest.map((it) => asRelease(it, pods, fleet.waiting)) };
-  const observed = { pods, newest, budgets: [], ...(fleet.isProving && { releases }) };
+  const observed = { pods, newest, budgets: [] };
   if (!fleet.hasRestartOn) return observed;
   const replacesFor = (running: readonly string[]) =>
     replacesNow({ startOf: (it) => starts.get(it), progress, running, hasDetached: false });
@@ -98,17 +97,6 @@ function findNewest(fleet: Fleet, pods: readonly TargetPod[]): readonly NewestTe
     const ranOn = fleet.progress?.templates.find((it) => it.spec === spec)?.revision ?? null;
     return { owner: OWNER, template: `web-${spec}`, spec, changedAt, isBack, before, until, ranOn };
   });
-}
-
-function asRelease(newest: NewestTemplate, pods: readonly TargetPod[], waiting: ReadonlySet<string>): Release {
-  const isNew = ({ template }: TargetPod) => template?.spec === newest.spec;
-  const old = pods.filter((pod) => !isNew(pod));
-  const older = { pods: old.length, ready: old.filter(({ ready }) => ready).length };
-  const started = pods.filter(isNew).map(({ uid, name, bornAt, ready, readySince, unreadySince }) => {
-    return { uid, name, bornAt, ready, firstReadyAt: ready ? (readySince ?? bornAt) : null, unreadySince, restarts: 0 };
-  });
-  const held = [...waiting].map((uid) => ({ uid, bornAt: 0, on: null }));
-  return { ...newest, isFit: true, held, started, older, wanted: old.length, startupMs: 0 };
 }
 
 /** The planner's view of a pod while `restartOn` replaces pods. */

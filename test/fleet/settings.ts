@@ -13,6 +13,7 @@ export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
   deadlineMs: 3_600_000,
   onFailure: 'Rollback',
   onNewRevision: 'Supersede',
+  releases: 'WithConfig',
   gates: [],
   ...changes,
 });

@@ -7,12 +7,10 @@ import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { connect, connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials } from '../../lib/kube/credentials.ts';
 import { elect } from '../../lib/kube/lease.ts';
-import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/leader/webhook-keys.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
 import { buildCheckInput } from '../../lib/preflight/preflight.ts';
-import { letStart } from '../../operator/act/hold-pods.ts';
 import { digestKeyOf } from '../../lib/sources/content.ts';
 import { createRevisions } from '../../lib/sources/revisions.ts';
 import { createStables } from '../../lib/sources/stable.ts';
@@ -148,16 +146,6 @@ test('the operator releases a pod from its ReplicaSet, gives it back, and says w
     { metadata: { labels: { 'pod-template-hash': '5d9c7b' }, annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': null } } },
     'merge',
   );
-  await dry({ spec: { schedulingGates: [{ name: 'example.com/other' }] } });
-});
-
-test('the operator takes its scheduling gate from a pod, and leaves all hundred gates of others', async () => {
-  const others = Array.from({ length: 100 }, (_, i) => ({ name: `example.com/gate-${i}` }));
-  const { metadata, spec } = aPod('gated');
-  const schedulingGates = [...others, { name: 'fleetreload.dev/wave' }];
-  const held = await admin.create<RawPod>(at('pods'), { metadata, spec: { ...spec, schedulingGates } });
-  await letStart(stripPod(held), { kube: operator });
-  assert.deepEqual((await admin.get<RawPod>(`${at('pods')}/gated`))?.spec?.schedulingGates, others);
 });
 
 test('the operator does not take a pod away from a controller that is no ReplicaSet', async () => {
@@ -177,7 +165,7 @@ test('the operator does not take a pod away from a controller that is no Replica
 const CHANGES_OF_PODS: readonly (readonly [what: string, change: object])[] = [
   ['its image', [{ op: 'replace', path: '/spec/containers/0/image', value: 'evil' }]],
   ['its tolerations', [{ op: 'add', path: '/spec/tolerations/-', value: { operator: 'Exists' } }]],
-  ["another one's scheduling gate", { spec: { schedulingGates: [{ name: 'fleetreload.dev/wave' }] } }],
+  ['a scheduling gate', { spec: { schedulingGates: [] } }],
   ['another label', { metadata: { labels: { app: 'other' } } }],
   ['the hash of its template', { metadata: { labels: { 'pod-template-hash': 'other' } } }],
   ['whether it has that hash', { metadata: { labels: { 'pod-template-hash': null } } }],
@@ -294,25 +282,6 @@ for (const [what, attack] of ATTACKS)
     assert.match(await refusalOf(attack), /ValidatingAdmissionPolicy '\S+-account-\S+' .* denied request/);
   });
 
-test("with the webhook's token nobody can delete a pod that does not wait for a release", async () => {
-  const webhook = await asOperator(`${NAME}-webhook`);
-  const aHeldPod = (name: string, schedulingGates: readonly object[]) => {
-    const { metadata, spec } = aPod(name);
-    return { metadata: { ...metadata, labels: { 'fleetreload.dev/held': name } }, spec: { ...spec, schedulingGates } };
-  };
-  await admin.create(at('pods'), aHeldPod('held', [{ name: 'fleetreload.dev/wave' }]));
-  await admin.create(at('pods'), aHeldPod('not-held', [{ name: 'example.com/other' }]));
-  const remove = (name: string) => webhook.remove(at('pods'), {}, { query: { labelSelector: `fleetreload.dev/held=${name}` } });
-  assert.match(await refusalOf(() => remove('not-held')), /deletes only pods that wait/);
-  await remove('held');
-  const { items } = await admin.list<{ metadata: { name: string } }>(at('pods'), { query: { labelSelector: 'fleetreload.dev/held' } });
-  assert.deepEqual(
-    items.map(({ metadata }) => metadata.name),
-    ['not-held'],
-  );
-  await webhook.close();
-});
-
 test('other people write as before', async () => {
   const metadata = { name: 'theirs', labels: { app: 'web' } };
   for (const plural of ['configmaps', 'secrets']) {
@@ -351,7 +320,7 @@ function aPod(name: string) {
   return {
     metadata: { name, generateName: 'web-5d9c7b-', labels: { app: 'web', 'pod-template-hash': '5d9c7b' } },
     spec: {
-      schedulingGates: [{ name: 'example.com/other' }, { name: 'fleetreload.dev/wave' }],
+      schedulingGates: [{ name: 'example.com/other' }],
       ...RESTRICTED.pod,
       containers: [{ ...RESTRICTED.container, name: 'app', image: 'localhost/none:1', resources: { requests: { cpu: '0.5' } } }],
       volumes: [{ name: 'conf', configMap: { name: 'web' } }],

@@ -60,14 +60,7 @@ export function retell(script: string): string {
       case 'tick':
         fleet.now += Number(name) * 1000;
         return [];
-      case 'releases':
-        fleet.isProving = name === 'Canary';
-        return [];
-      case 'wait':
-        for (const it of args) fleet.waiting.add(it);
-        return [];
       case 'join':
-        fleet.waiting.delete(name);
         join(fleet, name, templateOf(rest));
         return [];
       case 'boot':
@@ -219,7 +212,7 @@ export function retell(script: string): string {
 
   function reconcile(): string[] {
     const before = fleet.progress;
-    const { progress, news, wakeAt, answer, measure, gates, restarts, holding } = fleet.reconcile();
+    const { progress, news, wakeAt, answer, measure, gates, restarts } = fleet.reconcile();
     last = { measure, gates };
     const acknowledged = progress.heard.filter((it) => !before?.heard.includes(it));
     const { candidate, stable, wave, phase, reasons, outcome } = progress;
@@ -229,8 +222,6 @@ export function retell(script: string): string {
       ...acknowledged.map(({ verb, refused }) => `  ${verb}: ${refused === null ? 'taken up' : `refused: ${refused}`}`),
       `  ${phase}, ${what}: ${sayReasons(reasons)}`,
       ...news.map(({ pod, revision, attempt }) => `  ${pod} <- ${revision} (${attempt})`),
-      ...(holding?.start ?? []).map((pod) => `  ${pod} starts`),
-      ...(holding?.remove ?? []).map((pod) => `  ${pod} is deleted`),
       ...(restarts?.replace ?? []).map(({ pod }) => `  ${pod} is replaced`),
       wakeAt === null ? '  look again when something changes' : `  look again in ${(wakeAt - fleet.now) / 1000}s`,
     ];

@@ -101,10 +101,6 @@ spec:
       expression: variables.labels[?'pod-template-hash'].orValue('')
     - name: hashBefore
       expression: variables.labelsBefore[?'pod-template-hash'].orValue('')
-    - name: gates
-      expression: object.spec.?schedulingGates.orValue([])
-    - name: gatesBefore
-      expression: oldObject.spec.?schedulingGates.orValue([])
   validations:
     - expression: >-
         variables.hash == variables.hashBefore
@@ -114,9 +110,8 @@ spec:
     - expression: >-
         [variables.labels, variables.labelsBefore].all(some, some.all(key, key == 'pod-template-hash'
         || (key == 'fleetreload.dev/leader' && request.namespace == '{{ $own }}')
-        || (key == 'fleetreload.dev/held' && !(key in variables.labels))
         || variables.labels[?key] == variables.labelsBefore[?key]))
-      message: of a pod's labels, the operator changes pod-template-hash, and takes away fleetreload.dev/held
+      message: of a pod's labels, the operator changes pod-template-hash only
     - expression: >-
         [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
@@ -134,14 +129,11 @@ spec:
       message: of a pod's controllers, the operator takes away only a ReplicaSet or a Deployment
     - expression: object.metadata.?finalizers == oldObject.metadata.?finalizers
       message: of a pod's finalizers, the operator changes none
-    - expression: >-
-        variables.gates == variables.gatesBefore || variables.gates == variables.gatesBefore.filter(gate, gate.name != 'fleetreload.dev/wave')
-      message: of a pod's scheduling gates, the operator takes away its own only
     # The API server itself lets nobody change other fields of a pod's spec.
     - expression: >-
         object.spec.containers == oldObject.spec.containers && object.spec.?initContainers == oldObject.spec.?initContainers
         && object.spec.?tolerations == oldObject.spec.?tolerations && object.spec.?nodeSelector == oldObject.spec.?nodeSelector
-        && object.spec.?affinity == oldObject.spec.?affinity
+        && object.spec.?affinity == oldObject.spec.?affinity && object.spec.?schedulingGates == oldObject.spec.?schedulingGates
         && object.spec.?terminationGracePeriodSeconds == oldObject.spec.?terminationGracePeriodSeconds
       message: of a pod's spec, the operator changes activeDeadlineSeconds only
 {{- include "fleet-reload.bound" (list . "pods") }}

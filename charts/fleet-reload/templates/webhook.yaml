@@ -6,12 +6,8 @@
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
     verbs: [list, watch]
-  # Pods that wait for the first one of their release, and have no node yet, where nobody has led for two minutes: the rule below refuses all others.
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [deletecollection]
 {{- end }}
-# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing while somebody leads,
+# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing,
 # and has a bound in memory and CPU. While it is away, rollouts go on.
 apiVersion: apps/v1
 kind: Deployment
@@ -116,35 +112,6 @@ spec:
   selector:
     matchLabels: {{- include "fleet-reload.webhookSelector" . | nindent 6 }}
 {{- end }}
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: {{ $name }}-webhook-account
-  labels: {{- $labels | nindent 4 }}
-spec:
-  failurePolicy: Fail
-  matchConditions:
-    - name: the-webhook
-      expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ $name }}-webhook'
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [""]
-        apiVersions: [v1]
-        operations: [DELETE]
-        resources: [pods]
-  validations:
-    - expression: "oldObject.spec.?schedulingGates.orValue([]).exists(gate, gate.name == 'fleetreload.dev/wave')"
-      message: the webhook deletes only pods that wait for the first one of their release, and have no node yet
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: {{ $name }}-webhook-account
-  labels: {{- $labels | nindent 4 }}
-spec:
-  policyName: {{ $name }}-webhook-account
-  validationActions: [Deny]
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -55,7 +55,17 @@ export function replaceAllLeaving(snapshot: Snapshot): Plan {
 
   function createPlan(progress: Progress, replace: readonly Replacement[] = [], wakeAt: Millis | null = null): Plan {
     const leave = detachedToDelete(snapshot);
-    return { progress, assignments: [], answer: null, measure: null, gates: [], restarts: { slots: 0, replace, leave }, wakeAt };
+    return {
+      progress,
+      assignments: [],
+      answer: null,
+      measure: null,
+      gates: [],
+      restarts: { slots: 0, replace, leave },
+      sets: [],
+      held: [],
+      wakeAt,
+    };
   }
 }
 

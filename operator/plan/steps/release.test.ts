@@ -61,9 +61,8 @@ const waves = [
 type Before = 'released' | 'undone' | 'mended';
 
 /** Version 2 was released, undone, or mended `seconds` ago. */
-async function aReleasedFleet(before: Before, seconds: number, isProving: boolean): Promise<Fleet> {
+async function aReleasedFleet(before: Before, seconds: number): Promise<Fleet> {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.isProving = isProving;
   fleet.text = before === 'released' ? 'good 2' : 'bad 2';
   fleet.release('v2');
   if (before !== 'released') await fleet.runs(40);
@@ -74,24 +73,23 @@ async function aReleasedFleet(before: Before, seconds: number, isProving: boolea
 }
 
 for (const before of ['released', 'undone', 'mended'] as const)
-  for (const isProving of [false, true])
-    test(`version 2 was ${before} seconds ago: none of the old pods gets the config of version 3${isProving ? ', with releases: Canary' : ''}`, async () => {
-      // The template comes before its config, with it, or after it.
-      for (const seconds of [1, 8, 11, 20])
-        for (const lag of [-2, 0, 1, 2]) {
-          const fleet = await aReleasedFleet(before, seconds, isProving);
-          fleet.check = () => {
-            const hit = fleet.pods.filter((pod) => pod.templateHash !== 'v3' && pod.isHeld !== true && fleet.textOf(pod) === 'bad 4');
-            assert.deepEqual(hit, [], `${seconds} s after it, the template ${lag} s after its config`);
-          };
-          if (lag < 0) fleet.release('v3');
-          else fleet.text = 'bad 4';
-          await fleet.runs(Math.abs(lag));
-          fleet.text = 'bad 4';
-          if (lag >= 0) fleet.release('v3');
-          await fleet.runs(20);
-        }
-    });
+  test(`version 2 was ${before} seconds ago: none of the old pods gets the config of version 3`, async () => {
+    // The template comes before its config, with it, or after it.
+    for (const seconds of [1, 8, 11, 20])
+      for (const lag of [-2, 0, 1, 2]) {
+        const fleet = await aReleasedFleet(before, seconds);
+        fleet.check = () => {
+          const hit = fleet.pods.filter((pod) => pod.templateHash !== 'v3' && fleet.textOf(pod) === 'bad 4');
+          assert.deepEqual(hit, [], `${seconds} s after it, the template ${lag} s after its config`);
+        };
+        if (lag < 0) fleet.release('v3');
+        else fleet.text = 'bad 4';
+        await fleet.runs(Math.abs(lag));
+        fleet.text = 'bad 4';
+        if (lag >= 0) fleet.release('v3');
+        await fleet.runs(20);
+      }
+  });
 
 test('none of the old pods gets the config of a release whose template comes late, since the controller is busy', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });

@@ -49,14 +49,13 @@ function startCause(source: Source): StartCause {
 /** Begins a rollout of the candidate. Its first wave opens at once, unless a person has to approve it. */
 export function startRollout(snapshot: Snapshot, candidate: Revision, startedBy: StartCause): Progress {
   const { now, lastReload = 0, policy, progress } = snapshot;
-  const { stable, stableSince, edits, quarantined, releases, renewed } = progress;
+  const { stable, stableSince, edits, quarantined, renewed } = progress;
   const initial: Progress = {
     ...INITIAL_PROGRESS,
     stable,
     stableSince,
     quarantined,
     edits,
-    releases,
     renewed,
     // The count continues if the policy was deleted and recreated. Otherwise the Reload's name would be taken, and pods would reject attempts as duplicates.
     rollout: Math.max(progress.rollout, lastReload) + 1,

@@ -67,7 +67,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions): Lea
       },
       podGone: (pod) => leadership?.forgetPod(pod),
       podUnclaimed: (pod) => leadership?.forgetPod(pod),
-      podDetachedOrHeld: (key) => leadership?.podDetachedOrHeld(key),
+      podDetached: (key) => leadership?.podDetached(key),
       // A freeze on the operator's own namespace applies to the whole cluster.
       freezeChanged: (namespace) => leadership?.touchAll(namespace === operatorNamespace ? null : namespace),
     },

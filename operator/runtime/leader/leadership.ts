@@ -21,7 +21,6 @@ import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { createCollector } from '../../report/history/collect.ts';
 import { createDiscovery } from '../../observe/discover.ts';
 import { createSlots, type Slots } from '../../webhook/slots/slots.ts';
-import { createHeld } from '../../act/hold-pods.ts';
 import { createDetached } from '../../act/restart.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
@@ -68,10 +67,8 @@ export type Leadership = {
   readonly forgetPolicy: (key: string, uid: string) => void;
   /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
   readonly forgetPod: (pod: Pod) => void;
-  /**
-   * The operator has taken the pod `namespace/name` out of its ReplicaSet, or holds it at a scheduling gate. It must end that state later.
-   */
-  readonly podDetachedOrHeld: (key: string) => void;
+  /** The operator has taken the pod `namespace/name` out of its ReplicaSet. It must end that state later. */
+  readonly podDetached: (key: string) => void;
   /** The pod watch has delivered every change that the previous leader made. */
   readonly caughtUp: () => void;
   /** The state of a sidecar has changed. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
@@ -148,7 +145,6 @@ export function createLeadership(options: LeadershipOptions): Leadership {
   const rematchQueue = createRematchQueue();
   const revisionCollector = createCollector(context);
   const detachedPods = createDetached(context);
-  const heldPods = createHeld(context);
   const messenger = createMessenger({
     ...context,
     messages: options.messages,
@@ -169,10 +165,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
     forgetPod: (pod) => {
       for (const { address } of sidecarsIn(pod)) link.forget(address);
     },
-    podDetachedOrHeld: (key) => {
-      detachedPods.touch(key);
-      heldPods.touch(key);
-    },
+    podDetached: detachedPods.touch,
     caughtUp: () => {
       hasCaughtUp = true;
       touchAll(null);
@@ -201,9 +194,7 @@ export function createLeadership(options: LeadershipOptions): Leadership {
       link.follow();
       gates.stop();
       const keys = watches.policies.list().flatMap((entry) => (entry.kind === 'policy' ? keyOf(entry.policy) : []));
-      await Promise.all(
-        [loop, rematchQueue, revisionCollector, detachedPods, heldPods, checks, webhookPods, messenger].map((part) => part.stop()),
-      );
+      await Promise.all([loop, rematchQueue, revisionCollector, detachedPods, checks, webhookPods, messenger].map((part) => part.stop()));
       // A follower does not handle deleted policies, so their sources would stay in memory.
       for (const key of keys) forgetSources(key);
     },

@@ -89,7 +89,6 @@ function aPod(text: Text): object {
   return {
     metadata: metadataOf(text),
     spec: {
-      schedulingGates: [{ name: 'fleetreload.dev/wave' }, ...many(100, (n) => ({ name: asName(text(n).padEnd(317, 'x'), 317) }))],
       initContainers: [
         ...many(100, (n) => ({ name: nameOf('fleet-reload-for-', n) })),
         ...many(100, (n) => ({ name: nameOf('', n), restartPolicy: 'Always' })),

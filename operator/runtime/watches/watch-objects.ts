@@ -3,7 +3,6 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Source } from '../../../crds/source.ts';
-import { replacesPods } from '../../../lib/inject/claim.ts';
 import { type Interner, keyOf } from '../../../lib/kube/cache.ts';
 import {
   covers,
@@ -51,8 +50,8 @@ export type Listener = {
   /** No policy selects the pod any more. */
   readonly podUnclaimed: (pod: Pod) => void;
   readonly podGone: (pod: Pod) => void;
-  /** The operator has taken the pod out of its ReplicaSet, or holds it at a scheduling gate. */
-  readonly podDetachedOrHeld: (key: string) => void;
+  /** The operator has taken the pod out of its ReplicaSet. */
+  readonly podDetached: (key: string) => void;
   /** A freeze of that Namespace begins, ends, or has another reason. */
   readonly freezeChanged: (namespace: string) => void;
 };
@@ -110,7 +109,7 @@ export function watchPods(
       if (kind === 'removed') byUid.delete(object.uid);
       else byUid.set(object.uid, object);
       if (kind === 'removed' || object.terminating || object.phase === 'ended') listener.podGone(object);
-      if (kind !== 'removed' && (object.isDetached || object.isHeld)) listener.podDetachedOrHeld(change.key);
+      if (kind !== 'removed' && object.isDetached) listener.podDetached(change.key);
       // New labels, or another owner, may take a pod out of one policy and into another.
       const policiesAfter = concerned.selecting(object);
       const policiesBefore =
@@ -194,13 +193,9 @@ export function watchWorkloads({ reflectors, concerned, listener, rights }: Watc
         strip: (raw) => stripWorkload(kind, raw),
         onChange: (change) => {
           if (change.kind === 'changed' && isSame(change.before, change.object)) return;
-          // A change of `stuck` (why the workload can create no pods) concerns every policy, because the sidecar may be the cause. Other
-          // changes concern only policies that replace pods. A policy that names its workload looks at no other.
-          const hasStuckChanged = change.object.stuck !== (change.kind === 'changed' ? change.before.stuck : null);
-          const isConcerned = (policy: ReloadPolicy) =>
-            policy.spec.targets.workload === undefined
-              ? hasStuckChanged || replacesPods(policy)
-              : selects(policy.spec.targets, { labels: {}, owner: change.object.owner });
+          // A policy that names its workload looks at no other.
+          const isConcerned = ({ spec: { targets } }: ReloadPolicy) =>
+            targets.workload === undefined || selects(targets, { labels: {}, owner: change.object.owner });
           for (const key of concerned.matching(change.object.namespace, isConcerned)) listener.policyTouched(key);
         },
       }),
@@ -216,7 +211,7 @@ export function watchTemplates({ reflectors, concerned, listener, rights, once: 
       strip: (raw, before) => intern(stripTemplate(raw, before), 'labels'),
       onChange: (change) => {
         const { kind, object } = change;
-        if (kind === 'removed' || (kind === 'changed' && isSame(change.before, object))) return;
+        if (kind === 'changed' && isSame(change.before, object)) return;
         const selecting = concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object));
         for (const key of selecting) listener.policyTouched(key);
       },

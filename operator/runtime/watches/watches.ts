@@ -101,6 +101,7 @@ export function createWatches({
   const limitRanges = watchLimitRanges(watching);
   const workloads = watchWorkloads(watching);
   const templates = watchTemplates(watching);
+  const templatesOf = (namespace: string) => templates.flatMap((copy) => copy.list(namespace));
   const versions = { ConfigMap: watchVersions(watching, 'ConfigMap'), Secret: watchVersions(watching, 'Secret') };
   const policies = watchPolicies(watching);
 
@@ -121,9 +122,16 @@ export function createWatches({
     },
     workloadOf: (namespace, owner) => {
       const [kind = '', name = ''] = owner.split(' ');
-      return workloads.get(kind)?.get(`${namespace}/${name}`);
+      const workload = workloads.get(kind)?.get(`${namespace}/${name}`);
+      // Flagger owns the Deployment `<name>-primary`, and scales the user's Deployment, too.
+      if (workload !== undefined && workloads.get(kind)?.get(`${namespace}/${name}-primary`)?.ownPace === 'Driven')
+        return { ...workload, ownPace: 'Driven' };
+      if (workload?.digest === undefined || workload.isPaused) return workload;
+      // With Recreate, the controller makes the new ReplicaSet only after the old pods are gone.
+      const hasSet = templatesOf(namespace).some((it) => it.owner === owner && it.digest === workload.digest);
+      return hasSet ? workload : { ...workload, isChanging: true };
     },
-    templatesOf: (namespace) => templates.flatMap((copy) => copy.list(namespace)),
+    templatesOf,
     versionOf: (kind, namespace, name) => versions[kind].versionOf(namespace, name),
     isMarked: (kind, namespace, name) => versions[kind].isMarked(namespace, name),
     policiesOf: concernedPolicies.selecting,

@@ -202,6 +202,23 @@ rules:
     resources: [tokenreviews]
     verbs: [create]
 ---
+# Source: fleet-reload/templates/class.yaml
+# Classes are read by the operator and the webhook.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: fleet-reload-classes
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+rules:
+  - apiGroups: [fleetreload.dev]
+    resources: [reloadclasses]
+    verbs: [get, list, watch]
+---
 # Source: fleet-reload/templates/roles.yaml
 # What people may do with our kinds, by the roles that they have already.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -276,10 +293,6 @@ rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
     verbs: [list, watch]
-  # Pods that wait for the first one of their release, and have no node yet, where nobody has led for two minutes: the rule below refuses all others.
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [deletecollection]
 ---
 # Source: fleet-reload/templates/access.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -300,6 +313,24 @@ subjects:
   - kind: ServiceAccount
     name: fleet-reload
     namespace: fleet-reload-system
+---
+# Source: fleet-reload/templates/class.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: fleet-reload-classes
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-classes }
+subjects:
+  - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
+  - { kind: ServiceAccount, name: fleet-reload-webhook, namespace: fleet-reload-system }
+  # A class is a part of people's policies, and no role in a namespace can let them read it.
+  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
 ---
 # Source: fleet-reload/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -585,7 +616,7 @@ spec:
             capabilities: { drop: [ALL] }
 ---
 # Source: fleet-reload/templates/webhook.yaml
-# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing while somebody leads,
+# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing,
 # and has a bound in memory and CPU. While it is away, rollouts go on.
 apiVersion: apps/v1
 kind: Deployment
@@ -824,10 +855,6 @@ spec:
       expression: variables.labels[?'pod-template-hash'].orValue('')
     - name: hashBefore
       expression: variables.labelsBefore[?'pod-template-hash'].orValue('')
-    - name: gates
-      expression: object.spec.?schedulingGates.orValue([])
-    - name: gatesBefore
-      expression: oldObject.spec.?schedulingGates.orValue([])
   validations:
     - expression: >-
         variables.hash == variables.hashBefore
@@ -837,9 +864,8 @@ spec:
     - expression: >-
         [variables.labels, variables.labelsBefore].all(some, some.all(key, key == 'pod-template-hash'
         || (key == 'fleetreload.dev/leader' && request.namespace == 'fleet-reload-system')
-        || (key == 'fleetreload.dev/held' && !(key in variables.labels))
         || variables.labels[?key] == variables.labelsBefore[?key]))
-      message: of a pod's labels, the operator changes pod-template-hash, and takes away fleetreload.dev/held
+      message: of a pod's labels, the operator changes pod-template-hash only
     - expression: >-
         [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
@@ -857,14 +883,11 @@ spec:
       message: of a pod's controllers, the operator takes away only a ReplicaSet or a Deployment
     - expression: object.metadata.?finalizers == oldObject.metadata.?finalizers
       message: of a pod's finalizers, the operator changes none
-    - expression: >-
-        variables.gates == variables.gatesBefore || variables.gates == variables.gatesBefore.filter(gate, gate.name != 'fleetreload.dev/wave')
-      message: of a pod's scheduling gates, the operator takes away its own only
     # The API server itself lets nobody change other fields of a pod's spec.
     - expression: >-
         object.spec.containers == oldObject.spec.containers && object.spec.?initContainers == oldObject.spec.?initContainers
         && object.spec.?tolerations == oldObject.spec.?tolerations && object.spec.?nodeSelector == oldObject.spec.?nodeSelector
-        && object.spec.?affinity == oldObject.spec.?affinity
+        && object.spec.?affinity == oldObject.spec.?affinity && object.spec.?schedulingGates == oldObject.spec.?schedulingGates
         && object.spec.?terminationGracePeriodSeconds == oldObject.spec.?terminationGracePeriodSeconds
       message: of a pod's spec, the operator changes activeDeadlineSeconds only
 ---
@@ -1118,32 +1141,6 @@ spec:
         || (oldObject != null && has(oldObject.spec.retry) && object.spec.retry == oldObject.spec.retry)
       messageExpression: "'spec.retry.by must be your own user name, ' + variables.user + ', or be left out (a merge patch keeps the one that is there: use --type json)'"
 ---
-# Source: fleet-reload/templates/webhook.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: fleet-reload-webhook-account
-  labels:
-    app.kubernetes.io/name: fleet-reload
-    app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
-spec:
-  failurePolicy: Fail
-  matchConditions:
-    - name: the-webhook
-      expression: request.userInfo.username == 'system:serviceaccount:fleet-reload-system:fleet-reload-webhook'
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [""]
-        apiVersions: [v1]
-        operations: [DELETE]
-        resources: [pods]
-  validations:
-    - expression: "oldObject.spec.?schedulingGates.orValue([]).exists(gate, gate.name == 'fleetreload.dev/wave')"
-      message: the webhook deletes only pods that wait for the first one of their release, and have no node yet
----
 # Source: fleet-reload/templates/account.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1304,21 +1301,6 @@ metadata:
     helm.sh/chart: fleet-reload-0.1.0
 spec:
   policyName: fleet-reload-verbs
-  validationActions: [Deny]
----
-# Source: fleet-reload/templates/webhook.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: fleet-reload-webhook-account
-  labels:
-    app.kubernetes.io/name: fleet-reload
-    app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
-spec:
-  policyName: fleet-reload-webhook-account
   validationActions: [Deny]
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
@@ -1643,6 +1625,24 @@ spec:
           configMap: { name: app }
         - name: program
           configMap: { name: program }
+---
+# Source: fleet-reload/templates/class.yaml
+# A hook, because Helm cannot create an object in the same step as its CRD. An upgrade applies the class again.
+# The delete policy replaces Helm's default, which would delete the class at each upgrade, with all edits of it.
+apiVersion: fleetreload.dev/v1alpha1
+kind: ReloadClass
+metadata:
+  name: default
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+  annotations:
+    helm.sh/hook: post-install,post-upgrade,post-rollback
+    helm.sh/hook-delete-policy: hook-failed
+spec: {}
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
 apiVersion: fleetreload.dev/v1alpha1
