@@ -18,10 +18,10 @@ export function expression(field: string) {
   });
 }
 
-/** A refinement for a policy that the API server has not seen: compiles each `expect.matches` in it. */
+/** A refinement for a policy that the API server has not seen: compiles each `expect.matches` and `errors.pattern` in it. */
 export function checkExpressions(value: unknown, context: z.RefinementCtx, path: readonly (string | number)[] = []): void {
-  if (typeof value === 'string' && path.slice(-2).join('.') === 'expect.matches' && !isRe2(value))
-    context.addIssue({ code: 'custom', path: [...path], message: `matches ${MUST_BE_RE2}` });
+  if (typeof value === 'string' && ['expect.matches', 'errors.pattern'].includes(path.slice(-2).join('.')) && !isRe2(value))
+    context.addIssue({ code: 'custom', path: [...path], message: `${path.at(-1)} ${MUST_BE_RE2}` });
   if (typeof value !== 'object' || value === null) return;
   for (const [key, inner] of Array.isArray(value) ? value.entries() : Object.entries(value))
     checkExpressions(inner, context, [...path, key]);

@@ -167,6 +167,14 @@ const Gate = z.object({
       'The result. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something.',
     ),
   message: messageField(LISTED_MESSAGE_MAX).describe('What was measured.'),
+  rates: z
+    .object({
+      unit: z.enum(['%', 'per pod and minute']).describe('Percent of the requests, or errors per pod and minute.'),
+      canary: z.array(z.number()).max(12).describe('Of pods on the candidate.'),
+      stable: z.array(z.number()).max(12).describe('Of pods on stable.'),
+    })
+    .optional()
+    .describe('For a gate that compares errors: the error rates of its last intervals, oldest first.'),
 });
 
 /** The operator's only persistent state. A new leader continues a rollout from it. `rollout` is set after the first plan. */

@@ -49,8 +49,8 @@ secrets:
 
 # Lets the operator make Jobs for gates.job and preflight.command. Whoever may write a ReloadPolicy may then run any pod in that policy's namespace, but none with access to its node.
 jobGate: false
-# Lets the operator read the logs of pods where it has policies: the reason for a refused edit then quotes what nginx and its like write about it.
-podLogs: false
+# Lets the operator read the logs of pods where it has policies. The gate `errors` counts their lines, and the reason for a refused edit quotes the app's error.
+podLogs: true
 
 injection:
   # Of the webhook, the program that the API server asks about new pods. They run on different nodes where they can.

@@ -7,7 +7,7 @@ type Spec = ReloadPolicy['spec'];
 
 /** Whether `handle.verify` or a gate checks the apps after an edit. An app may answer 200 to a reload and still ignore the edit. */
 export function provesEdits({ handle, gates }: Pick<Spec, 'handle' | 'gates'>): boolean {
-  return handle.verify !== undefined || gatesIn(gates, () => true).length > 0;
+  return handle.verify !== undefined || gatesIn(gates, (_kind, _entry, name) => name).some((name) => name !== 'errors');
 }
 
 /** A warning such as `3 told, 0 proved: set handle.verify`. Null if edits are checked, or if no pod is unconfirmed. */

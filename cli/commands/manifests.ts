@@ -13,7 +13,7 @@ export const lint = offline<{ readonly filename: readonly string[] }>(
     example: 'kubectl reload lint -f policy.yaml -f web.yaml',
     options: [fileOption().makeOptionMandatory()],
     exitCodes:
-      '0 no mistake; 1 a mistake; 2 the files or the command line are wrong; 3 you can apply the policy, but it has neither handle.verify nor a gate to check the apps after an edit. The output says which to add.',
+      '0 no mistake; 1 a mistake; 2 the files or the command line are wrong; 3 you can apply the policy, but it checks the apps too little after an edit. The output says what to change.',
   },
   ({ options: { filename } }) => lintFiles(readFiles(filename)),
 );

@@ -7,6 +7,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
+import type { Comparison } from '../../operator/plan/situation.ts';
 import { startOf } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
@@ -50,6 +51,7 @@ export type GateView = {
   readonly verdict: string | null;
   readonly message: string;
   readonly line: GateLine | null;
+  readonly rates?: Comparison['rates'];
 };
 
 export type RolloutView = {
@@ -194,7 +196,7 @@ function gateViews({ spec, status }: ReloadPolicy, lines: ViewInput['lines']): r
     const { name } = kind.plan(entry);
     const lastResult = status?.gates?.find((it) => it.name === name);
     const message = oneLine(lastResult?.message ?? 'measured while a wave bakes');
-    return { name, verdict: lastResult?.verdict ?? null, message, line: lines?.get(name) ?? null };
+    return { name, verdict: lastResult?.verdict ?? null, message, line: lines?.get(name) ?? null, rates: lastResult?.rates };
   });
 }
 

@@ -51,13 +51,19 @@ test('where nothing proves that an app took its edit, that is said, and has an e
   );
 });
 
-test('where pods are replaced and no gate asks the app, lint shows the gate to add, and is content with it', () => {
+test('where pods are replaced, lint warns only if no gate can stop an edit', () => {
   const restarting = POLICY.replace(/ {2}handle:.*\n/, '');
-  const { exitCode, stdout } = linted(restarting);
+  assert.equal(linted(restarting).exitCode, 0);
+  const { exitCode, stdout } = linted(`${restarting}  gates: { errors: { mode: Report } }\n`);
   assert.equal(exitCode, 3);
-  assert.match(stdout, /ReloadPolicy web: without a gate, an edit that leaves the probes green reaches all pods\./);
-  const shown = stdout.slice(stdout.indexOf('  gates:'));
-  assert.deepEqual(linted(restarting + shown), { exitCode: 0, stdout: '1 policy: nothing to mend\n', stderr: [] });
+  assert.match(stdout, /ReloadPolicy web: without a gate, an edit that leaves the probes green reaches all pods/);
+});
+
+test('an HTTP gate that repeats the readiness probe is named', () => {
+  const pod = POD.replace('name: app,', 'name: app, readinessProbe: { httpGet: { path: /healthz, port: 8080 } },');
+  const gated = (fields: string) => linted(`${POLICY}  gates: { http: [{ name: health, port: 8080, ${fields} }] }\n`, pod);
+  assert.match(gated('path: /healthz').stdout, /ReloadPolicy web: gate health asks \/healthz, as the readiness probe does/);
+  assert.deepEqual([gated('path: /orders').exitCode, gated('path: /healthz, expect: { matches: warm }').exitCode], [0, 0]);
 });
 
 test('what is in none of the files may be elsewhere', () => {

@@ -19,34 +19,45 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     const parsed = parsePolicy(value);
     return parsed === null ? [] : [{ location, ...parsed }];
   });
+  const templates = objects.flatMap(({ location, value }) => {
+    const template = findPodTemplate(value);
+    return template === null || typeof template === 'string' ? [] : [{ location, template }];
+  });
   const mistakes = [
     ...problems,
     ...policies.flatMap((it) => it.problems.map((message) => `${it.location}: ${message}`)),
     ...findMistakes({
       policies: policies.flatMap(({ location, policy }) => (policy ? [{ location, policy }] : [])),
-      templates: objects.flatMap(({ location, value }) => {
-        const template = findPodTemplate(value);
-        return template === null || typeof template === 'string' ? [] : [{ location, template }];
-      }),
+      templates,
       sources: objects.filter(({ value }) => ['ConfigMap', 'Secret'].includes(kindOf(value))),
     }),
   ];
   if (problems.length > 0) return { exitCode: 2, stdout: '', stderr: problems };
   if (policies.length === 0) return { exitCode: 2, stdout: '', stderr: ['there is no ReloadPolicy in the files'] };
   if (mistakes.length > 0) return { exitCode: 1, stdout: '', stderr: mistakes };
-  const missingCheckWarnings = policies.flatMap(({ location, policy }) =>
-    policy !== null && !provesEdits(policy.spec) ? [`${location}: ReloadPolicy ${policy.metadata.name}: ${adviceFor(policy)}\n`] : [],
+  const warnings = policies.flatMap(({ location, policy }) =>
+    policy === null ? [] : findWarnings(policy, templates).map((it) => `${location}: ReloadPolicy ${policy.metadata.name}: ${it}\n`),
   );
   const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: nothing to mend\n`;
-  return { exitCode: missingCheckWarnings.length > 0 ? 3 : 0, stdout: summary + missingCheckWarnings.join(''), stderr: [] };
+  return { exitCode: warnings.length > 0 ? 3 : 0, stdout: summary + warnings.join(''), stderr: [] };
 }
 
-/** A reloaded app needs `handle.verify`. A replaced pod always runs the edit, so it needs a gate instead. */
-function adviceFor(policy: ReloadPolicy): string {
-  if (!isReplacing(policy)) return 'apps are told, and prove nothing: set handle.verify';
-  return `without a gate, an edit that leaves the probes green reaches all pods. Add a gate to spec, with the app's own port and path:
-  gates:
-    http: [{ name: health, port: 8080, path: /healthz }]`;
+type Probed = { readonly readinessProbe?: { readonly httpGet?: { readonly path?: string } } };
+
+/** A reloaded app needs `handle.verify`. A replaced pod always runs the edit, so it needs a gate that sees more than its probe. */
+function findWarnings(policy: ReloadPolicy, templates: readonly LocatedTemplate[]): readonly string[] {
+  const { errors, http = [] } = policy.spec.gates;
+  const probedPaths = templates
+    .filter(({ template }) => sameNamespace(policy, template.namespace) && selectsTemplate(policy, template))
+    .flatMap(({ template }) => template.pod.spec.containers.map((it) => (it as Probed).readinessProbe?.httpGet?.path));
+  const repeatedProbes = http
+    .filter(({ path, expect }) => expect === undefined && probedPaths.includes(path))
+    .map(({ name, path }) => `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`);
+  if (provesEdits(policy.spec)) return repeatedProbes;
+  if (!isReplacing(policy)) return ['apps are told, and prove nothing: set handle.verify'];
+  return (errors?.mode ?? 'Enforce') === 'Enforce'
+    ? []
+    : ['without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate'];
 }
 
 function parseFile(file: ManifestFile, problems: string[]): readonly LocatedObject[] {

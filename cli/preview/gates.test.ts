@@ -77,11 +77,14 @@ for (const [gates, answers, says, message] of [
   test(`a gate ${says}: ${message}`, async () => {
     const policy = aPolicy({ ...healthy, gates: [{ name: 'errors', verdict: 'Pass', message: 'holds' }] }, 'web', { gates });
     const [gate, ...more] = await previewGates(api(answers), policy, [pod('a'), pod('b'), pod('no-sidecar', false)]);
-    assert.deepEqual([gate?.now, more], [says, []]);
+    assert.deepEqual(
+      [gate?.now, more.map(({ now }) => now)],
+      [says, ['pods with the edit must not fail more requests than pods on stable']],
+    );
   });
 
 test('where no pod has an address yet, nobody is asked', async () => {
-  const policy = aPolicy(healthy, 'web', { gates: { http: [health] } });
+  const policy = aPolicy(healthy, 'web', { gates: { http: [health], errors: { mode: 'Disabled' } } });
   assert.deepEqual(await previewGates(api({}), policy, [{ ...pod('a'), ip: null }]), [
     { name: 'health', now: 'there is no pod to ask now' },
   ]);

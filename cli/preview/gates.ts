@@ -46,6 +46,7 @@ type Measure = (kube: Kube, policy: ReloadPolicy, entry: unknown, pods: readonly
 /** The CLI can measure these kinds through the API server's proxy. */
 const MEASURE_BY_KIND: Readonly<Partial<Record<GateName, Measure>>> = {
   http: (kube, policy, entry, pods) => measureHttp(kube, policy, entry as HttpSpec, pods),
+  errors: async () => 'pods with the edit must not fail more requests than pods on stable',
   metrics: (kube, policy, entry, pods) => measureMetrics(kube, policy, entry as MetricsSpec, pods),
 };
 

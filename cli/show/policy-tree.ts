@@ -74,10 +74,18 @@ function rolloutBranch({ metadata, spec, status = {} }: ReloadPolicy, reload: Re
     message: startCause,
     branches: [
       ...openedWaves,
+      ...(status.gates ?? []).map(gateBranch),
       ...remainingWaves,
       ...(unassignedPods.length > 0 ? [{ line: ['not asked'], branches: podBranches(unassignedPods, status) }] : []),
     ],
   };
+}
+
+/** A gate's result in the current bake. A gate that compares errors also shows the rates of its last intervals. */
+function gateBranch({ name, verdict, message, rates }: NonNullable<Status['gates']>[number]): Branch {
+  const sides = rates === undefined ? [] : (['canary', 'stable'] as const);
+  const row = (side: 'canary' | 'stable') => `${side}${rates?.[side].map((rate) => String(rate).padStart(5)).join('')} ${rates?.unit}`;
+  return { line: [`gate ${oneLine(name)}  ${verdict}`], message, branches: sides.map((side) => ({ line: [row(side)] })) };
 }
 
 /** Returns [pods on the candidate, managed pods]. The pods' reports are counted. If a report is missing, the status gives the numbers. */

@@ -14,8 +14,10 @@ export type GateKind<Schema extends z.ZodType, Entry> = {
   readonly maxGates: number;
   /** True: each entry has a `name`, unique in the policy. False: the gate is named after its kind. Add that name to `RESERVED_GATE_NAMES`. */
   readonly isNamed: boolean;
-  /** Returns the gates in `spec.gates.<kind>` as a list, also for a kind with only one gate. */
-  readonly entries: (spec: z.output<Schema>) => readonly Entry[];
+  /** Returns the gates in `spec.gates.<kind>` as a list, also for a kind with only one gate. `otherNames`: those of the policy's named gates. */
+  readonly entries: (spec: z.output<Schema>, otherNames: readonly string[]) => readonly Entry[];
+  /** The spec for a policy without the field. Absent if the kind is off by default. */
+  readonly byDefault?: z.output<Schema>;
 } & GateDescription<Entry>;
 
 type GateDescription<Entry> = {

@@ -3,6 +3,7 @@
 
 import { z } from 'zod';
 import { type Rule, ruled } from '../rule.ts';
+import { errors } from './errors.ts';
 import type { GateKind } from './gate-kind.ts';
 import { http } from './http.ts';
 import { job } from './job.ts';
@@ -13,6 +14,7 @@ export const GATES = {
   http,
   metrics,
   job,
+  errors,
 } as const;
 
 const Readiness = z.object({
@@ -64,10 +66,12 @@ export function gatesIn<Result>(
   gates: GatesSpec,
   callback: <Entry>(kind: GateOf<Entry>, entry: Entry, name: GateName) => Result,
 ): readonly Result[] {
+  const names = namedKinds.flatMap((kind) => ((gates[kind] ?? []) as Named).map(({ name }) => name));
   return kinds.flatMap(([name, kind]) => {
     // The compiler cannot see that `kind` and `gates[name]` belong to the same name.
     const anyKind = kind as unknown as GateKind<z.ZodType, unknown>;
-    return gates[name] === undefined ? [] : anyKind.entries(gates[name]).map((entry) => callback(anyKind, entry, name));
+    const spec = gates[name] ?? anyKind.byDefault;
+    return spec === undefined ? [] : anyKind.entries(spec, names).map((entry) => callback(anyKind, entry, name));
   });
 }
 

@@ -10,6 +10,7 @@ import type { ObjectMeta } from '../../crds/kind.ts';
 import type { Targets } from '../kube/selector.ts';
 import type { Sources } from '../../crds/source.ts';
 import type { Kube } from '../kube/client.ts';
+import type { Pod } from '../kube/pods.ts';
 import type { QuotedStatus } from '../text/one-line.ts';
 import type { Ask, InTurn } from '../http/ask.ts';
 
@@ -57,7 +58,7 @@ export type Outcome = Measurement extends infer Each ? (Each extends unknown ? O
 
 /** The clients and limits that gates use. */
 export type GateContext = {
-  readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
+  readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove' | 'watch'>;
   readonly podOf: PodOf;
   readonly ask: Ask;
   /** Runs CPU-heavy work, such as parsing, in the namespace's turn. So one namespace cannot block the others. */
@@ -70,7 +71,7 @@ type AskPod = (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Prom
 
 export type PodOf = (
   uid: string,
-) => { readonly name: string; readonly ip: string | null; readonly refersTo?: readonly string[] } | undefined;
+) => (Pick<Pod, 'name' | 'ip'> & Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince'>>) | undefined;
 
 /** A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout. */
 const MAX_PODS = 256;

@@ -1,4 +1,5 @@
 import { type GateEntry, type GateName, gatesIn, type GatesSpec } from '../../crds/gates/gates.ts';
+import { errors } from './errors/errors-gate.ts';
 import type { GateRunner } from './gate.ts';
 import { http } from './http/http.ts';
 import { job } from './job/job.ts';
@@ -8,6 +9,7 @@ const RUNNERS: { readonly [Name in GateName]: GateRunner<GateEntry<Name>> } = {
   http,
   metrics,
   job,
+  errors,
 };
 
 /** Calls `use` for every gate that the policy sets, with the runner of its kind. */

@@ -11,7 +11,7 @@ const aSpec = (changes: object = {}) =>
     ...changes,
   });
 
-test('a policy that says nothing else: no approval, no quiet, no gate, and an hour for each step', () => {
+test('a policy that says nothing else: no approval, no quiet, only the gate errors, and an hour for each step', () => {
   const { waves, trigger, deadlineMs, onFailure, onNewRevision, gates } = toPlannerPolicy(aSpec());
   const bakes = [
     [1, 120_000],
@@ -23,7 +23,10 @@ test('a policy that says nothing else: no approval, no quiet, no gate, and an ho
     bakes.map(([upTo, bakeMs]) => ({ upTo, bakeMs, approval: false, spread: null })),
   );
   assert.deepEqual(trigger, { quietMs: 0, maxWaitMs: 30_000, minIntervalMs: 0, renewalIntervalMs: 600_000 });
-  assert.deepEqual([deadlineMs, onFailure, onNewRevision, gates], [3_600_000, 'Rollback', 'Supersede', []]);
+  assert.deepEqual(
+    [deadlineMs, onFailure, onNewRevision, gates],
+    [3_600_000, 'Rollback', 'Supersede', [{ kind: 'errors', name: 'errors', dryRun: false }]],
+  );
 });
 
 test('several sources are edited one after another, and so wait 2 s for the others', () => {
@@ -63,5 +66,6 @@ test('gates keep their names and bounds; how they are measured is not for the pl
     { ...bounds, kind: 'values', name: 'errors', max: 0.01, noData: 'Fail', comparesControl: true },
     { ...bounds, kind: 'values', name: 'up', min: 1, failures: 3, dryRun: true },
     { kind: 'job', name: 'job' },
+    { kind: 'errors', name: 'gates.errors', dryRun: false },
   ]);
 });

@@ -67,7 +67,12 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
     observedSources: [...facts.observed],
     ...(files > FEW_FILES && { files }),
     ...(gates.length > 0 && {
-      gates: gates.map(({ gate, kind, message }) => ({ name: gate, verdict: VERDICTS[kind], message: cut(message, LISTED_MESSAGE_MAX) })),
+      gates: gates.map(({ gate, kind, message, rates }) => ({
+        name: gate,
+        verdict: VERDICTS[kind],
+        message: cut(message, LISTED_MESSAGE_MAX),
+        ...(rates && { rates }),
+      })),
     }),
     ...(facts.otherWorkloads?.length && { otherWorkloads: facts.otherWorkloads.toSorted().slice(0, OTHER_WORKLOADS_MAX) }),
     ...(facts.restless?.length && { restless: facts.restless.toSorted() }),

@@ -142,6 +142,8 @@ function significantFields(status: ReloadPolicyStatus | undefined) {
       status.digestKey,
       status.otherWorkloads,
     ],
+    // A gate that compares errors has new rates every 10 s.
+    (status.gates ?? []).filter(({ rates }) => rates !== undefined),
     status.users ?? [],
     status.containerBounds ?? {},
     (status.exemptions ?? []).map(({ template, handle, verdict }) => [template, handle, verdict]),

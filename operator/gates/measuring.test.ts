@@ -29,7 +29,7 @@ test('only 16 gates of a namespace measure at once, and other namespaces do not 
   const clock = turnedClock(SINCE);
   const read: unknown[] = [];
   const hang = (path: string, options?: object) => new Promise<never>(() => read.push([path.split('/')[4], options]));
-  const kube = { get: hang, list: hang, create: hang, remove: hang };
+  const kube = { get: hang, list: hang, create: hang, remove: hang, watch: hang };
   const gates = createGates({ kube, podOf: () => undefined, askPod: hang, onNews: () => {}, clock, log: { warn: () => {} } });
   const prometheus = { address: 'https://prometheus', query: 'up', ca: { secret: { name: 'ca', key: 'ca.crt' } } };
   const { policy, measure } = aBake({ gates: { metrics: [{ name: 'up', prometheus, min: 1 }] } });

@@ -67,4 +67,5 @@ export type Gate =
       readonly comparesControl: boolean;
     }
   | { readonly kind: 'answers'; readonly name: string; readonly failures: number }
+  | { readonly kind: 'errors'; readonly name: string; readonly dryRun: boolean }
   | { readonly kind: 'job'; readonly name: string };

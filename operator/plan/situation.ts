@@ -238,12 +238,23 @@ export type Measurement =
       readonly wrong: readonly { readonly pod: string; readonly message: string }[];
     }
   | { readonly kind: 'job'; readonly at: Millis; readonly state: 'running' | 'succeeded' | 'failed'; readonly words: string }
+  | (Comparison & { readonly at: Millis })
   /** The measurement itself failed, which is neither pass nor fail. `mistake`: it will fail until a person fixes the policy. */
   | { readonly kind: 'unknown'; readonly at: Millis; readonly message: string; readonly mistake: boolean };
+
+/** The errors of the canary beside those of pods on stable, over the whole bake so far. `rising`: more time may make the canary `suspect`. */
+export type Comparison = {
+  readonly kind: 'compared';
+  readonly state: 'suspect' | 'rising' | 'alike' | 'not judged';
+  readonly message: string;
+  /** The error rates of the last intervals, oldest first. */
+  readonly rates?: { readonly unit: '%' | 'per pod and minute'; readonly canary: number[]; readonly stable: number[] };
+};
 
 /** The state of a measured gate. `unknown`: measuring failed. `pause`: the gate cannot be judged until a person acts. */
 export type GateVerdict = {
   readonly gate: string;
   readonly kind: 'pass' | 'wait' | 'fail' | 'unknown' | 'pause';
   readonly message: string;
+  readonly rates?: Comparison['rates'];
 };

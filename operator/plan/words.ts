@@ -9,7 +9,7 @@ export function awaitingPods(revision: Revision, wave: number, policy: Policy): 
 
 /** The reason during a bake. How each gate stands is in `status.gates`. */
 export function baking(revision: Revision, wave: number, policy: Policy): Reason {
-  const waitedFor = policy.gates.filter((gate) => gate.kind !== 'values' || !gate.dryRun);
+  const waitedFor = policy.gates.filter((gate) => gate.kind !== 'errors' && (gate.kind !== 'values' || !gate.dryRun));
   return { reason: 'Baking', revision, ...countWave(wave, policy), names: waitedFor.map(({ name }) => name) };
 }
 

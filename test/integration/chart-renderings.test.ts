@@ -75,7 +75,7 @@ const GOLDEN: Readonly<Record<string, readonly string[]>> = {
   'service-monitor': ['serviceMonitor.enabled=true', 'serviceMonitor.labels.release=prometheus'],
   'metrics-token': ['metrics.tokenSecret=scrape', 'serviceMonitor.enabled=true'],
   'job-gate': ['jobGate=true'],
-  'pod-logs': ['podLogs=true'],
+  'pod-logs': ['podLogs=false'],
   'one-replica-by-digest': ['replicas=1', `image.digest=sha256:${'0'.repeat(64)}`, 'sidecar.image.tag='],
   secrets: ['secrets.enabled=true'],
   'secrets-of-one-namespace': ['secrets.enabled=true', 'secrets.namespaces={shop}'],

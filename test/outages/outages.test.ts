@@ -19,9 +19,9 @@ test('docs/outages.md shows the settings that were played, and each of them stop
   }
 });
 
-test('README.md and docs/outages.md count them: three stop by default, and four with the settings of the page', () => {
-  assert.match(readFileSync('README.md', 'utf8'), /our defaults stop three, and four need a gate/);
-  assert.match(page, /^Three of eight stop with our defaults\. Four need a gate/m);
-  assert.equal(told.filter(({ byDefault }) => byDefault.isStopped).length, 3);
-  assert.equal(told.filter(({ remedied }) => remedied?.isStopped).length, 4);
+test('README.md and docs/outages.md count them: four stop by default, and three with the settings of the page', () => {
+  assert.match(readFileSync('README.md', 'utf8'), /our defaults stop four, and three need a gate/);
+  assert.match(page, /^Four of eight stop with our defaults\. Three need a gate/m);
+  assert.equal(told.filter(({ byDefault }) => byDefault.isStopped).length, 4);
+  assert.equal(told.filter(({ remedied }) => remedied?.isStopped).length, 3);
 });

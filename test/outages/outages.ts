@@ -46,13 +46,7 @@ export const OUTAGES: readonly Outage[] = [
     what: 'a config change turned off a firewall rule on all servers in seconds. Cloudflare ran two proxy programs, and the older program then answered requests with HTTP 500',
     before: 'test-rules: on',
     after: 'test-rules: off',
-    harm: { kind: 'serves badly', afterMinutes: 0 },
-    remedy: {
-      name: 'a gate that asks for a page',
-      settings: `gates:
-  http: [{ name: page, port: 8080, path: / }]
-`,
-    },
+    harm: { kind: 'fails requests', afterMinutes: 0 },
   },
   {
     who: 'Azure Front Door',

@@ -9,8 +9,8 @@ import { aFleet, apply, askedPods, change, type Fleet, measureGates } from '../f
 /** What the edit does to a pod that has it for so long. */
 export type Harm = {
   readonly afterMinutes: number;
-  /** `crashes`: containers end. `serves badly`: probes stay green, and only a gate can see it. */
-  readonly kind: 'crashes' | 'serves badly';
+  /** `crashes`: containers end. `serves badly`: probes stay green, no request fails, and only a gate that the user wrote can see it. */
+  readonly kind: 'crashes' | 'fails requests' | 'serves badly';
   /** What a gate on metrics measures then. */
   readonly measured?: number;
 };
@@ -32,7 +32,9 @@ const STEP_MS = 15_000;
 /** The real preflight and the real planner, on twenty pods in memory. `settings`: the policy's spec beside its selector, in YAML. */
 export function play({ before, after, harm }: Edit, settings = ''): Played {
   const spec = ReloadPolicySpec.parse({ targets: { selector: { matchLabels: { app: 'web' } } }, ...parse(settings) });
-  const fleet = aFleet(PODS, toPlannerPolicy(spec));
+  const policy = toPlannerPolicy(spec);
+  const gates = policy.gates.filter(({ kind }) => kind !== 'errors' || harm?.kind === 'fails requests');
+  const fleet = aFleet(PODS, { ...policy, gates });
   fleet.source = { kind: 'present', revision: 'good' };
   runFor(fleet, 1, null);
 

@@ -19,7 +19,7 @@ suite('programs', { concurrency: 2 }, () => {
 
   before(async () => {
     cluster = await createCluster();
-    await applyOperator(['jobGate=true', 'podLogs=true', 'externalConfig.enabled=true']);
+    await applyOperator(['jobGate=true', 'externalConfig.enabled=true']);
   });
   after(() => cluster.close());
 

@@ -29,7 +29,7 @@ story('a bad edit reaches one pod, is refused with what was seen of nginx, and i
   assert.equal(reload.status?.outcome, 'RolledBack');
   assert.match(
     reload.status?.message ?? '',
-    /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; kubectl logs \S/,
+    /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; its log says: \[emerg\] /,
   );
   assert.deepEqual(
     fleet.status().conditions?.map(({ type, status }) => `${type}=${status}`),

@@ -79,7 +79,7 @@ export async function whileSilent(fleet: Fleet, names: readonly string[], act: (
   }
 }
 
-const REFUSED = /GET 127\.0\.0\.1:8080\/version answered "v\d" for 6s, not "v\d"; back on [0-9a-f]{16}; kubectl logs \S/;
+const REFUSED = /GET 127\.0\.0\.1:8080\/version answered "v\d" for 6s, not "v\d"; back on [0-9a-f]{16}; (kubectl logs|its log says:) \S/;
 
 /** The canary of apps that watch their files kept its old config. It sees one swap for the candidate, and one for the way back. */
 export async function goesBack(fleet: Fleet, start: Start, canary: string): Promise<void> {

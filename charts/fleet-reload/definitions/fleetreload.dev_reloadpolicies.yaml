@@ -1591,6 +1591,58 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                               message: timeout must be a duration such as 30s or 1h30m, from 10s to 24h
+                    errors:
+                      description: Compares the error rates of pods on the candidate and on stable, from their counters and logs. It is on without this field.
+                      type: object
+                      properties:
+                        mode:
+                          description: "Report: the result is shown, and stops no rollout. Disabled: no log and no metrics page is read."
+                          type: string
+                          enum:
+                            - Enforce
+                            - Report
+                            - Disabled
+                          default: Enforce
+                        counter:
+                          description: The app's own counters, in place of the usual counters and log formats.
+                          type: object
+                          required:
+                            - errors
+                          properties:
+                            errors:
+                              description: The counter of errors, such as orders_total{result="failed"}. Its series are added up.
+                              type: string
+                              maxLength: 200
+                              x-kubernetes-validations:
+                                - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
+                                  message: errors must be a counter's name, such as orders_total or orders_total{result="failed"}
+                            requests:
+                              description: The counter of all requests. Without it, errors per second are compared.
+                              type: string
+                              maxLength: 200
+                              x-kubernetes-validations:
+                                - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
+                                  message: requests must be a counter's name, such as orders_total or orders_total{result="failed"}
+                            port:
+                              description: "The port of the metrics page. Without it: the annotation prometheus.io/port, or the port named metrics."
+                              type: integer
+                              minimum: 1
+                              maximum: 65535
+                            path:
+                              description: "The path of the metrics page. Without it: the annotation prometheus.io/path, or /metrics."
+                              type: string
+                              maxLength: 256
+                              x-kubernetes-validations:
+                                - rule: self.matches("^/[!-~]*$")
+                                  message: path must begin with /, such as /metrics
+                        pattern:
+                          description: A log line that matches this RE2 expression is an error. It replaces the usual counters and log formats.
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                          x-kubernetes-validations:
+                            - rule: "''.matches(self) in [true, false]"
+                              message: pattern must be a regular expression in RE2's syntax, without look-around and back references
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
@@ -2108,7 +2160,7 @@ spec:
                 gates:
                   description: The results of the measured gates in this bake. Updated only when the rollout changes its state.
                   type: array
-                  maxItems: 17
+                  maxItems: 18
                   items:
                     type: object
                     required:
@@ -2133,6 +2185,32 @@ spec:
                         description: What was measured.
                         type: string
                         maxLength: 180
+                      rates:
+                        description: "For a gate that compares errors: the error rates of its last intervals, oldest first."
+                        type: object
+                        required:
+                          - unit
+                          - canary
+                          - stable
+                        properties:
+                          unit:
+                            description: Percent of the requests, or errors per pod and minute.
+                            type: string
+                            enum:
+                              - "%"
+                              - per pod and minute
+                          canary:
+                            description: Of pods on the candidate.
+                            type: array
+                            maxItems: 12
+                            items:
+                              type: number
+                          stable:
+                            description: Of pods on stable.
+                            type: array
+                            maxItems: 12
+                            items:
+                              type: number
                 revisions:
                   description: What the stable and the candidate revision are made of.
                   type: array

@@ -62,7 +62,7 @@
     verbs: [get, create, delete]
   {{- end }}
   {{- if .Values.podLogs }}
-  # What an app wrote as it refused an edit, for the reason. Of a policy with a Secret among its sources no log is read.
+  # The gate `errors` counts lines. The reason for a refused edit quotes one, unless the pod reads a Secret.
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]

@@ -100,7 +100,7 @@ export function gates({ gates: all, waves: opened }) {
         h('b', {}, 'readiness'),
         h('span.state', {}, 'always on: every pod stays Ready through the bake'),
       ),
-      all.map(({ name, verdict, message, line }) => {
+      all.map(({ name, verdict, message, line, rates }) => {
         const [mark, tone] = VERDICTS[verdict] ?? ['○', 'muted'];
         return h(
           'li',
@@ -109,6 +109,7 @@ export function gates({ gates: all, waves: opened }) {
           h('b', {}, name),
           h('span.state', {}, verdict && verdict !== 'Pass' && `${verdict}: `, message),
           line?.points.length > 1 && chart(name, line),
+          rates?.canary.length > 1 && ratesChart(name, rates),
         );
       }),
     ),
@@ -139,6 +140,23 @@ function chart(name, { min, max, points }) {
       h('polyline', { points: points.map(at).join(' ') }),
     ),
     h('div.axis', {}, h('span', {}, `over ${span(to - from)}`), h('b', {}, last)),
+  );
+}
+
+/** The error rates of the last intervals, on one scale from 0. */
+function ratesChart(name, { unit, canary, stable }) {
+  const high = Math.max(...canary, ...stable) || 1;
+  const points = (rates) => rates.map((rate, i) => `${(i / (rates.length - 1)) * WIDE},${HIGH - 3 - (rate / high) * (HIGH - 6)}`).join(' ');
+  return h(
+    'div.chart',
+    {},
+    h(
+      'svg',
+      { viewBox: `0 0 ${WIDE} ${HIGH}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${name} over time` },
+      h('polyline.control', { points: points(stable) }),
+      h('polyline', { points: points(canary) }),
+    ),
+    h('div.axis', {}, h('span', {}, `stable ${stable.at(-1)} ${unit}`), h('b', {}, `canary ${canary.at(-1)} ${unit}`)),
   );
 }
 

@@ -190,7 +190,7 @@ function aKube(objects: Readonly<Record<string, Readonly<Record<string, string>>
     ]);
     return data.length === 0 ? null : ({ metadata: {}, data: Object.fromEntries(data) } as T);
   };
-  return { get, list: other, create: other, remove: other };
+  return { get, list: other, create: other, remove: other, watch: other };
 }
 
 async function measured(t: TestContext, spec: object, answer: http.RequestListener, given: Parameters<typeof aBake>[0] = {}) {

@@ -313,6 +313,7 @@ function aKube() {
       kube.job = { metadata: { ...metadata, namespace: 'shop', uid: `job-${kube.created.length}` } };
       return kube.job as T;
     },
+    watch: () => assert.fail('a Job gate reads no log'),
     remove: async (path: string, body?: object) => {
       kube.removed.push([path, body]);
       kube.job = null;

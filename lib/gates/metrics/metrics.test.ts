@@ -206,6 +206,7 @@ function aKube(data: Record<string, string> | Error | null, sendable: string | n
     list: other,
     create: other,
     remove: other,
+    watch: other,
   };
 }
 

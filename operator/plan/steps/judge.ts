@@ -71,7 +71,7 @@ export function judgeWave(view: View, candidate: Revision, isPromoted: boolean):
   } as const;
   if (now < until) return { ...wait, until };
   // Nothing is measured before the bake has begun.
-  if (progress.bakeStartedAt === null && policy.gates.length > 0 && !isPromoted) return { ...wait, until: now };
+  if (progress.bakeStartedAt === null && policy.gates.some(({ kind }) => kind !== 'errors') && !isPromoted) return { ...wait, until: now };
   if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
   const unjudgedGates = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
   if (unjudgedGates.length === 0) return { ...wait, until: null };

@@ -4,6 +4,7 @@
  */
 
 import { allowedFailures } from '../pods/limits.ts';
+import { openBakeMs } from '../pods/order.ts';
 import { isOn, startedPods } from '../pods/state.ts';
 import type { Assignment, Gate, GateVerdict, Measure, Measurement, TargetPod, Situation, Snapshot } from '../situation.ts';
 import type { View } from '../view.ts';
@@ -35,7 +36,7 @@ export function judgeGates(view: View): readonly GateVerdict[] {
     const measurements = isOfThisBake ? (measured.measurements.get(gate.name) ?? []) : [];
     const verdict = judgeGate(view, gate, measurements);
     // A dry run is shown, and never waited for.
-    if (gate.kind === 'values' && gate.dryRun && verdict.kind !== 'pass')
+    if ('dryRun' in gate && gate.dryRun && verdict.kind !== 'pass')
       return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}` };
     return verdict;
   });
@@ -43,11 +44,13 @@ export function judgeGates(view: View): readonly GateVerdict[] {
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
   const verdict = (kind: GateVerdict['kind'], message: string): GateVerdict => ({ gate: gate.name, kind, message });
+  if (gate.kind === 'errors') return judgeComparison(view, gate, measurements);
   if (gate.kind === 'values' && gate.comparesControl && controlPods(view).length === 0)
     return isOnAllPods(view) ? verdict('pass', 'no pod is left to compare with') : verdict('unknown', 'no pod is known to run stable');
   const last = measurements.at(-1);
   if (last === undefined) return verdict('wait', gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured');
   if (last.kind === 'unknown') return verdict(last.mistake ? 'pause' : 'unknown', last.message);
+  if (last.kind === 'compared') return judgeComparison(view, gate, measurements);
 
   // An unknown measurement does not end a row of failures.
   const faults = measurements.filter(({ kind }) => kind !== 'unknown').map((measurement) => faultIn(gate, measurement, view));
@@ -63,11 +66,22 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
   return consecutiveFaults >= faultsToFail ? verdict('fail', fault) : verdict('wait', 'its last measurement did not hold');
 }
 
+/** A comparison without data passes. While its evidence is rising, the bake goes on for at most twice its time. */
+function judgeComparison({ policy, progress, now }: View, { name: gate }: Gate, measurements: readonly Measurement[]): GateVerdict {
+  const last = measurements.findLast((it) => it.kind === 'compared');
+  if (last === undefined) return { gate, kind: 'pass', message: 'not judged: no pods were compared yet' };
+  const mayWait = now < (progress.bakeStartedAt ?? 0) + 2 * openBakeMs(policy, progress);
+  const kind = last.state === 'suspect' ? 'fail' : last.state === 'rising' && mayWait ? 'wait' : 'pass';
+  return { gate, kind, message: last.message, ...(last.rates && { rates: last.rates }) };
+}
+
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */
 export function faultIn(gate: Gate, measurement: Measurement, { policy }: Pick<Situation, 'policy'>): string | null {
   switch (measurement.kind) {
     case 'unknown':
       return null;
+    case 'compared':
+      return measurement.state === 'suspect' ? measurement.message : null;
     case 'job':
       return measurement.state === 'failed' ? `its Job failed: ${measurement.words}` : null;
     case 'answers': {

@@ -184,6 +184,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
+  # The gate `errors` counts lines. The reason for a refused edit quotes one, unless the pod reads a Secret.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
   # In which zone a pod is, for waves that are spread. Of a Node it asks the metadata only.
   - apiGroups: [""]
     resources: [nodes]

@@ -1,14 +1,12 @@
-/** The operator reads the logs of pods only with the chart's value `podLogs`. */
+/** The operator quotes the log of an app that refused an edit. */
 
 import assert from 'node:assert/strict';
 import { badPage, nginxFleet } from '../support/nginx-fleet.ts';
 import { storiesOf } from '../support/story.ts';
 
-const story = storiesOf(nginxFleet({ replicas: 1, waves: [{ upTo: '100%', bake: '1s' }], maxUnavailable: 1 }), {
-  values: ['podLogs=true'],
-});
+const story = storiesOf(nginxFleet({ replicas: 1, waves: [{ upTo: '100%', bake: '1s' }], maxUnavailable: 1 }));
 
-story("with podLogs, the reason of a refused edit has nginx's own words", async (fleet) => {
+story("the reason of a refused edit has nginx's own words", async (fleet) => {
   const { status } = await fleet.rollOut(badPage('v2'));
   assert.equal(status?.outcome, 'RolledBack');
   assert.match(

@@ -1,0 +1,149 @@
+/** The gate `errors` compares the error rates of pods on the candidate and on stable. It needs no query. Log lines are counted, and never kept. */
+
+import { RE2JS } from 're2js';
+import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
+import { isSlowToCompile } from '../../../crds/re2.ts';
+import type { Comparison as Verdict, Measure } from '../../../operator/plan/situation.ts';
+import type { Gate, GateContext, GateRunner, PodOf } from '../gate.ts';
+import { addCounts, addInterval, type Comparison, judgeComparisons, NO_COUNT, notJudged, worstVerdict } from './comparison.ts';
+import { findSources, INTERVAL_SECONDS, type LogSample, MAX_LOG_BYTES, type PodSources, readLog, readPage } from './read-pod.ts';
+import { type Counted, countLog, countOwnCounter, countPage } from './signals.ts';
+
+/** Errors of a pod that warms up are not counted. With 18 s and not 20 s, the first result comes before a bake of 30 s ends. */
+const WARM_UP_MS = 18_000;
+const MAX_PODS_OF_SIDE = 5;
+/** A port that a NetworkPolicy closes costs a timeout in each round. */
+const MAX_PAGE_FAILURES = 2;
+/** RE2's time is the size of the pattern times the length of the text. This many steps take about 0.1 s. */
+const MAX_PATTERN_STEPS = 2_000_000;
+
+type Entry = ErrorsSpec & { readonly name: string };
+
+export const errors: GateRunner<Entry> = {
+  plan: ({ name, mode }) => ({ kind: 'errors', name, dryRun: mode === 'Report' }),
+  measure: errorsGate,
+};
+
+type ChosenPod = { readonly uid: string; readonly name: string; readonly ip: string | null };
+type Workload = { readonly owner: string; readonly canary: readonly ChosenPod[]; readonly stable: readonly ChosenPod[] };
+
+/** What is remembered of a pod between two rounds. `totals`: its counters in the last round, if they could be read. */
+type Followed = { readonly sources: PodSources; isWarm: boolean; totals: readonly Counted[] | null; pageFailures: number };
+
+/** Each round reads at most 10 pods. A pod's first round only notes its counters, so nothing from before the bake is counted. */
+export function errorsGate(spec: Entry, { kube, ask, inTurn, podOf }: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>): Gate {
+  const { counter, pattern } = spec;
+  const testsByOwner = new Map<string, Map<string, Comparison>>();
+  const followed = new Map<string, Followed>();
+  let isLogForbidden = false;
+  let compiled: RE2JS | undefined;
+
+  return {
+    name: spec.name,
+    spec,
+    firstMs: WARM_UP_MS,
+    everyMs: INTERVAL_SECONDS * 1000,
+    measure: async ({ policy, measure }, signal) => {
+      if (pattern !== undefined && isSlowToCompile(pattern)) return notJudged('gates.errors.pattern takes too long to read: shorten it');
+      const workloads = chooseWorkloads(measure, podOf);
+      const chosen = workloads.flatMap(({ canary, stable }) => [...canary, ...stable]);
+      const { namespace } = policy.metadata;
+      for (const uid of followed.keys()) if (!chosen.some((pod) => pod.uid === uid)) followed.delete(uid);
+      for (const { uid, name } of chosen) {
+        const sources = followed.has(uid) ? null : await findSources(kube, { namespace, name }, counter);
+        if (sources !== null) followed.set(uid, { sources, isWarm: false, totals: null, pageFailures: 0 });
+      }
+      const verdicts = await Promise.all(workloads.map((workload) => compareWorkload(workload, namespace, signal)));
+      return worstVerdict(verdicts, 'no Ready pod is on stable');
+    },
+  };
+
+  async function compareWorkload(workload: Workload, namespace: string, signal: AbortSignal): Promise<Verdict> {
+    const pods = [...workload.canary, ...workload.stable];
+    // A new template may have other containers. Only those that all pods have are compared.
+    const containers = pods
+      .map(({ uid }) => followed.get(uid)?.sources.containers ?? [])
+      .reduce((common, names) => common.filter((name) => names.includes(name)));
+    const read = async (side: readonly ChosenPod[]) =>
+      (await Promise.all(side.map((pod) => readPod({ ...pod, namespace }, containers, signal)))).flat();
+    const [canary, stable] = await Promise.all([read(workload.canary), read(workload.stable)]);
+    const tests = testsByOwner.get(workload.owner) ?? new Map<string, Comparison>();
+    testsByOwner.set(workload.owner, tests);
+    addRound(tests, canary, stable);
+    const sides = { canary: workload.canary.map(({ name }) => name), stable: workload.stable.map(({ name }) => name) };
+    const verdict = judgeComparisons([...tests.values()], sides);
+    return verdict.state === 'not judged' && isLogForbidden
+      ? notJudged('the operator may not read logs: set the Helm value podLogs')
+      : verdict;
+  }
+
+  async function readPod(pod: ChosenPod & { readonly namespace: string }, containers: readonly string[], signal: AbortSignal) {
+    const state = followed.get(pod.uid);
+    if (state === undefined) return [];
+    const readsLogs = state.isWarm && !isLogForbidden && (pattern !== undefined || counter === undefined);
+    state.isWarm = true;
+    const logs = (readsLogs ? containers : []).map(async (container) => {
+      if (pattern !== undefined) compiled ??= RE2JS.compile(pattern);
+      const limitBytes = Math.min(MAX_LOG_BYTES, Math.ceil(MAX_PATTERN_STEPS / (compiled?.programSize() ?? 1)));
+      const sample = await readLog(kube, { namespace: pod.namespace, name: pod.name }, { container, limitBytes }, signal);
+      if (sample === 'forbidden') isLogForbidden = true;
+      if (sample === 'forbidden' || sample === null) return [];
+      return await inTurn(async () => (compiled ? countMatches(sample, compiled) : countLog(sample.lines, sample.seconds)));
+    });
+    return (await Promise.all([readCounters(pod, state, signal), ...logs])).flat();
+  }
+
+  async function readCounters({ ip }: ChosenPod, state: Followed, signal: AbortSignal): Promise<readonly Counted[]> {
+    const { sources, totals: before } = state;
+    const isWanted = counter !== undefined || pattern === undefined;
+    if (!isWanted || ip === null || sources.page === null || state.pageFailures >= MAX_PAGE_FAILURES) return [];
+    const page = await readPage(ask, ip, sources.page, signal);
+    state.pageFailures = page === null ? state.pageFailures + 1 : 0;
+    state.totals =
+      page === null
+        ? null
+        : await inTurn(async () => (counter ? countOwnCounter(page, counter.errors, counter.requests) : countPage(page)));
+    return before === null || state.totals === null ? [] : increase(before, state.totals);
+  }
+}
+
+/** Only Ready pods of one workload are compared with each other: they run the same app, and get the same traffic. */
+function chooseWorkloads({ canary, control }: Measure, podOf: PodOf): readonly Workload[] {
+  const readyByOwner = (uids: readonly string[]) => {
+    const pods = uids.flatMap((uid) => {
+      const pod = podOf(uid);
+      return pod?.readySince === undefined ? [] : [{ uid, name: pod.name, ip: pod.ip, owner: pod.owner ?? pod.controller?.name ?? '' }];
+    });
+    return Map.groupBy(pods, ({ owner }) => owner);
+  };
+  const onStable = readyByOwner(control);
+  const comparable = [...readyByOwner(canary)].filter(([owner]) => onStable.has(owner)).slice(0, MAX_PODS_OF_SIDE);
+  const max = Math.floor(MAX_PODS_OF_SIDE / comparable.length);
+  return comparable.map(([owner, pods]) => ({ owner, canary: pods.slice(0, max), stable: onStable.get(owner)?.slice(0, max) ?? [] }));
+}
+
+/** Adds the counts of one interval to the test of each signal. */
+export function addRound(tests: Map<string, Comparison>, canary: readonly Counted[], stable: readonly Counted[]): void {
+  for (const [key, { signal }] of new Map(canary.map((it) => [keyOf(it), it]))) {
+    const sum = (side: readonly Counted[]) => side.filter((it) => keyOf(it) === key).reduce(addCounts, NO_COUNT);
+    tests.set(key, addInterval(tests.get(key), signal, sum(canary), sum(stable)));
+  }
+}
+
+/** How much a pod's counters rose in one interval. A counter that fell was reset, and is left out. */
+export function increase(before: readonly Counted[], after: readonly Counted[]): readonly Counted[] {
+  return after.flatMap((now) => {
+    const last = before.find((it) => keyOf(it) === keyOf(now)) ?? NO_COUNT;
+    const rise = { ...now, errors: now.errors - last.errors, requests: now.requests - last.requests, seconds: INTERVAL_SECONDS };
+    return rise.errors < 0 || rise.requests < 0 ? [] : [rise];
+  });
+}
+
+function keyOf({ signal }: Counted): string {
+  return `${signal.name} ${signal.isRejections ?? false}`;
+}
+
+function countMatches({ lines, seconds }: LogSample, pattern: RE2JS): readonly Counted[] {
+  const matches = lines.filter((line) => pattern.matcher(line).find()).length;
+  return [{ signal: { name: 'gates.errors.pattern', rank: 1, per: 'seconds' }, errors: matches, requests: 0, seconds }];
+}
