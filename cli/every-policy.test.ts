@@ -13,7 +13,7 @@ import { type Structural, structural } from '../crds/structural.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { commands, createProgram } from './program.ts';
 import type { Outcome } from './terminal/outcome.ts';
-import { aReload, CANDIDATE, counts, healthy, rolling, STABLE } from './testing/objects.ts';
+import { aReload, CANDIDATE, counts, healthy, rolling, STABLE, anAction, remembering } from './testing/objects.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'every-policy-'));
 after(() => rmSync(FOLDER, { recursive: true }));
@@ -38,17 +38,12 @@ const atRest: ReloadPolicyStatus = {
 const underWay: ReloadPolicyStatus = {
   ...rolling,
   ...known,
-  heard: [
-    { verb: 'approve', wave: 3, by: 'alice', at },
-    { verb: 'pause', by: 'alice', at },
-    { verb: 'promote', wave: 3, by: 'alice', at },
-    { verb: 'abort', by: 'alice', at },
-  ],
+  ...remembering({ heard: [anAction('approve', { wave: 3 }), anAction('promote', { wave: 3 }), anAction('pause'), anAction('abort')] }),
 };
 
 /** A command line, the status that the policy has then, and what is said; then what is said of a policy that no operator has seen. */
 const LINES: readonly (readonly [line: string, status: ReloadPolicyStatus, says: RegExp, ofUnseen: RegExp])[] = [
-  ['list -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/4 /, /^NAME .*\nweb /],
+  ['list -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/3 /, /^NAME .*\nweb /],
   ['get web', underWay, /^web +Progressing/, /^web +no operator has looked yet/],
   ['get web -o yaml', atRest, /^apiVersion: /, /^apiVersion: /],
   ['dashboard -o json', underWay, /"phase": "Progressing"/, /"phase": null/],
@@ -69,7 +64,12 @@ const LINES: readonly (readonly [line: string, status: ReloadPolicyStatus, says:
   ['promote web', underWay, /^web-7 opens wave 3 now/, /^web had no rollout yet/],
   ['abort web', underWay, /^web-7 is aborted/, /^web had no rollout yet/],
   [`retry ${CANDIDATE} --reason mended`, atRest, /^web-6 was taken up/, /^no policy of shop has \w+ in quarantine/],
-  [`retry ${CANDIDATE} --reason mended`, { ...underWay, failed: 'it was refused' }, /^web-7 was taken up/, /^no policy of shop has/],
+  [
+    `retry ${CANDIDATE} --reason mended`,
+    { ...underWay, ...remembering({ failed: { reason: 'MemberRefused', message: 'it was refused' } }) },
+    /^web-7 was taken up/,
+    /^no policy of shop has/,
+  ],
   [`undo web --to ${STABLE}`, atRest, /^web-undo-1 was taken up/, /^web-undo-1 was taken up/],
   ['freeze shop', atRest, /^shop is frozen/, /^shop is frozen/],
   ['unfreeze shop', atRest, /^shop /, /^shop /],

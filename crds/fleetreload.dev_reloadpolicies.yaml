@@ -1883,10 +1883,6 @@ spec:
                         description: What a person, an app or an API said.
                         type: string
                         maxLength: 512
-                wakeAt:
-                  description: When the operator reconciles the policy again, if nothing happens before.
-                  type: string
-                  format: date-time
                 stableRevision:
                   description: The last revision that passed its last gate.
                   type: string
@@ -1894,10 +1890,6 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "stableRevision must be a revision's name: 16 hex digits"
-                stableSince:
-                  description: When that revision became stable. Pods on an older revision catch up with it, and pods on a newer one are rolled back to it.
-                  type: string
-                  format: date-time
                 candidateRevision:
                   description: The revision that is rolling out. Absent between rollouts.
                   type: string
@@ -1923,40 +1915,8 @@ spec:
                   description: The wave of the rollout that is open, or was open last; the first one is 1. Absent while none was.
                   type: integer
                   minimum: 1
-                startedBy:
-                  description: What began the rollout.
-                  type: object
-                  required:
-                    - kind
-                  properties:
-                    kind:
-                      description: "Edit: the sources changed. Renewal: a machine renewed a source. SecondTry: the first try proved nothing, since pods on stable were unhealthy, too, or a machine has renewed a source since. Retry and Undo: a person asked for it. Rollback: a workload went back to an older template, and gets the config of that time."
-                      type: string
-                      enum:
-                        - Edit
-                        - Renewal
-                        - SecondTry
-                        - Retry
-                        - Undo
-                        - Rollback
-                    by:
-                      description: "Who asked for it: a person, or a workload such as Deployment web."
-                      type: string
-                      maxLength: 253
-                    reason:
-                      description: The reason that the person gave. For a workload, the name of its template.
-                      type: string
-                      maxLength: 180
                 startedAt:
                   description: When the rollout began.
-                  type: string
-                  format: date-time
-                progressedAt:
-                  description: The time of the last progress, or the end of the last hold. spec.deadline counts from this time.
-                  type: string
-                  format: date-time
-                trialStartedAt:
-                  description: "When two unhealthy pods began to be replaced to compare them, one on stable and one on the candidate: no other pod was left on stable."
                   type: string
                   format: date-time
                 bakeStartedAt:
@@ -1994,58 +1954,6 @@ spec:
                         description: Who let it open, cut to 128 characters. Absent where nobody had to.
                         type: string
                         maxLength: 128
-                failed:
-                  description: "Why a gate failed, while the rollout waits for a person because of onFailure: Pause."
-                  type: string
-                  maxLength: 512
-                failedReason:
-                  description: The same as a code, such as MemberRefused.
-                  type: string
-                  maxLength: 64
-                forgiven:
-                  description: The number of pod failures that a person skipped with promote.
-                  type: integer
-                  minimum: 0
-                heard:
-                  description: The results of abort, pause, promote and approve on the rollout's Reload.
-                  type: array
-                  maxItems: 4
-                  items:
-                    type: object
-                    required:
-                      - verb
-                      - by
-                      - at
-                    properties:
-                      verb:
-                        description: The action.
-                        type: string
-                        enum:
-                          - abort
-                          - pause
-                          - promote
-                          - approve
-                      wave:
-                        description: The wave, for promote and approve.
-                        type: integer
-                        minimum: 1
-                        maximum: 16
-                      by:
-                        description: The user, if admission checked the name. Otherwise the field manager of the write.
-                        type: string
-                        maxLength: 253
-                      reason:
-                        description: The reason that the user gave.
-                        type: string
-                        maxLength: 180
-                      at:
-                        description: When the operator handled the action.
-                        type: string
-                        format: date-time
-                      refused:
-                        description: Why the operator refused the action. Absent if it was accepted.
-                        type: string
-                        maxLength: 180
                 undone:
                   description: The revision that the sources had when a person chose another revision. It is ignored until the sources change.
                   type: string
@@ -2053,110 +1961,6 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "undone must be a revision's name: 16 hex digits"
-                templates:
-                  description: Which revision belongs to which template, the newest one first. Written where a workload gets pods with another spec.
-                  type: array
-                  maxItems: 20
-                  items:
-                    type: object
-                    required:
-                      - owner
-                      - template
-                      - spec
-                      - revision
-                    properties:
-                      owner:
-                        description: The workload, such as Deployment web.
-                        type: string
-                        maxLength: 270
-                      template:
-                        description: Its ReplicaSet or ControllerRevision, such as web-5d9c7b.
-                        type: string
-                        maxLength: 253
-                      spec:
-                        description: A digest of the spec of its pods, without annotations and hashes of config.
-                        type: string
-                        maxLength: 16
-                      revision:
-                        description: The revision that its pods run.
-                        type: string
-                        maxLength: 16
-                        x-kubernetes-validations:
-                          - rule: self.matches("^[0-9a-f]{16}$")
-                            message: "revision must be a revision's name: 16 hex digits"
-                      isOvertaken:
-                        description: Another revision came before all pods had this one.
-                        type: boolean
-                        enum:
-                          - true
-                renewed:
-                  description: Sources that machines renew. Pods read them live, and are replaced in waves for a new content.
-                  type: array
-                  maxItems: 64
-                  items:
-                    type: object
-                    required:
-                      - source
-                      - digest
-                    properties:
-                      source:
-                        description: What a machine renews, such as Secret/app-tls.
-                        type: string
-                        maxLength: 264
-                      digest:
-                        description: A keyed digest of the content that pods should have.
-                        type: string
-                        maxLength: 64
-                      at:
-                        description: When pods began to be replaced for it. Absent where it was there when the policy first saw the object.
-                        type: string
-                        format: date-time
-                edits:
-                  description: "With mode: Observe, what each edit of the last 30 days did to the pods that started on it, the last 30 at most."
-                  type: array
-                  maxItems: 30
-                  items:
-                    type: object
-                    required:
-                      - revision
-                      - at
-                      - pods
-                      - ready
-                    properties:
-                      revision:
-                        description: The revision of the sources.
-                        type: string
-                        maxLength: 16
-                        x-kubernetes-validations:
-                          - rule: self.matches("^[0-9a-f]{16}$")
-                            message: "revision must be a revision's name: 16 hex digits"
-                      at:
-                        description: Since when.
-                        type: string
-                        format: date-time
-                      first:
-                        description: True if this is no edit, but the content at the time when observing began.
-                        type: boolean
-                      pods:
-                        description: Pods that started on it.
-                        type: integer
-                        minimum: 0
-                      ready:
-                        description: Those of them that got Ready.
-                        type: integer
-                        minimum: 0
-                      wave:
-                        description: The wave that would have stopped it.
-                        type: integer
-                        minimum: 1
-                      message:
-                        description: Why pods failed on it.
-                        type: string
-                        maxLength: 180
-                request:
-                  description: "The Reload whose request or retry was accepted last: its name, and the beginning of its uid."
-                  type: string
-                  maxLength: 253
                 gates:
                   description: The results of the measured gates in this bake. Updated only when the rollout changes its state.
                   type: array
@@ -2368,128 +2172,6 @@ spec:
                         description: "The resourceVersion that was read last: tells whether an edit has been seen."
                         type: string
                         maxLength: 64
-                files:
-                  description: "Files of the largest revision in use, where there are more than 350: the volumes of new pods are sized for this number."
-                  type: integer
-                  minimum: 0
-                  maximum: 1000000
-                restless:
-                  description: Sources that a program changes all the time, such as ConfigMap leader. No pod is replaced for what a machine changes so often.
-                  type: array
-                  maxItems: 64
-                  items:
-                    type: string
-                    maxLength: 264
-                otherWorkloads:
-                  description: Workloads such as "Rollout web" that are not built into Kubernetes, but recreate their pods. Their new pods take part in rollouts.
-                  type: array
-                  maxItems: 20
-                  items:
-                    type: string
-                    maxLength: 300
-                users:
-                  description: The users of containers whose user is set only in the image. The sidecars of later pods run as the same user, so that signals reach the app.
-                  type: array
-                  maxItems: 20
-                  items:
-                    type: object
-                    required:
-                      - owner
-                      - container
-                      - user
-                    properties:
-                      owner:
-                        description: The workload, such as Deployment web.
-                        type: string
-                        maxLength: 270
-                      container:
-                        description: The name of the container.
-                        type: string
-                        maxLength: 63
-                      user:
-                        description: Its number, and that of its group, such as 101:101.
-                        type: string
-                        maxLength: 64
-                exemptions:
-                  description: "Workloads whose pods were refused, or did not start, with the sidecar or the pin: their new pods come without these."
-                  type: array
-                  maxItems: 10
-                  items:
-                    type: object
-                    required:
-                      - template
-                      - handle
-                      - at
-                      - verdict
-                      - cause
-                      - message
-                    properties:
-                      template:
-                        description: The ReplicaSet or ControllerRevision that the pods are made from, such as web-5d9c7b.
-                        type: string
-                        maxLength: 253
-                      handle:
-                        description: "A digest of spec.handle: with another handle the sidecar or the pin is tried again."
-                        type: string
-                        maxLength: 8
-                      at:
-                        description: Since when.
-                        type: string
-                        format: date-time
-                      verdict:
-                        description: "Trying: the next pod comes without the sidecar and the pin, to find out. Proved: without them the pod was made, or started. Cleared: the cause was something else, and new pods have them."
-                        type: string
-                        enum:
-                          - Trying
-                          - Proved
-                          - Cleared
-                      cause:
-                        description: "Refused: the API server took no pod with them. NotStarted: the first pod with them did not start. NoImage: the image of the sidecar is not there."
-                        type: string
-                        enum:
-                          - Refused
-                          - NotStarted
-                          - NoImage
-                      message:
-                        description: What was seen.
-                        type: string
-                        maxLength: 180
-                containerBounds:
-                  description: What the LimitRanges of the namespace demand of a container. The sidecars of new pods keep to it.
-                  type: object
-                  properties:
-                    cpu:
-                      description: In thousandths of a CPU.
-                      type: object
-                      properties:
-                        min:
-                          description: The least that a container may ask for.
-                          type: integer
-                          minimum: 0
-                        max:
-                          description: The most that a container may use.
-                          type: integer
-                          minimum: 0
-                        ratio:
-                          description: The limit is at most so many times the request.
-                          type: integer
-                          minimum: 0
-                    memory:
-                      description: In MiB.
-                      type: object
-                      properties:
-                        min:
-                          description: The least that a container may ask for.
-                          type: integer
-                          minimum: 0
-                        max:
-                          description: The most that a container may use.
-                          type: integer
-                          minimum: 0
-                        ratio:
-                          description: The limit is at most so many times the request.
-                          type: integer
-                          minimum: 0
                 offenders:
                   description: Up to 20 pods that refused or failed.
                   type: array
@@ -2508,12 +2190,7 @@ spec:
                         description: What it answered, or what was seen.
                         type: string
                         maxLength: 180
-                digestKey:
-                  description: A fingerprint of the key with which the operator named these revisions. An operator with another key cannot check the names, and starts over.
-                  type: string
-                  maxLength: 8
-                epoch:
-                  description: "The Lease's transitions when this was written: an older leader never overwrites a newer one."
-                  type: integer
-                  minimum: 0
-                  maximum: 1000000000
+                memory:
+                  description: "What the operator remembers between reconciles. It is no API: any version may change it."
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true

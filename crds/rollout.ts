@@ -1,4 +1,4 @@
-/** Fields that describe a rollout, in a policy's status and in a Reload: revisions, waves, pod templates and releases. */
+/** Fields that describe a rollout, in a policy's status and in a Reload: revisions, waves and pod templates. */
 
 import { z } from 'zod';
 import { WAVES_MAX } from './action.ts';

@@ -73,7 +73,7 @@ export type Sourced = {
   readonly status?:
     | {
         readonly revisions?: readonly { readonly sources: readonly RevisionSource[] }[] | undefined;
-        readonly renewed?: readonly { readonly source: string }[] | undefined;
+        readonly memory?: { readonly progress?: { readonly renewed?: readonly { readonly source: string }[] } } | undefined;
       }
     | undefined;
 };
@@ -89,7 +89,7 @@ export function sourcesOfPolicy({ spec, status }: Sourced): readonly Source[] {
     sourcesByRef.set(`${kind}/${name}`, { kind, name, keys: null, optional });
   }
   // `renewed` has the sources that a program rewrites, such as certificates. They are listed apart from the revisions.
-  for (const { source } of status?.renewed ?? []) {
+  for (const { source } of status?.memory?.progress?.renewed ?? []) {
     const [kind, name] = source.split('/') as [Source['kind'], string];
     sourcesByRef.set(source, { kind, name, keys: null, optional: true });
   }

@@ -2,16 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { aPolicy, rolling, healthy, CANDIDATE, aReload, STABLE } from '../testing/objects.ts';
+import { aPolicy, rolling, healthy, CANDIDATE, aReload, STABLE, anAction, remembering } from '../testing/objects.ts';
 import { requestAction, describeRemainingHolds, previousStable } from './request.ts';
-
-type Acknowledged = NonNullable<typeof rolling.heard>[number];
+import type { Acknowledged } from '../../operator/plan/situation.ts';
 
 /** An API server of one policy, whose operator has heard this by the time it is asked; `username`: who we are, null where it does not say. */
 function cluster(acknowledged: readonly Acknowledged[], username: string | null = 'alice') {
   const writes: unknown[] = [];
   const kube: Pick<Kube, 'get' | 'create' | 'patch'> = {
-    get: async <T>() => aPolicy({ ...rolling, heard: [...acknowledged] }) as T,
+    get: async <T>() => aPolicy({ ...rolling, ...remembering({ heard: acknowledged }) }) as T,
     create: async <T>() => {
       if (username === null) throw new Error('no such API');
       return { status: { userInfo: { username } } } as T;
@@ -24,7 +23,7 @@ function cluster(acknowledged: readonly Acknowledged[], username: string | null 
   return { writes, cluster: { kube: kube as Kube, namespace: 'shop' } satisfies Cluster };
 }
 
-const HEARD: Acknowledged = { verb: 'approve', wave: 3, by: 'alice', reason: 'it looks good', at: '2026-11-02T10:44:00Z' };
+const HEARD = anAction('approve', { wave: 3, reason: 'it looks good' });
 const SAID = { wave: 3, reason: 'it looks good' };
 
 test('an action is written as a whole, in our own name, and ends when it is heard', async () => {

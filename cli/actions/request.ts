@@ -1,5 +1,5 @@
 // A user steers a rollout by writing an action (approve, pause, promote, abort) into the rollout's Reload object.
-// The operator acknowledges the action in `status.heard` of the policy, and may refuse it there.
+// The operator acknowledges the action in the policy's status, and may refuse it there.
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus, Reload } from '../../crds/reload.ts';
@@ -9,10 +9,11 @@ import { getPolicy, findReload } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { reloadsAt } from '../../lib/kube/paths.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { rememberedIn } from '../../lib/policy/stored-progress.ts';
+import type { Acknowledged } from '../../operator/plan/situation.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
 type Status = NonNullable<ReloadPolicy['status']>;
-type Acknowledgement = NonNullable<Status['heard']>[number];
 
 /** A running operator acknowledges an action at once. */
 const ACK_TIMEOUT_MS = 10_000;
@@ -24,7 +25,7 @@ const ACK_TIMEOUT_MS = 10_000;
 export async function requestAction(
   cluster: Cluster,
   policy: ReloadPolicy,
-  action: Acknowledgement['verb'],
+  action: Acknowledged['verb'],
   fields: ActionFields,
   successText: string,
   timeoutMs = ACK_TIMEOUT_MS,
@@ -39,7 +40,7 @@ export async function requestAction(
     return refused(
       `${reloadName} has your request, but no operator answered within ${timeoutMs / 1000}s: the operator handles the request when it has a leader`,
     );
-  return acknowledgement.refused === undefined
+  return acknowledgement.refused === null
     ? done(`${reloadName} ${successText}`)
     : refused(`${reloadName} refuses to ${action}: ${acknowledgement.refused}; once that is mended, say it again with another --reason`);
 }
@@ -69,13 +70,13 @@ async function readStatus(cluster: Cluster, { metadata }: ReloadPolicy): Promise
  * acknowledgement of the first one.
  */
 function findAcknowledgement(
-  action: Acknowledgement['verb'],
+  action: Acknowledged['verb'],
   { wave, reason, by }: ActionFields & { by?: string },
-  { heard = [] }: Status,
-): Acknowledgement | null {
-  const isMatch = (it: Acknowledgement) =>
-    it.verb === action && it.wave === wave && it.reason === reason && (by === undefined || it.by === by);
-  return heard.find(isMatch) ?? null;
+  status: Status,
+): Acknowledged | null {
+  const isMatch = (it: Acknowledged) =>
+    it.verb === action && it.wave === (wave ?? null) && it.reason === (reason ?? null) && (by === undefined || it.by === by);
+  return rememberedIn(status).heard.find(isMatch) ?? null;
 }
 
 type ReloadAnswer = NonNullable<ReloadStatus['answer']>;
@@ -130,6 +131,7 @@ export type Retryable = { readonly revision: string; readonly rollout?: number |
  * quarantine.
  */
 export function retryableRevisions(status: ReloadPolicyStatus = {}): readonly Retryable[] {
-  const { quarantined = [], failed: message, candidateRevision: revision, rollout } = status;
+  const { quarantined = [], candidateRevision: revision, rollout } = status;
+  const message = rememberedIn(status).failed?.message;
   return message === undefined || revision === undefined ? quarantined : [...quarantined, { revision, rollout, message }];
 }

@@ -6,21 +6,23 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import { createProgram } from '../program.ts';
-import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
+import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE, anAction, remembering } from '../testing/objects.ts';
+import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 
 const at = '2026-11-02T10:44:00Z';
-const goingBack = { ...rolling, startedBy: { kind: 'Undo', by: 'alice' } } as const;
+const goingBack = { ...rolling, ...remembering({ startedBy: { kind: 'Undo', by: 'alice', reason: null } }) };
 const succeeded = aReload(6, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' });
 
 /** What it says, and which action or request it writes. The policy is `after` as soon as a request was made. */
 async function undo(flags: string, before: ReloadPolicyStatus, after = before) {
   const writes: string[] = [];
   const actions = ['abort', 'promote'] as const;
-  const heard = actions.map((verb) => ({ verb, by: 'alice', reason: 'undone', at }));
+  const heard = actions.map((verb) => anAction(verb, { reason: 'undone' }));
   const kube: Partial<Kube> = {
     get: async <T>(path: string) => {
       if (path.includes('/reloads')) return aReload(8, {}, { answer: { at, reason: 'undone', rollout: 8 } }) as T;
-      return aPolicy({ ...(writes.length > 0 ? after : before), heard }) as T;
+      const status = writes.length > 0 ? after : before;
+      return aPolicy({ ...status, ...remembering({ startedBy: rememberedIn(status).startedBy, heard }) }) as T;
     },
     list: async <T>() => ({ metadata: { resourceVersion: '1' }, items: [succeeded] as T[] }),
     create: async <T>(path: string, body: object) => {

@@ -6,6 +6,8 @@ import { renderObservedEdits, renderRollouts } from '../show/history.ts';
 import { done, refused } from '../terminal/outcome.ts';
 import { onCluster } from './command.ts';
 import { type Format, asList, outputOption, renderStructured } from '../show/screen.ts';
+import { rememberedIn } from '../../lib/policy/stored-progress.ts';
+import { timeOf } from '../../crds/status-fields.ts';
 
 export const history = onCluster<{ readonly output?: Format; readonly observed?: true; readonly audit?: true }>(
   {
@@ -27,8 +29,12 @@ export const history = onCluster<{ readonly output?: Format; readonly observed?:
   async ({ cluster, args: [name = ''], options: { output, observed, audit } }) => {
     const policy = await getPolicy(cluster, name);
     if (observed) {
-      const { edits = [] } = policy.status ?? {};
-      const shown = renderStructured(edits, output) ?? renderObservedEdits(edits, Date.now());
+      const { edits } = rememberedIn(policy.status);
+      const shown =
+        renderStructured(
+          edits.map((it) => ({ ...it, at: timeOf(it.at) })),
+          output,
+        ) ?? renderObservedEdits(edits, Date.now());
       return edits.length > 0 ? done(shown) : { ...done(''), stderr: [`${name} has observed no edit: set spec.mode to Observe`] };
     }
     const rollouts = (await listReloads(cluster))

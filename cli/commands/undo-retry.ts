@@ -10,6 +10,7 @@ import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { onCluster, reasonField, reasonOption, type WithReason } from './command.ts';
 import { reloadsAt } from '../../lib/kube/paths.ts';
 import { estimateRollout } from '../show/history.ts';
+import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 
 export const undo = onCluster<WithReason & { readonly to?: string; readonly now?: true }>(
   {
@@ -25,9 +26,9 @@ export const undo = onCluster<WithReason & { readonly to?: string; readonly now?
   },
   async ({ cluster, args: [name = ''], options: { to, now: skipWaits, reason = 'undone' } }) => {
     const policy = await getPolicy(cluster, name);
-    const { candidateRevision: candidate, startedBy, rollout = 0, outcome: lastOutcome } = policy.status ?? {};
+    const { candidateRevision: candidate, rollout = 0, outcome: lastOutcome } = policy.status ?? {};
     // An undo to this revision is rolling out already. --now speeds it up.
-    if (candidate !== undefined && startedBy?.kind === 'Undo' && (to ?? candidate) === candidate)
+    if (candidate !== undefined && rememberedIn(policy.status).startedBy?.kind === 'Undo' && (to ?? candidate) === candidate)
       return skipWaits
         ? await promoteFully(cluster, policy, reason)
         : done(`${name}-${rollout} goes back to ${candidate} already. ${nowHint(name)}`);

@@ -5,7 +5,7 @@ import { request } from 'node:http';
 import { test, type TestContext } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { until } from '../../test/support/until.ts';
-import { aPolicy, aReload, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
+import { aPolicy, aReload, CANDIDATE, rolling, STABLE, anAction, remembering } from '../testing/objects.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import type { OfferedAction } from './offered-actions.ts';
 import { type PageUpdate, createDashboard } from './dashboard.ts';
@@ -119,12 +119,7 @@ test('what a person agreed to is done, and nothing else', async (t) => {
 const waiting: ReloadPolicyStatus = {
   ...rolling,
   reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }],
-  heard: (['approve', 'promote', 'pause', 'abort'] as const).map((verb) => ({
-    verb,
-    by: 'alice',
-    at: '2026-11-02T10:44:00Z',
-    ...((verb === 'approve' || verb === 'promote') && { wave: 3 }),
-  })),
+  ...remembering({ heard: [anAction('approve', { wave: 3 }), anAction('promote', { wave: 3 }), anAction('pause'), anAction('abort')] }),
 };
 
 for (const name of ['approve', 'promote', 'pause', 'abort'])

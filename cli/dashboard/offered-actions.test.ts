@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
+import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE, remembering } from '../testing/objects.ts';
 import { offeredActions, type Right } from './offered-actions.ts';
 
 const ALL: readonly Right[] = ['patch reloads', 'create reloads', 'patch namespaces'];
@@ -41,7 +41,11 @@ test('who may not do it is told so', () => {
 });
 
 test('a failed rollout that waits for a person can be retried, though its revision is not in quarantine', () => {
-  assert.ok(offered({ ...rolling, failed: 'web-b refused it' }).includes(`retry ${CANDIDATE} --policy web`));
+  assert.ok(
+    offered({ ...rolling, ...remembering({ failed: { reason: 'MemberRefused', message: 'web-b refused it' } }) }).includes(
+      `retry ${CANDIDATE} --policy web`,
+    ),
+  );
 });
 
 test('after a rollback, undo is not offered: it would take back the good edit', () => {

@@ -8,7 +8,7 @@ import type { Reload } from '../../crds/reload.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import type { Comparison } from '../../operator/plan/situation.ts';
-import { startOf } from '../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
 import type { ObservedPod } from '../cluster/pods.ts';
@@ -123,7 +123,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     failed: status.quarantined?.findLast((it) => it.rollout === rollout && it.revision === lastReload?.spec.revision)?.revision ?? null,
     unproved: describeUnproved(policy),
     rollout,
-    begun: candidateRevision ? oneLine(withEditor(sayStart(startOf(status)), lastReload?.spec.changedBy)) : null,
+    begun: candidateRevision ? oneLine(withEditor(sayStart(rememberedIn(status).startedBy), lastReload?.spec.changedBy)) : null,
     awaitsApproval: status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
     pods: typeof pods === 'string' ? pods : pods.map((pod) => podView(pod, status)),
     waves: waveViews(policy),

@@ -42,12 +42,12 @@ const at = '2026-11-02T10:44:00Z';
 
 test('of an observed edit is said what it did, as far as that is known', () => {
   const edits = [
-    { revision: 'r1', at, first: true, pods: 0, ready: 0 },
+    { revision: 'r1', at, isFirst: true, pods: 0, ready: 0 },
     { revision: 'r2', at, pods: 1, ready: 0 },
     { revision: 'r3', at, pods: 2, ready: 2 },
     { revision: 'r4', at, pods: 1, ready: 0, wave: 1, message: 'web-1 failed on r4' },
     { revision: 'r5', at, pods: 1, ready: 0 },
-  ];
+  ].map((edit) => ({ isFirst: false, wave: null, message: null, ...edit, at: Date.parse(at) }));
   const lines = renderObservedEdits(edits, Date.parse(at) + 60_000)
     .trim()
     .split('\n');

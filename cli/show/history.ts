@@ -1,11 +1,11 @@
 /** Renders the past rollouts and edits of a policy, and estimates from them how long the next rollout takes. */
 
-import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Wave } from '../../operator/plan/policy.ts';
 import { countReached } from '../../operator/plan/pods/limits.ts';
 import { formatDuration, renderTable } from './screen.ts';
+import type { ObservedEdit } from '../../operator/plan/progress.ts';
 
 /** Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far. */
 export function renderRollouts(reloads: readonly Reload[], { wide, now }: { readonly wide: boolean; readonly now: number }): string {
@@ -31,25 +31,23 @@ export function withEditor(message: string, changedBy: string | undefined): stri
   return changedBy ? `${message} (edited by ${changedBy})` : message;
 }
 
-type Edit = NonNullable<ReloadPolicyStatus['edits']>[number];
-
 /** Renders one line for each edit, newest first. `READY` counts the pods that started on that edit. */
-export function renderObservedEdits(edits: readonly Edit[], now: number): string {
+export function renderObservedEdits(edits: readonly ObservedEdit[], now: number): string {
   const rows = edits
     .toReversed()
     .map((edit, i) => [
-      formatDuration(now - Date.parse(edit.at)),
+      formatDuration(now - edit.at),
       edit.revision,
       `${edit.ready}/${edit.pods}`,
-      edit.wave === undefined ? '' : `wave ${edit.wave}`,
+      edit.wave === null ? '' : `wave ${edit.wave}`,
       describeResult(edit, i === 0),
     ]);
   return renderTable(['AGE', 'REVISION', 'READY', 'STOPPED BY', 'WHAT IT DID'], rows);
 }
 
-function describeResult({ first, pods, ready, message }: Edit, isNewest: boolean): string {
-  if (message !== undefined) return oneLine(message);
-  if (pods === 0) return first ? 'no edit: observing began' : 'not known: no pod has started on it';
+function describeResult({ isFirst, pods, ready, message }: ObservedEdit, isNewest: boolean): string {
+  if (message !== null) return oneLine(message);
+  if (pods === 0) return isFirst ? 'no edit: observing began' : 'not known: no pod has started on it';
   if (ready > 0) return 'pods that started on it got Ready';
   return isNewest ? 'its pods are starting' : 'not known: the next edit came before its pods got Ready';
 }

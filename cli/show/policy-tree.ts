@@ -1,7 +1,7 @@
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { startOf } from '../../lib/policy/stored-progress.ts';
+import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { sayStart } from '../../operator/plan/words.ts';
 import type { ObservedPod, PodReport } from '../cluster/pods.ts';
@@ -54,7 +54,7 @@ export function buildPolicyTree({ policy, reload, pods: podsOrError }: PolicySna
 function rolloutBranch({ metadata, spec, status = {} }: ReloadPolicy, reload: Reload | null, pods: readonly ObservedPod[]): Branch | null {
   const { rollout = 0, outcome, candidateRevision, waves = [] } = status;
   if (rollout === 0) return null;
-  const startCause = withEditor(sayStart(startOf(status)), reload?.spec.changedBy);
+  const startCause = withEditor(sayStart(rememberedIn(status).startedBy), reload?.spec.changedBy);
   const name = `${metadata.name}-${rollout}  `;
   if (!candidateRevision) return { line: [name, ...outcomeText(outcome)], message: reload?.status?.message ?? startCause };
   const waveIndexes = waveIndexByPod(pods, { rollout, candidate: candidateRevision, waves });

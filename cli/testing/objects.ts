@@ -1,6 +1,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { Acknowledged, Progress } from '../../operator/plan/situation.ts';
 
 export const NOW = Date.parse('2026-11-02T10:45:00Z');
 export const STABLE = '3f2a9c01d2e4b6a8';
@@ -42,7 +43,7 @@ export const rolling: ReloadPolicyStatus = {
   candidateRevision: CANDIDATE,
   rollout: 7,
   wave: 2,
-  startedBy: { kind: 'Edit' },
+  ...remembering({ startedBy: { kind: 'Edit' } }),
   waves: [
     { upTo: '1', pods: 1, openedAt: '2026-11-02T10:42:00Z', passedAt: '2026-11-02T10:42:04Z' },
     { upTo: '50%', pods: 2, openedAt: '2026-11-02T10:43:00Z', approvedBy: 'alice' },
@@ -73,4 +74,14 @@ export function aReload(rollout: number, spec: Partial<Reload['spec']> = {}, sta
     },
     status,
   };
+}
+
+/** The memory of a status. */
+export function remembering(progress: Partial<Progress>): ReloadPolicyStatus {
+  return { memory: { progress } };
+}
+
+/** An action of alice that the operator has accepted. */
+export function anAction(verb: Acknowledged['verb'], fields: Partial<Acknowledged> = {}): Acknowledged {
+  return { verb, wave: null, by: 'alice', reason: null, at: 0, refused: null, ...fields };
 }

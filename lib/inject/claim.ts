@@ -51,7 +51,7 @@ type OwnerMetadata = {
 export function isRecreatedByController(metadata: OwnerMetadata | undefined, { status }: ReloadPolicy): boolean {
   const { owner, controller } = ownerOf((metadata ?? {}) as Parameters<typeof ownerOf>[0]);
   if (owner !== null) return true;
-  return controller !== undefined && (status?.otherWorkloads ?? []).includes(`${controller.kind} ${controller.name}`);
+  return controller !== undefined && (status?.memory?.otherWorkloads ?? []).includes(`${controller.kind} ${controller.name}`);
 }
 
 /** The policy replaces pods: for each edit, or for some (`handle.restartOn`). */

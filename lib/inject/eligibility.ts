@@ -254,7 +254,7 @@ function missingKeys({ items = [] }: Shown, keys: readonly string[]): string | n
  */
 export function exemptedBy({ status }: ReloadPolicy, { metadata = {} }: PodManifest, part: 'sidecar' | 'pin'): string | null {
   const template = templateOf(metadata);
-  const exemption = status?.exemptions?.find((it) => it.template === template && it.verdict !== 'Cleared');
+  const exemption = status?.memory?.exemptions?.find((it) => it.template === template && it.verdict !== 'Cleared');
   if (exemption === undefined) return null;
   return `with the ${part} ${exemption.message}. Pods of the workload's next template, as after kubectl rollout restart, get it again`;
 }

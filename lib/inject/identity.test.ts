@@ -35,7 +35,7 @@ for (const [what, running, user] of [
 ] as const)
   test(`a user whom the image alone knows is ${user ? 'that of the pods that run' : 'asked for'}, where ${what}`, () => {
     const users = usersOf(POLICY, [stripPod(running as unknown as RawPod)]);
-    const injection = inject(podOf('web'), [{ ...POLICY, status: { users: [...users] } }], OPTIONS);
+    const injection = inject(podOf('web'), [{ ...POLICY, status: { memory: { users } } }], OPTIONS);
     if (user === null) return assert.equal(injection.kind, 'refused');
     assert.equal(injection.kind, 'injected');
     const { runAsUser, runAsGroup } = injection.pod.spec.initContainers?.[0]?.securityContext ?? {};

@@ -2,7 +2,7 @@
 
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { Memory } from '../../crds/reload-policy-status.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import type { Container, PodManifest, User } from './pod-spec.ts';
 import { ownerOf, type Pod as RunningPod, type RawPod } from '../kube/pods.ts';
@@ -107,7 +107,7 @@ function refused(message: string): Identity {
   return { kind: 'refused', message };
 }
 
-type ContainerUsers = NonNullable<ReloadPolicyStatus['users']>;
+type ContainerUsers = NonNullable<Memory['users']>;
 
 /** Returns the users of containers whose user is set only in the image, for the policy's status. The newest pod of each owner decides. */
 export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): ContainerUsers {
@@ -124,7 +124,7 @@ export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): Co
 /** The user of that container in earlier pods of the same owner. */
 export function userSeen({ status }: ReloadPolicy, { metadata }: PodManifest, container: string): string | undefined {
   const { owner } = ownerOf((metadata ?? {}) as RawPod['metadata']);
-  return status?.users?.find((it) => it.owner === owner && it.container === container)?.user;
+  return status?.memory?.users?.find((it) => it.owner === owner && it.container === container)?.user;
 }
 
 /** A pod's annotation: `true` lets containers see each other's processes, as `shareProcessNamespace: true` does. */

@@ -31,7 +31,7 @@ test('of many small files each takes a page of memory: a pod gets room for as ma
     const limits = ['web-config', 'fleet-state'].map((name) => volumes.find((volume) => volume.name === name)?.emptyDir?.sizeLimit);
     return [...limits, initContainers[0]?.resources?.limits?.memory];
   };
-  const roomWith = (files: number) => roomAt({ observedGeneration: 1, stableRevision: '0123456789abcdef', files });
+  const roomWith = (files: number) => roomAt({ observedGeneration: 1, stableRevision: '0123456789abcdef', memory: { files } });
   assert.deepEqual(roomWith(350), ['24Mi', '8Mi', '104Mi']);
   assert.deepEqual(roomWith(5_000), ['122Mi', '29Mi', '202Mi']);
   assert.deepEqual(roomAt({ observedGeneration: 0 }), roomWith(5_000), 'nobody has looked at the policy yet');
@@ -159,7 +159,7 @@ test('pods of a template whose first one did not start with the sidecar come wit
     const exemption = {
       template: 'web-1a',
       handle: 'h1',
-      at: '2026-11-24T22:41:07Z',
+      at: 0,
       verdict,
       cause: 'NotStarted' as const,
       message: 'the pod did not start',
@@ -172,7 +172,7 @@ test('pods of a template whose first one did not start with the sidecar come wit
         volumes: [{ name: 'conf', configMap: { name: 'web' } }],
       },
     };
-    return inject(pod, [{ ...policy, status: { exemptions: [exemption] } }], OPTIONS);
+    return inject(pod, [{ ...policy, status: { memory: { exemptions: [exemption] } } }], OPTIONS);
   };
   const refused = answerTo('web-1a', 'Trying');
   assert.match(refused.kind === 'refused' ? refused.message : refused.kind, /^with the sidecar the pod did not start/);

@@ -113,7 +113,7 @@ function injectFor({ policy, contested, startsOn, isAlone, options }: Claim, pod
     container,
     sources,
     files: maxFileCount(policy),
-    bounds: policy.status?.containerBounds ?? {},
+    bounds: policy.status?.memory?.containerBounds ?? {},
     startsOn,
     logins: loginsFor(policy.spec),
     writes: writtenVolume(handle),
@@ -139,7 +139,7 @@ export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {
 /** How many files the largest revision has. Until the policy has a stable revision, this number is unknown. A volume never grows, so assume the maximum. */
 function maxFileCount({ status }: ReloadPolicy): number {
   if (status === undefined) return 0;
-  return status.stableRevision === undefined ? MAX_REVISION_FILES : (status.files ?? 0);
+  return status.stableRevision === undefined ? MAX_REVISION_FILES : (status.memory?.files ?? 0);
 }
 
 /** Why the sources are too large for a revision. Without a stable revision, the sidecar would keep the pod from its start. */

@@ -34,18 +34,17 @@ test('10,000 pods that all refuse and 17 gates that all fail make a status under
   assert.deepEqual(progressOf(fullest), progress);
 });
 
-test('of what failed long ago, the beginning of the reason is kept; of what failed lately, all of it', () => {
-  const quarantined = Array.from({ length: QUARANTINED_MAX }, (_, i) => ({
-    revision: `${i}`.padStart(16, '0'),
-    at: 0,
-    reason: 'MemberRefused' as const,
-    message: 'x'.repeat(LISTED_MESSAGE_MAX),
-    rollout: i + 1,
-  }));
-  const status = buildStatus({ ...nobody, progress: { ...INITIAL_PROGRESS, quarantined } }, undefined);
-  const lengths = status.quarantined?.map(({ message }) => message.length);
-  assert.deepEqual(lengths, [...Array(16).fill(60), ...Array(4).fill(LISTED_MESSAGE_MAX)]);
-  assert.deepEqual(progressOf(buildStatus({ ...nobody, progress: progressOf(status) ?? INITIAL_PROGRESS }, undefined)), progressOf(status));
+test('a status of the version without `memory` gives stable, candidate, rollout, quarantine and what was undone', () => {
+  const { memory: _, ...old } = fullStatus();
+  const read = progressOf(ReloadPolicyStatus.parse({ ...old, epoch: 3, forgiven: 1, heard: [] }));
+  assert.deepEqual(read, { ...progressOf(fullStatus()), progressedAt: null, startedBy: null });
+  assert.deepEqual([read?.stable, read?.rollout, read?.quarantined.length], [old.stableRevision, 1234, QUARANTINED_MAX]);
+});
+
+test('the memory takes a field that it does not know, cuts long texts, and leaves out what has its initial value', () => {
+  const progress = { ...INITIAL_PROGRESS, added: [{ text: 'x'.repeat(1000), at: null }] };
+  const { memory } = ReloadPolicyStatus.parse(buildStatus({ ...nobody, progress }, undefined));
+  assert.deepEqual(memory?.progress, { added: [{ text: `${'x'.repeat(MESSAGE_MAX - 1)}…`, at: null }] });
 });
 
 test('all that the planner remembers can be written to a status and read back without loss', () => {
@@ -58,13 +57,11 @@ test('all that the planner remembers can be written to a status and read back wi
 });
 
 /** Not of the planner's memory. */
-const MADE_OF_OTHER_FACTS = ['observedGeneration', 'revisions', 'pods', 'observedSources', 'offenders', 'epoch', 'conditions'];
+const MADE_OF_OTHER_FACTS = ['observedGeneration', 'revisions', 'pods', 'observedSources', 'offenders', 'conditions'];
 
 const nobody = {
   generation: 1,
-  epoch: 0,
-  digestKey: '01234567',
-  wakeAt: null,
+  memory: { epoch: 42, digestKey: '01234567' },
   revisions: [],
   observed: [],
   pods: [],
@@ -94,16 +91,7 @@ function progresses(): fc.Arbitrary<Progress> {
     waves: fc.array(plain({ upTo, pods: count, openedAt: at, passedAt: fc.option(at), approvedBy: fc.option(words(APPROVED_BY_MAX)) }), {
       maxLength: WAVES_MAX,
     }),
-    // Of older ones, only the beginning of the reason is kept.
-    quarantined: fc
-      .tuple(
-        fc.array(plain({ revision, at, reason: failure, message: words(60), rollout: count }), { maxLength: QUARANTINED_MAX - 4 }),
-        fc.array(plain({ revision, at, reason: failure, message: words(LISTED_MESSAGE_MAX), rollout: count }), {
-          minLength: 4,
-          maxLength: 4,
-        }),
-      )
-      .map(([older, newest]) => [...older, ...newest]),
+    quarantined: fc.array(plain({ revision, at, reason: failure, message: words(LISTED_MESSAGE_MAX), rollout: count })),
     startedBy: fc.option(
       fc.oneof(
         plain({ kind: fc.constantFrom('Edit' as const, 'Renewal' as const, 'SecondTry' as const) }),

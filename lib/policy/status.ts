@@ -1,12 +1,9 @@
-import { LISTED_MESSAGE_MAX, timeOf } from '../../crds/status-fields.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/status-fields.ts';
 import { cut } from '../text/cut.ts';
-import { EXEMPTIONS_MAX, OFFENDERS_MAX, OTHER_WORKLOADS_MAX, type ReloadPolicyStatus, USERS_MAX } from '../../crds/reload-policy-status.ts';
+import { type Memory, OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { buildConditions, type LeftOut } from './conditions.ts';
-import { storeProgress } from './stored-progress.ts';
-import type { ContainerBounds } from '../kube/namespace-limits.ts';
-import type { Exemption } from '../../operator/plan/exemptions.ts';
+import { cutTexts, storeProgress } from './stored-progress.ts';
 import type { Assignment, GateVerdict, Millis, Progress, TargetPod } from '../../operator/plan/situation.ts';
-import { FEW_FILES } from '../sources/content.ts';
 import type { Observed } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 
@@ -16,35 +13,24 @@ const VERDICTS = { pass: 'Pass', wait: 'Wait', fail: 'Fail', unknown: 'Unknown',
  * Whether another digest key named the revisions in this status. Stored content cannot be checked against such names.
  * The policy then starts like a new one, and its sources go through the waves. The epoch stays, because pods have seen it.
  */
-export function hasOtherDigestKey({ digestKey }: ReloadPolicyStatus, ownDigestKey: string): boolean {
-  return digestKey !== undefined && digestKey !== ownDigestKey;
+export function hasOtherDigestKey({ memory }: ReloadPolicyStatus, ownDigestKey: string): boolean {
+  return memory?.digestKey !== undefined && memory.digestKey !== ownDigestKey;
 }
 
 export type StatusFacts = {
   readonly progress: Progress;
   readonly generation: number;
   readonly change?: string | undefined;
-  readonly epoch: number;
-  readonly digestKey: string;
-  readonly wakeAt: Millis | null;
+  /** What the webhook and the next reconcile need besides the progress. */
+  readonly memory: Memory;
   /** What stable and candidate are made of. */
   readonly revisions: readonly { readonly name: string; readonly sources: readonly SourceRef[] }[];
   readonly observed: readonly Observed[];
-  /** The file count of the largest revision in use. */
-  readonly files?: number;
   readonly pods: readonly TargetPod[];
   /** Why pods take no part in rollouts. */
   readonly leftOut?: LeftOut;
-  /** Sources that change too often to be config. */
-  readonly restless?: readonly string[];
   /** Secrets that the pods read and the operator may not see. */
   readonly unseen?: readonly string[];
-  readonly otherWorkloads?: readonly string[];
-  /** The users of containers whose user is set only in the image. */
-  readonly users?: NonNullable<ReloadPolicyStatus['users']>;
-  /** What the namespace's LimitRanges demand of a container. */
-  readonly containerBounds?: ContainerBounds;
-  readonly exemptions?: readonly Exemption[];
   readonly assignments: readonly Assignment[];
   /** The verdicts of the measured gates. */
   readonly gates?: readonly GateVerdict[];
@@ -53,19 +39,19 @@ export type StatusFacts = {
 
 /** Builds the status that a reconcile writes. Each list and text is cut to its limit in the CRD. */
 export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | undefined): ReloadPolicyStatus {
-  const { progress, wakeAt, gates = [], files = 0, users = [], containerBounds = {}, exemptions = [] } = facts;
+  const { progress, gates = [] } = facts;
+  const stored = storeProgress(progress);
+  const filled = Object.entries(facts.memory).filter(([, value]) => typeof value !== 'object' || Object.keys(value).length > 0);
   return {
     observedGeneration: facts.generation,
     ...(facts.change !== undefined && { change: facts.change }),
-    ...storeProgress(progress),
-    ...(wakeAt !== null && { wakeAt: timeOf(wakeAt) }),
+    ...stored,
     revisions: facts.revisions.map(({ name, sources }) => ({
       name,
       sources: sources.map(({ kind, name: source, digest }) => ({ kind, name: source, ...(digest != null && { digest }) })),
     })),
     pods: countPods(facts),
     observedSources: [...facts.observed],
-    ...(files > FEW_FILES && { files }),
     ...(gates.length > 0 && {
       gates: gates.map(({ gate, kind, message, rates }) => ({
         name: gate,
@@ -74,19 +60,9 @@ export function buildStatus(facts: StatusFacts, before: ReloadPolicyStatus | und
         ...(rates && { rates }),
       })),
     }),
-    ...(facts.otherWorkloads?.length && { otherWorkloads: facts.otherWorkloads.toSorted().slice(0, OTHER_WORKLOADS_MAX) }),
-    ...(facts.restless?.length && { restless: facts.restless.toSorted() }),
-    ...(users.length > 0 && { users: users.slice(0, USERS_MAX) }),
-    ...(exemptions.length > 0 && {
-      exemptions: exemptions
-        .slice(0, EXEMPTIONS_MAX)
-        .map((it) => ({ ...it, at: timeOf(it.at), message: cut(it.message, LISTED_MESSAGE_MAX) })),
-    }),
-    ...(Object.keys(containerBounds).length > 0 && { containerBounds }),
     offenders: listOffenders(facts),
-    digestKey: facts.digestKey,
-    epoch: facts.epoch,
-    conditions: buildConditions(facts, before?.conditions ?? []),
+    conditions: buildConditions({ ...facts, restless: facts.memory.restless ?? [] }, before?.conditions ?? []),
+    memory: { ...stored.memory, ...cutTexts(Object.fromEntries(filled)) },
   };
 }
 

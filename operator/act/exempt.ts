@@ -53,7 +53,7 @@ export function planExemptions(
     return [{ template, pods: pods.map((pod) => startingPod(pod, policy)), refused: readRefusal(workload, isPinning) }];
   });
   const decided = decideExemptions({
-    before: (policy.status?.exemptions ?? []).map((it) => ({ ...it, at: Date.parse(it.at) })),
+    before: policy.status?.memory?.exemptions ?? [],
     handle: createHash('sha256').update(JSON.stringify(policy.spec.handle)).digest('hex').slice(0, 8),
     workloads,
     isPinning,

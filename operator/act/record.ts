@@ -6,10 +6,10 @@ import { usersOf } from '../../lib/inject/identity.ts';
 import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/paths.ts';
 import type { Observed } from '../observe/observe.ts';
-import { maxFilesIn } from '../../lib/sources/content.ts';
+import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
 import { countJobPods, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Exemption } from '../plan/exemptions.ts';
-import type { Millis, Plan } from '../plan/situation.ts';
+import type { Millis, Plan, Progress } from '../plan/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/status.ts';
 import type { Context } from '../runtime/context.ts';
 
@@ -20,6 +20,9 @@ type PatchedPolicy = { readonly metadata: { readonly resourceVersion: string }; 
 
 /** Between rollouts, changed counts are written at most once in this time. During a rollout, they are written only with another change. */
 const COUNTS_INTERVAL_MS: Millis = 10_000;
+/** The most workloads, users and exemptions that the memory keeps. */
+const LISTED_MAX = 20;
+const EXEMPTIONS_MAX = 10;
 
 /**
  * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the status changed since it was read. The reconcile then ends, and
@@ -27,7 +30,7 @@ const COUNTS_INTERVAL_MS: Millis = 10_000;
  */
 export async function record(
   observed: Observed,
-  { progress, assignments, wakeAt, gates }: Plan,
+  { progress, assignments, gates }: Plan,
   exemptions: readonly Exemption[],
   context: Context,
 ): Promise<Recorded> {
@@ -35,37 +38,40 @@ export async function record(
   const before = policy.status;
   // The epoch is the Lease's count of leader changes. A higher one means that a newer leader wrote the status, or that the Lease was recreated.
   // Only the holder of the Lease can raise its count, so a deposed leader stops here.
-  if (before?.epoch !== undefined && before.epoch > context.lead.transitions()) await context.lead.raiseAbove(before.epoch);
+  const epoch = before?.memory?.epoch ?? 0;
+  if (epoch > context.lead.transitions()) await context.lead.raiseAbove(epoch);
 
   const activeRevisions = [progress.stable, progress.candidate];
+  const files = maxFilesIn(contents);
   const facts: StatusFacts = {
     progress,
     ...observed.judged,
-    epoch: context.lead.transitions(),
-    digestKey: context.revisions.digestKey,
-    // An immediate requeue is not shown in the status.
-    wakeAt: wakeAt !== null && wakeAt > situation.now ? wakeAt : null,
+    memory: {
+      epoch: context.lead.transitions(),
+      digestKey: context.revisions.digestKey,
+      ...(files > FEW_FILES && { files }),
+      restless: observed.restless.toSorted(),
+      otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
+      users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
+      exemptions: exemptions.slice(0, EXEMPTIONS_MAX),
+      containerBounds: isReplacing(policy) ? {} : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
+    },
     revisions: activeRevisions.flatMap(
       (name) => contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name) ?? [],
     ),
     observed: observed.observedSources,
-    files: maxFilesIn(contents),
     pods: situation.pods,
     leftOut: { jobs: countJobPods(observed.selected), whyOf: (pod) => whyLeftOut(pod, observed) },
-    restless: observed.restless,
     unseen: unseenSecrets(observed, context.sees),
-    otherWorkloads: observed.otherWorkloads,
-    users: usersOf(policy, observed.selected),
-    exemptions,
-    containerBounds: isReplacing(policy) ? {} : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
     assignments,
     gates,
     now: situation.now,
   };
   const status = buildStatus(facts, before);
-  if (needsWrite(before, status)) return await write(status);
-  const countsOf = (each: ReloadPolicyStatus | undefined) => JSON.stringify([each?.pods, each?.edits]);
-  if (progress.candidate !== null || countsOf(before) === countsOf(status)) return { policy, requeueAt: null };
+  // The comparison is by value, because the API server orders keys differently.
+  if (!isDeepStrictEqual(urgentFields(before), urgentFields(status))) return await write(status);
+  const countsOf = (each: ReloadPolicyStatus | undefined) => [each?.pods, each?.memory?.progress?.['edits']];
+  if (progress.candidate !== null || isDeepStrictEqual(countsOf(before), countsOf(status))) return { policy, requeueAt: null };
   const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
   return situation.now >= due ? await write(status) : { policy, requeueAt: due };
 
@@ -92,9 +98,11 @@ export async function record(
  */
 function statusPreconditions(status: ReloadPolicyStatus | undefined): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
-  const { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave } = status;
-  const testedFields = { epoch, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave };
-  return Object.fromEntries(Object.entries(testedFields).map(([field, value]) => [`/status/${field}`, value ?? null]));
+  const { memory, observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave } = status;
+  const testedFields = { observedGeneration, phase, message, stableRevision, candidateRevision, rollout, wave };
+  // The API server cannot test a field of an object that is absent.
+  const epoch = memory === undefined ? { memory } : { 'memory/epoch': memory.epoch };
+  return Object.fromEntries(Object.entries({ ...testedFields, ...epoch }).map(([field, value]) => [`/status/${field}`, value ?? null]));
 }
 
 /** A policy that names no sources leaves out Secrets that the operator may not see. */
@@ -103,53 +111,19 @@ function unseenSecrets({ references, policy }: Observed, { secrets }: Context['s
   return [...references].flatMap((ref) => (ref.startsWith('Secret/') ? [ref.slice('Secret/'.length)] : [])).toSorted();
 }
 
-/** Counts, wake times and the epoch do not cause a write by themselves. */
-function needsWrite(before: ReloadPolicyStatus | undefined, after: ReloadPolicyStatus): boolean {
-  // The comparison is by value, because the API server orders keys differently.
-  return !isDeepStrictEqual(significantFields(before), significantFields(after));
-}
-
-/** The fields whose change is written at once. The grouping has no meaning. */
-function significantFields(status: ReloadPolicyStatus | undefined) {
-  if (status === undefined) return null;
-  const { phase, reasons, stableRevision, candidateRevision, rollout, outcome, wave, startedAt, bakeStartedAt, trialStartedAt } = status;
+/** The status without the fields that cause no write by themselves: counts, measurements, the epoch, and the time of the last progress. */
+function urgentFields(status: ReloadPolicyStatus | undefined) {
+  const { pods: _pods, gates = [], offenders: _offenders, waves = [], memory = {}, ...others } = status ?? {};
+  const { epoch: _epoch, progress = {}, exemptions = [], ...notes } = memory;
+  const { progressedAt: _at, edits = [], ...remembered } = progress as Partial<Progress>;
   return [
-    [
-      status.observedGeneration,
-      phase,
-      reasons,
-      stableRevision,
-      candidateRevision,
-      rollout,
-      outcome,
-      wave,
-      startedAt,
-      bakeStartedAt,
-      trialStartedAt,
-    ],
-    [
-      status.startedBy,
-      status.failed,
-      status.forgiven,
-      status.heard,
-      status.undone,
-      status.templates,
-      // How many pods started on an edit is a count.
-      (status.edits ?? []).map(({ pods: _pods, ready: _ready, ...edit }) => edit),
-      status.renewed,
-      status.restless,
-      status.request,
-      status.digestKey,
-      status.otherWorkloads,
-    ],
+    others,
+    notes,
+    remembered,
     // A gate that compares errors has new rates every 10 s.
-    (status.gates ?? []).filter(({ rates }) => rates !== undefined),
-    status.users ?? [],
-    status.containerBounds ?? {},
-    (status.exemptions ?? []).map(({ template, handle, verdict }) => [template, handle, verdict]),
-    (status.waves ?? []).map(({ upTo, openedAt, passedAt }) => [upTo, openedAt, passedAt]),
-    (status.quarantined ?? []).map(({ revision }) => revision),
-    (status.observedSources ?? []).map(({ kind, name, resourceVersion }) => [kind, name, resourceVersion]),
-    (status.conditions ?? []).map(({ type, status: holds, message }) => [type, holds, message]),
+    gates.filter(({ rates }) => rates !== undefined),
+    waves.map(({ pods: _reached, ...wave }) => wave),
+    edits.map(({ pods: _started, ready: _ready, ...edit }) => edit),
+    exemptions.map(({ template, handle, verdict }) => [template, handle, verdict]),
   ];
 }

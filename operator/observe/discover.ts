@@ -91,7 +91,7 @@ export function createDiscovery(
         const isOptional = pods.length > 0 && !required.has(ref);
         const category = await findCategory(kind, namespace, name, workloadUids);
         // A deleted renewed source is skipped, because a machine will create it again.
-        if (category === null && policy.status?.renewed?.some(({ source }) => source === ref)) continue;
+        if (category === null && policy.status?.memory?.progress?.renewed?.some(({ source }) => source === ref)) continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
         const isSource =
           category === null

@@ -55,7 +55,7 @@ export function restlessSources(
   now: Millis,
 ): readonly string[] {
   const overLimit = { digest: null, times: Array<Millis>(MAX_PER_HOUR + 1).fill(now) };
-  const before: Changes = changesByPolicy.get(uid) ?? new Map((status?.restless ?? []).map((source) => [source, overLimit]));
+  const before: Changes = changesByPolicy.get(uid) ?? new Map((status?.memory?.restless ?? []).map((source) => [source, overLimit]));
   const changes = reading.kind === 'present' ? changesOf(before, [...reading.revision.sources, ...renewedSources(reading)], now) : before;
   changesByPolicy.set(uid, changes);
   return restlessIn(changes);

@@ -185,5 +185,5 @@ function resetStaleStatus(policy: ReloadPolicy, { revisions, log }: Pick<Context
   if (!hasOtherKey && !isBack) return policy;
   const why = hasOtherKey ? 'the revisions of the policy were named with another digest key' : 'the policy had left and is active again';
   log.warn({ namespace: metadata.namespace, policy: metadata.name }, `${why}: the operator resets the status of the policy`);
-  return { ...policy, status: { epoch: status?.epoch } };
+  return { ...policy, status: { memory: { epoch: status?.memory?.epoch ?? 0 } } };
 }

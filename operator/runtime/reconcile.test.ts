@@ -11,6 +11,7 @@ import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { type Pod, stripPod } from '../../lib/kube/pods.ts';
 import { createLoop } from './leader/loop.ts';
 import type { Context } from './context.ts';
+import { rememberedIn } from '../../lib/policy/stored-progress.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
 const [r1, r2] = [contentOf('one'), contentOf('two')];
@@ -78,12 +79,11 @@ test('what another operator’s key named is not looked for: the policy begins a
     stableRevision: 'f'.repeat(16),
     candidateRevision: undefined,
     revisions,
-    digestKey: 'deadbeef',
-    epoch: 7,
+    memory: { digestKey: 'deadbeef', epoch: 7 },
   };
   const { pass, status: recorded, raised } = open({ ...ENDING, status });
   await pass();
-  const { phase, stableRevision, message, digestKey } = recorded() ?? {};
+  const { phase, stableRevision, message, memory: { digestKey } = {} } = recorded() ?? {};
   assert.deepEqual([phase, stableRevision, digestKey, raised], ['Healthy', r1.name, '01234567', [7]]);
   assert.match(String(message), /^the sources say /);
 });
@@ -91,7 +91,13 @@ test('what another operator’s key named is not looked for: the policy begins a
 test('a policy that comes back after it has left begins anew: what was kept for it is deleted', async () => {
   const revisions = [{ name: 'f'.repeat(16), sources: [{ kind: 'ConfigMap' as const, name: 'web', digest: 'f'.repeat(16) }] }];
   const reasons = [{ reason: 'Left' }];
-  const status = { phase: 'Paused' as const, stableRevision: 'f'.repeat(16), revisions, reasons, digestKey: '01234567', epoch: 7 };
+  const status = {
+    phase: 'Paused' as const,
+    stableRevision: 'f'.repeat(16),
+    revisions,
+    reasons,
+    memory: { digestKey: '01234567', epoch: 7 },
+  };
   const { pass, status: recorded, raised } = open({ ...ENDING, status });
   await pass();
   const { phase, stableRevision, message } = recorded() ?? {};
@@ -262,10 +268,10 @@ test('a policy that only observes writes nothing but its status, and says what a
   await pass();
   assert.deepEqual([status()?.phase, status()?.reasons?.[0]?.reason, events], ['Healthy', 'Observing', []]);
   const message = `new failed on ${r2.name}: no such key; 1 of 1 pods on stable are healthy`;
-  const at = '2026-02-01T00:00:00.000Z';
-  assert.deepEqual(status()?.edits, [
-    { revision: r1.name, at, first: true, pods: 0, ready: 0 },
-    { revision: r2.name, at, pods: 1, ready: 0, wave: 1, message },
+  const at = Date.parse('2026-02-01T00:00:00.000Z');
+  assert.deepEqual(rememberedIn(status()).edits, [
+    { revision: r1.name, at, isFirst: true, pods: 0, ready: 0, wave: null, message: null },
+    { revision: r2.name, at, isFirst: false, pods: 1, ready: 0, wave: 1, message },
   ]);
 });
 

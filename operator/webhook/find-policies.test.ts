@@ -105,7 +105,7 @@ test('a pod of a chart waits for the policy that Helm makes last, and for others
 
 test('a pod waits until the operator has looked once at its new policy: then it is known whether the sources fit, and how much room they take', async () => {
   const clock = turnedClock();
-  const seen = (observedGeneration: number) => ({ ...policy, status: { observedGeneration, files: 5_000 } });
+  const seen = (observedGeneration: number) => ({ ...policy, status: { observedGeneration, memory: { files: 5_000 } } });
   let known = [seen(0)];
   const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;

@@ -91,14 +91,18 @@ test('pods of a template that was refused with a pin come without one, and say w
   const exemption = {
     template: 'web-1a',
     handle: 'h1',
-    at: '2026-11-24T22:41:07Z',
+    at: 0,
     cause: 'Refused',
     message: 'the pod was refused: forbidden',
   };
   const pinningOf = async (name: string, verdict: 'Trying' | 'Cleared') => {
     const pod: PodManifest = { ...its, metadata: { ...its.metadata, ownerReferences: [{ kind: 'ReplicaSet', name, controller: true }] } };
     const pin = createPinning({ askSlot: async () => R2, newSlot: () => 'p-1' });
-    return await pin({ policy: { ...policy, status: { exemptions: [{ ...exemption, verdict }] } } as typeof policy, pod, dryRun: false });
+    return await pin({
+      policy: { ...policy, status: { memory: { exemptions: [{ ...exemption, verdict }] } } } as typeof policy,
+      pod,
+      dryRun: false,
+    });
   };
   const refused = await pinningOf('web-1a', 'Trying');
   assert.match(refused.kind === 'refused' ? refused.message : refused.kind, /^with the pin the pod was refused: forbidden/);

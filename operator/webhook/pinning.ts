@@ -39,7 +39,7 @@ export function createPinning({ askSlot, newSlot }: PinningOptions): (request: P
     const { restartOn } = policy.spec.handle;
     // Pods keep reading the original of a `live` source, and of a source that a controller renews, such as a certificate.
     const isPinnedSource = ({ kind, name, live }: Source) =>
-      live !== true && !policy.status?.renewed?.some(({ source }) => source === `${kind}/${name}`);
+      live !== true && !policy.status?.memory?.progress?.renewed?.some(({ source }) => source === `${kind}/${name}`);
     // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
     const missingKeyMessage =
       restartOn?.variables === false ? null : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
@@ -76,5 +76,7 @@ function questionFor({ metadata, spec }: ReloadPolicy, pod: PodManifest, isDryRu
 /** The stable revision in the policy's status. Null if there is none yet. */
 function stableOf({ status }: ReloadPolicy, newSlot: () => string): PinOptions | null {
   const stable = status?.revisions?.find(({ name }) => name === status.stableRevision);
-  return stable === undefined ? null : { revision: stable.name, sources: stable.sources, slot: newSlot(), renewed: status?.renewed };
+  return stable === undefined
+    ? null
+    : { revision: stable.name, sources: stable.sources, slot: newSlot(), renewed: status?.memory?.progress?.renewed };
 }

@@ -4,7 +4,7 @@ policy:
   handle: { http: { port: 8080, path: /-/reload } }
 status:
   stableRevision: "0123456789abcdef"
-  containerBounds: { cpu: { min: 40, max: 500, ratio: 4 }, memory: { min: 64 } }
+  memory: { containerBounds: { cpu: { min: 40, max: 500, ratio: 4 }, memory: { min: 64 } } }
 pod:
   metadata: { name: limit-range, labels: { app: web } }
   spec:

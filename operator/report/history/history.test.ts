@@ -183,16 +183,6 @@ test('what was heard stands on the record, also what was refused, until it is ta
   assert.deepEqual(shop.reloads.get('web-3')?.status?.heard, []);
 });
 
-test('what was heard stays whole on the record where the status of the policy keeps only the beginning of it', async () => {
-  const shop = aShop([aReload('web-3')]);
-  const said = { ...rolling, heard: [acknowledged('pause', { reason: 'the service is on fire' })] };
-  await shop.pass(policy, rolling, { progress: said });
-  const kept = { ...rolling, heard: [acknowledged('pause', { reason: 'the serv…' })] };
-  await shop.pass(policy, kept, { progress: kept });
-  assert.equal(shop.reloads.get('web-3')?.status?.heard?.[0]?.reason, 'the service is on fire');
-  assert.equal(shop.writes.length, 1);
-});
-
 test('a record counts pods that restarted on its revision', async () => {
   const shop = aShop([aReload('web-3')]);
   const fleet = [['r2'], ['r2'], ['r1'], null].map((on) => ({ running: null, asked: null, refused: null, pin: { on } }));

@@ -5,14 +5,14 @@
  * The field `heard` lists the actions of people, such as pause or abort, that the operator has acknowledged.
  */
 
-import { MESSAGE_MAX, timeOf } from '../../../crds/status-fields.ts';
+import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/status-fields.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isOn } from '../../plan/pods/state.ts';
 import { sayReasons } from '../../plan/reasons.ts';
 import type { TargetPod, Millis, Plan, Progress } from '../../plan/situation.ts';
-import { acknowledgedOf, wavesOf } from '../../../lib/policy/stored-progress.ts';
+import { wavesOf } from '../../../lib/policy/stored-progress.ts';
 import { DUE } from '../messages/message.ts';
 import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { requestName, readAttribution } from '../../observe/actions-and-requests.ts';
@@ -160,11 +160,16 @@ function releasedTemplates({ spec }: Reload, rollout: number, { after }: Transit
   return templates.length === 0 ? {} : { templates };
 }
 
-/** The acknowledged actions. An entry that the Reload already has is kept, because the policy's status may have only a shortened copy. */
 function acknowledgedIn(rollout: number, currentStatus: ReloadStatus, { before, after }: Transition): Pick<ReloadStatus, 'heard'> {
   const progress = [after, before].find((it) => it?.rollout === rollout);
   if (!progress || (progress.heard.length === 0 && (currentStatus.heard ?? []).length === 0)) return {};
-  const recorded = (currentStatus.heard ?? []).map((it) => [`${it.verb} ${it.at}`, it] as const);
-  const recordedByKey = new Map(recorded);
-  return { heard: acknowledgedOf(progress).map((it) => recordedByKey.get(`${it.verb} ${it.at}`) ?? it) };
+  const heard = progress.heard.map(({ verb, wave, by, reason, at, refused }) => ({
+    verb,
+    ...(wave !== null && { wave }),
+    by,
+    ...(reason !== null && { reason }),
+    at: timeOf(at),
+    ...(refused !== null && { refused: cut(refused, LISTED_MESSAGE_MAX) }),
+  }));
+  return { heard };
 }

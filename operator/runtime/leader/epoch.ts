@@ -58,7 +58,7 @@ export function createEpoch({ transitions, election, link, log, clock }: EpochOp
   const raiseAbove = async (seenTransitions: number): Promise<void> => {
     if (seenTransitions > MAX_EPOCH)
       throw new Error(
-        `epoch ${seenTransitions} is too high for a Lease: somebody edited the status of a policy by hand. Remove status.epoch`,
+        `epoch ${seenTransitions} is too high for a Lease: somebody edited the status of a policy by hand. Remove status.memory.epoch`,
       );
     while (seenTransitions >= currentTransitions) {
       raiseInFlight ??= raiseLease(seenTransitions).finally(() => {

@@ -3,8 +3,8 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
-
-type Acknowledged = NonNullable<ReloadPolicyStatus['heard']>[number];
+import { progressOf, rememberedIn } from '../../../lib/policy/stored-progress.ts';
+import type { Acknowledged } from '../../../operator/plan/situation.ts';
 
 /** An action that is heard was said; one that is refused has no effect, and one that is taken up has its own. */
 export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
@@ -19,16 +19,20 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
     },
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.rollout !== before.rollout) return;
-      const news = (after.heard ?? []).filter((it) => !(before.heard ?? []).some((last) => isDeepStrictEqual(it, last)));
+      const news = rememberedIn(after).heard.filter((it) => !rememberedIn(before).heard.some((last) => isDeepStrictEqual(it, last)));
       check('a pass hears at most one verb', news.length <= 1, () => JSON.stringify(news));
       for (const it of news) hears(it, before, after);
     },
   };
 
   function hears({ verb, wave, reason, refused }: Acknowledged, before: ReloadPolicyStatus, after: ReloadPolicyStatus): void {
-    check('what is heard was said', said.has(words(`web-${after.rollout}`, verb, wave, reason)), () => `${verb} ${wave} ${reason}`);
+    check(
+      'what is heard was said',
+      said.has(words(`web-${after.rollout}`, verb, wave ?? undefined, reason ?? undefined)),
+      () => `${verb} ${wave} ${reason}`,
+    );
     const changed = changesOf(before, after);
-    if (refused !== undefined)
+    if (refused !== null)
       return check('an action that is refused has no effect', changed.length === 0, () => `${verb}: ${changed.join(', ')}`);
     switch (verb) {
       case 'abort':
@@ -50,21 +54,10 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   }
 }
 
-const EFFECTS = [
-  'rollout',
-  'candidateRevision',
-  'stableRevision',
-  'wave',
-  'outcome',
-  'failed',
-  'forgiven',
-  'progressedAt',
-  'undone',
-  'request',
-] as const;
+const EFFECTS = ['rollout', 'candidate', 'stable', 'wave', 'outcome', 'failed', 'forgiven', 'progressedAt', 'undone', 'request'] as const;
 
 function changesOf(before: ReloadPolicyStatus, after: ReloadPolicyStatus): readonly string[] {
-  const changed: string[] = EFFECTS.filter((field) => before[field] !== after[field]);
+  const changed: string[] = EFFECTS.filter((field) => !isDeepStrictEqual(progressOf(before)?.[field], progressOf(after)?.[field]));
   const quarantined = ({ quarantined: list = [] }: ReloadPolicyStatus) => list.map(({ revision }) => revision).join();
   return quarantined(before) === quarantined(after) ? changed : [...changed, 'quarantined'];
 }

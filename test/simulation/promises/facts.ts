@@ -10,6 +10,7 @@ import type { Assign } from '../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 import type { Judge } from './judge.ts';
+import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
 
 /** What a frame to a pod means, by what its operator knows to be recorded and by what its reconcile looked at. */
 export type Frame = {
@@ -73,10 +74,10 @@ export function isToldForward({ sidecar }: Pod): boolean {
 
 /** Going back is bound by nothing: what the pod runs failed, or was given up, or it is being asked. Who runs what was stable before catches up. */
 export function isCalledBack({ asked, running }: Report, status: ReloadPolicyStatus, revisionOf: Judge['revisionOf']): boolean {
-  const { candidateRevision, stableSince = 0, quarantined } = status;
+  const { candidateRevision, quarantined } = status;
   if (asked !== null || running === null) return true;
   if (quarantined?.some(({ revision }) => revision === revisionOf(running.content))) return true;
-  return candidateRevision === undefined && running.at >= new Date(stableSince).getTime();
+  return candidateRevision === undefined && running.at >= (rememberedIn(status).stableSince ?? 0);
 }
 
 /** A way back, or what was one. */
@@ -114,6 +115,6 @@ export function timeoutOf({ spec }: ReloadPolicy): number {
 }
 
 /** Heard, and taken up. */
-export function accepted({ heard = [] }: ReloadPolicyStatus, action: 'abort' | 'pause' | 'promote' | 'approve') {
-  return heard.find((it) => it.verb === action && it.refused === undefined);
+export function accepted(status: ReloadPolicyStatus, action: 'abort' | 'pause' | 'promote' | 'approve') {
+  return rememberedIn(status).heard.find((it) => it.verb === action && it.refused === null);
 }

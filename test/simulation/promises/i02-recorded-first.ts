@@ -7,6 +7,7 @@ import { accepted, frameOf, holds, isAllReady, isLate, isLive } from './facts.ts
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { wrongGates } from './measured.ts';
+import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
 
 /** Apps neither take them nor start with them. */
 const NEVER_PASS = ['bad', 'crash'];
@@ -43,7 +44,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       // It opens with its rollout: nothing could have passed or been said.
       const acknowledged = isBegun ? {} : before;
       const promote = accepted(acknowledged, 'promote');
-      const isPromoted = promote !== undefined && (promote.wave === undefined || promote.wave > opened);
+      const isPromoted = promote !== undefined && (promote.wave === null || promote.wave > opened);
       if (isOpening) approved(operator, after, opened, isPromoted || accepted(acknowledged, 'approve')?.wave === opened + 1);
       if ((isSuccess || (isOpening && opened > 0)) && !isPromoted) passed(operator, before, isSuccess);
       if (isSuccess)
@@ -89,7 +90,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       return report?.link.kind === 'connected' && report.asked === null && report.running?.content === content && isAllReady(pod);
     });
     const bad = asked.length - good.length;
-    const { forgiven = 0 } = before;
+    const { forgiven } = rememberedIn(before);
     const allowed = allowedFailures(maxFailures, live.length) + forgiven;
     const isProved = good.length > 0 || (bad <= forgiven && !isSuccess);
     check(

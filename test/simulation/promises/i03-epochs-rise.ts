@@ -30,8 +30,8 @@ export function epochsRise({ check, heardBy }: Judge): Partial<Hooks> {
     recorded: (_, { status: before }, { status: after }) =>
       check(
         'a lower epoch never overwrites a higher one (I3)',
-        (after?.epoch ?? 0) >= (before?.epoch ?? 0),
-        () => `${after?.epoch} after ${before?.epoch}`,
+        (after?.memory?.epoch ?? 0) >= (before?.memory?.epoch ?? 0),
+        () => `${after?.memory?.epoch} after ${before?.memory?.epoch}`,
       ),
   };
 }

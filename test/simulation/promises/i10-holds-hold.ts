@@ -4,6 +4,7 @@ import type { Observed } from '../observed.ts';
 import { accepted, frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
+import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
 
 /**
  * I10: after a freeze, no new forward signal anywhere; nor while the policy or a person holds it, outside of its windows, where its source is gone, or while it waits for a
@@ -22,7 +23,8 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
       const isBegun = after.rollout !== before.rollout;
       const isOpening = (after.waves?.length ?? 0) > (isBegun ? 0 : (before.waves?.length ?? 0));
       if (!isOpening) return;
-      const hold = holdIn(observed, { ...after, failed: undefined, ...(isBegun && { heard: [] }) }, true);
+      const progress = { ...after.memory?.progress, failed: null, ...(isBegun && { heard: [] }) };
+      const hold = holdIn(observed, { ...after, memory: { progress } }, true);
       check('what is held opens no wave (I10)', hold === null, () => `wave ${after.waves?.length} opens, and ${hold}`);
     },
   };
@@ -33,9 +35,9 @@ function holdIn(observed: Observed, status: ReloadPolicyStatus, isCandidate: boo
   if (policy === null || policy.spec.paused) return 'the policy is paused';
   if (freeze !== null) return freeze;
   if (isCandidate && accepted(status, 'pause') !== undefined) return 'somebody paused it';
-  if (isCandidate && status.failed !== undefined) return 'it failed, and waits for a person';
+  if (isCandidate && rememberedIn(status).failed !== null) return 'it failed, and waits for a person';
   if (isCandidate && isGone) return 'its source is gone';
   const windows = windowOf(policy.spec.windows, at);
-  const isWished = isCandidate && status.request !== undefined;
+  const isWished = isCandidate && rememberedIn(status).request !== null;
   return windows.kind === 'window' && !windows.window.open && !isWished ? 'no window is open' : null;
 }

@@ -56,6 +56,6 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
   };
 }
 
-function stepIn({ rollout, wave, candidateRevision, bakeStartedAt, phase, outcome, heard }: ReloadPolicyStatus) {
-  return [rollout, wave, candidateRevision, bakeStartedAt, phase, outcome, heard];
+function stepIn({ rollout, wave, candidateRevision, bakeStartedAt, phase, outcome, memory }: ReloadPolicyStatus) {
+  return [rollout, wave, candidateRevision, bakeStartedAt, phase, outcome, memory?.progress?.['heard']];
 }

@@ -2,6 +2,7 @@ import { requestName } from '../../../operator/observe/actions-and-requests.ts';
 import { frameOf } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
+import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
 
 /** What failed is newly assigned to nobody, and never a candidate again, unless a person lifts it: only that, and the length of the list, end a quarantine. An edit that failed while all were unhealthy is tried once more. */
 export function quarantineLasts(judge: Judge): Partial<Hooks> {
@@ -17,7 +18,7 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
     recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
       const isIn = (list: typeof before.quarantined, revision: string | undefined) => list?.some((it) => it.revision === revision) ?? false;
       const lost = (before.quarantined ?? []).filter(({ revision }) => !isIn(after.quarantined, revision));
-      const retried = [...observed.reloads.values()].find((reload) => requestName(reload) === after.request);
+      const retried = [...observed.reloads.values()].find((reload) => requestName(reload) === rememberedIn(after).request);
       const lifted = lost.filter(
         ({ rollout, reason }) => reason === 'Undecided' || (retried?.spec.retry !== undefined && retried.spec.rollout === rollout),
       );

@@ -2,6 +2,7 @@ import { requestName } from '../../../operator/observe/actions-and-requests.ts';
 import { policyIn, sourceText } from '../api.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
+import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
 
 /** A request, or a retry, begins at most one rollout, and is answered in the end. */
 export function requestsAreAnswered({ context: contextOf, check }: Judge): Partial<Hooks> {
@@ -11,10 +12,11 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
   return {
     said: (reload) => void said.add(requestName(reload)),
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
-      if (after.request === undefined || after.rollout === before.rollout) return;
-      check('a request begins at most one rollout', !begun.has(after.request), () => `${after.request} begins another one`);
-      check('what begins a rollout was said', said.has(after.request), () => `${after.request} was not`);
-      begun.add(after.request);
+      const { request } = rememberedIn(after);
+      if (request === null || after.rollout === before.rollout) return;
+      check('a request begins at most one rollout', !begun.has(request), () => `${request} begins another one`);
+      check('what begins a rollout was said', said.has(request), () => `${request} was not`);
+      begun.add(request);
     },
     answered: (_, { metadata, spec, status: before }, { status: after }) => {
       if (before?.answer === undefined || spec.rollout !== undefined) return;

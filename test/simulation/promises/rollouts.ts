@@ -1,6 +1,7 @@
 import { millis } from '../../../crds/duration.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
+import { rememberedIn } from '../../../lib/policy/stored-progress.ts';
 
 const MAX_STATUS_BYTES = 16 * 1024;
 
@@ -36,7 +37,11 @@ export function rolloutsAreCounted({ check, note, textOf, contentOf, context }: 
         );
         const sinceMs = Date.parse(after.startedAt ?? '') - Date.parse(before.startedAt ?? '');
         const isSoon = before.startedAt !== undefined && sinceMs < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
-        check('rollouts begin minInterval apart, but for a person', !isSoon || after.request !== undefined, () => `after ${sinceMs} ms`);
+        check(
+          'rollouts begin minInterval apart, but for a person',
+          !isSoon || rememberedIn(after).request !== null,
+          () => `after ${sinceMs} ms`,
+        );
         return;
       }
       if (after.stableRevision === before.stableRevision || before.stableRevision === undefined) return;
