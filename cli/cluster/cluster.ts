@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BY_MAX } from '../../crds/action.ts';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
-import { findCredentials, loadKubeconfig } from '../../lib/kube/credentials.ts';
+import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/credentials.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 
@@ -12,12 +12,19 @@ export type ClusterFlags = { readonly kubeconfig?: string; readonly context?: st
 
 export type Cluster = { readonly kube: Kube; readonly namespace: string };
 
+/** One of several contexts. `open` throws if the context is unusable, so that this is the failure of one cluster, and not of the command. */
+export type ContextCluster = { readonly context: string; readonly open: () => Cluster };
+
 /** Finds the cluster as kubectl does, and sends no request. Throws a message for the user if there is no usable kubeconfig. */
 export async function createCluster({ kubeconfig, context, namespace }: ClusterFlags): Promise<Cluster> {
   const credentials = await (context ? loadKubeconfig(kubeconfig, context) : findCredentials(kubeconfig, process.env)).catch(
     shortenYamlError,
   );
   return { kube: connectAs(credentials, { version: VERSION }), namespace: namespace ?? credentials.namespace };
+}
+
+export async function allContexts({ kubeconfig }: ClusterFlags): Promise<readonly string[]> {
+  return (await readKubeconfig(kubeconfig).catch(shortenYamlError)).contexts.map(({ name }) => name);
 }
 
 /** Keeps the first line of a YAML error. The other lines quote the file. */

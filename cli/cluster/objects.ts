@@ -4,12 +4,12 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { pathOf, POLICIES, policiesAt, RELOADS, reloadsAt, CLASSES } from '../../lib/kube/paths.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster, ContextCluster } from './cluster.ts';
 import { type SourceRef, keptName } from '../../lib/sources/revisions.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { kinds, type SourceData } from '../../lib/sources/source-kinds.ts';
-import { suggestName } from '../terminal/outcome.ts';
+import { describeError, suggestName } from '../terminal/outcome.ts';
 import type { KubeObject } from '../../lib/kube/watch-events.ts';
 import { type ClassLookup, inherit, overlay, readClass, splitOwnSpec } from '../../lib/policy/classes.ts';
 
@@ -20,6 +20,18 @@ export async function listPolicies({ kube, namespace }: Cluster, { everywhere = 
   const { items } = await kube.list<ReloadPolicy>(pathOf(POLICIES, everywhere ? {} : { namespace }));
   const classOf = await readClasses(kube, items);
   return items.map((item) => withEffectiveSpec({ ...item, apiVersion: API_VERSION, kind: 'ReloadPolicy' as const }, classOf));
+}
+
+/** `failing` says why the policies of the context are unknown. */
+export type ContextPolicies = { readonly context: string; readonly policies: readonly ReloadPolicy[]; readonly failing: string | null };
+
+/** Never throws. */
+export async function listPoliciesIn({ context, open }: ContextCluster, everywhere: boolean): Promise<ContextPolicies> {
+  try {
+    return { context, policies: await listPolicies(open(), { everywhere }), failing: null };
+  } catch (error) {
+    return { context, policies: [], failing: describeError(error) };
+  }
 }
 
 /** Throws a message for the user if the policy does not exist. */

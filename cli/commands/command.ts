@@ -1,9 +1,9 @@
 // Defines subcommands for commander. The helpers add the help text and the cluster flags, and turn errors into exit codes.
 
 import { type Command, Option, InvalidArgumentError } from 'commander';
-import type { Cluster, ClusterFlags } from '../cluster/cluster.ts';
+import { allContexts, type Cluster, type ClusterFlags, type ContextCluster } from '../cluster/cluster.ts';
 import { type Screen, createScreen } from '../show/screen.ts';
-import { Misuse, misused, type Outcome, refused, describeError } from '../terminal/outcome.ts';
+import { done, Misuse, misused, type Outcome, refused, describeError } from '../terminal/outcome.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { WAVES_MAX } from '../../crds/action.ts';
 import { DURATION } from '../../crds/duration.ts';
@@ -44,6 +44,82 @@ export function onCluster<O extends object = object>(help: Help, run: (call: Clu
   return inFilesOrCluster(help, () => null, run);
 }
 
+export type ContextsCall<O> = CommandInput<O> & {
+  readonly clusters: readonly ContextCluster[];
+  readonly screen: Screen;
+  /** Prints a part of the outcome before the command ends. */
+  readonly print: CommandContext['end'];
+};
+
+type ContextsFlags = ClusterFlags & { readonly contexts?: string; readonly allContexts?: true };
+const CONTEXTS_FLAGS = [
+  new Option('--contexts <a,b,c>', 'in these contexts of the kubeconfig, with your own rights in each').conflicts('context'),
+  new Option('--all-contexts', 'in all contexts of the kubeconfig').conflicts(['context', 'contexts']),
+];
+
+/** A command for one cluster, or with `--contexts` for several. Without `inContexts`, `run` runs in each of them. */
+export function onClusters<O extends object>(
+  ownHelp: Help,
+  run: (call: ClusterCall<O>) => Promise<Outcome>,
+  inContexts = (call: ContextsCall<O>) => runInEach(call, run),
+): CommandEntry {
+  const help = { ...ownHelp, options: [...(ownHelp.options ?? []), ...CONTEXTS_FLAGS] };
+  return defineCommand(help, CLUSTER_FLAGS, (command, context) => {
+    const flags = command.opts<ContextsFlags>();
+    const isOne = flags.contexts === undefined && !flags.allContexts;
+    return isOne ? runOnCluster(command, context.open, run) : runOnContexts(command, context, inContexts);
+  });
+}
+
+async function runOnContexts<O extends object>(
+  command: Command,
+  { open, end }: CommandContext,
+  run: (call: ContextsCall<O>) => Promise<Outcome>,
+): Promise<Outcome> {
+  const flags = command.opts<ContextsFlags>();
+  const names = [...new Set(flags.contexts?.split(',') ?? (await allContexts(flags)))].map((name) => name.trim());
+  // An empty name would mean the current context, and no context at all would be a success.
+  if (names.length === 0 || names.includes(''))
+    return misused('a context has no name: write --contexts staging,eu, or check the kubeconfig');
+  const opened = await Promise.all(
+    names.map(async (context) => [context, await open({ ...flags, context }).catch(describeError)] as const),
+  );
+  const clusters = opened.map(([context, cluster]) => ({
+    context,
+    open: () => {
+      if (typeof cluster === 'string') throw new Error(cluster);
+      return cluster;
+    },
+  }));
+  try {
+    const screen = createScreen(process.stdout, process.env);
+    return await run({ args: command.args, options: command.opts<O>(), clusters, screen, print: end });
+  } catch (error) {
+    return refused(describeError(error));
+  } finally {
+    await Promise.all(opened.map(async ([, cluster]) => typeof cluster === 'string' || (await cluster.kube.close())));
+  }
+}
+
+/** Runs a command in all contexts side by side, and prints each outcome as it comes. The command succeeds only if it did in all of them. */
+export async function runInEach<O>(
+  { clusters, print, ...call }: ContextsCall<O>,
+  run: (call: ClusterCall<O>) => Promise<Outcome>,
+): Promise<Outcome> {
+  const exitCodes = await Promise.all(
+    clusters.map(async ({ context, open }) => {
+      const runHere = async () => await run({ ...call, cluster: open() });
+      const { exitCode, stdout, stderr } = await runHere().catch((error: unknown) => refused(describeError(error)));
+      print({ exitCode, stdout: stdout && `${context}: ${stdout}`, stderr: stderr.map((line) => `${context}: ${line}`) });
+      return exitCode;
+    }),
+  );
+  const failed = clusters.filter((_, i) => exitCodes[i] === 1 || exitCodes[i] === 2).map(({ context }) => context);
+  if (failed.length > 0)
+    return refused(`the command did not succeed in ${failed.length} of ${clusters.length} contexts: ${failed.join(', ')}`);
+  return { ...done(''), exitCode: exitCodes.find((code) => code !== 0) ?? 0 };
+}
+
 /** A command that reads files, or else the cluster. `inFiles` returns null if no file is named. Only then is the cluster opened. */
 export function inFilesOrCluster<O extends object>(
   help: Help,
@@ -53,7 +129,7 @@ export function inFilesOrCluster<O extends object>(
   return defineCommand(
     help,
     CLUSTER_FLAGS,
-    (command, open) => inFiles({ args: command.args, options: command.opts<O>() }) ?? runOnCluster(command, open, inCluster),
+    (command, { open }) => inFiles({ args: command.args, options: command.opts<O>() }) ?? runOnCluster(command, open, inCluster),
   );
 }
 
@@ -80,14 +156,14 @@ async function runOnCluster<O extends object>(
 function defineCommand(
   help: Help,
   commonOptions: readonly Option[],
-  run: (command: Command, open: CommandContext['open']) => Outcome | Promise<Outcome>,
+  run: (command: Command, context: CommandContext) => Outcome | Promise<Outcome>,
 ): CommandEntry {
   const { usage, description, example, options = [], exitCodes = EXIT_CODES } = help;
-  const add: CommandEntry['add'] = (program, { open, end }) => {
+  const add: CommandEntry['add'] = (program, context) => {
     const command = program.command(usage).description(description);
     for (const option of [...options, ...commonOptions]) command.addOption(option);
     command.addHelpText('after', `\nExample:\n  ${example}\n\nExit codes: ${exitCodes}`);
-    command.action(async () => end(await run(command, open)));
+    command.action(async () => context.end(await run(command, context)));
   };
   return { help, add };
 }

@@ -3,18 +3,18 @@ import { Option } from 'commander';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { listPolicies, getPolicy, findReload } from '../cluster/objects.ts';
+import { type ContextPolicies, listPolicies, listPoliciesIn, getPolicy, findReload } from '../cluster/objects.ts';
 import { observePods } from '../cluster/pods.ts';
-import { renderPolicies, renderSummary } from '../show/policies.ts';
+import { renderContexts, renderPolicies, renderSummary } from '../show/policies.ts';
 import { type PolicySnapshot, buildPolicyTree } from '../show/policy-tree.ts';
 import { createRedrawer, createLineWriter, type Screen, type Format, asList, outputOption, renderStructured } from '../show/screen.ts';
 import { renderTree } from '../show/tree.ts';
 import { done, type Outcome, describeError } from '../terminal/outcome.ts';
-import { onCluster } from './command.ts';
+import { type ContextsCall, onCluster, onClusters } from './command.ts';
 
 type ListOptions = { readonly allNamespaces?: true; readonly output?: Format };
 
-export const list = onCluster<ListOptions>(
+export const list = onClusters<ListOptions>(
   {
     usage: 'list',
     description: 'list the policies of a namespace, and how far each rollout is',
@@ -31,7 +31,26 @@ export const list = onCluster<ListOptions>(
       stderr: [everywhere ? 'there is no ReloadPolicy' : `there is no ReloadPolicy in the namespace ${cluster.namespace}`],
     };
   },
+  listInContexts,
 );
+
+/** A cluster that takes longer is printed later, in a table of its own. */
+const FIRST_TABLE_MS = 2000;
+
+async function listInContexts({ clusters, options, print }: ContextsCall<ListOptions>): Promise<Outcome> {
+  const { allNamespaces: everywhere = false, output } = options;
+  const arrived = new Set<ContextPolicies>();
+  const reads = clusters.map((cluster) => listPoliciesIn(cluster, everywhere).then((it) => (arrived.add(it), it)));
+  const table = (contexts: readonly ContextPolicies[]) =>
+    contexts.length === 0 ? '' : renderContexts(contexts, { everywhere, wide: output === 'wide', now: Date.now() });
+  await Promise.race([Promise.all(reads), sleep(FIRST_TABLE_MS, null, { ref: false })]);
+  const early = clusters.flatMap(({ context }) => [...arrived].filter((it) => it.context === context));
+  if (output === undefined || output === 'wide') print(done(table(early)));
+  const contexts = await Promise.all(reads);
+  const stdout = renderStructured({ contexts }, output) ?? table(contexts.filter((it) => !early.includes(it)));
+  const stderr = contexts.flatMap(({ context, failing }) => (failing === null ? [] : `${context}: ${failing}`));
+  return { exitCode: stderr.length > 0 ? 1 : 0, stdout, stderr };
+}
 
 type GetOptions = { readonly watch?: true; readonly output?: Format };
 

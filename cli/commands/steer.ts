@@ -4,7 +4,7 @@ import { Option } from 'commander';
 import { describeNoRollout, patchReload, requestAction, describeRemainingHolds, openReloadName } from '../actions/request.ts';
 import { getPolicy, findReload } from '../cluster/objects.ts';
 import { done, refused } from '../terminal/outcome.ts';
-import { onCluster, reasonField, reasonOption, waveOption, type WithReason } from './command.ts';
+import { onCluster, onClusters, reasonField, reasonOption, waveOption, type WithReason } from './command.ts';
 import { annotateFreeze } from '../cluster/operators.ts';
 
 export const approve = onCluster<WithReason & { readonly wave?: number }>(
@@ -85,7 +85,7 @@ export const abort = onCluster<WithReason>(
     requestAction(cluster, await getPolicy(cluster, name), 'abort', reasonField(options), 'is aborted: its pods go back to stable'),
 );
 
-export const freeze = onCluster<WithReason>(
+export const freeze = onClusters<WithReason>(
   {
     usage: 'freeze <namespace>',
     description:
@@ -99,7 +99,7 @@ export const freeze = onCluster<WithReason>(
   },
 );
 
-export const unfreeze = onCluster(
+export const unfreeze = onClusters(
   {
     usage: 'unfreeze <namespace>',
     description: 'end a freeze: rollouts go on, if their windows are open',

@@ -1,15 +1,17 @@
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
-import { listPolicies, listReloads } from '../cluster/objects.ts';
+import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
 import { observePods } from '../cluster/pods.ts';
-import { onCluster } from '../commands/command.ts';
-import { done, describeError } from '../terminal/outcome.ts';
-import { createDashboard } from './dashboard.ts';
+import { onClusters } from '../commands/command.ts';
+import type { Screen } from '../show/screen.ts';
+import { done, describeError, type Outcome } from '../terminal/outcome.ts';
+import { createDashboard, type Dashboard } from './dashboard.ts';
+import { createOverview, overviewOf } from './overview.ts';
 import { policyView } from './view.ts';
 
 type Options = { readonly allNamespaces?: true; readonly port: number; readonly actions?: true; readonly output?: 'json' };
 
-export const dashboard = onCluster<Options>(
+export const dashboard = onClusters<Options>(
   {
     usage: 'dashboard',
     description:
@@ -32,14 +34,23 @@ export const dashboard = onCluster<Options>(
       });
       return done(JSON.stringify({ policies: await Promise.all(views) }, null, 4));
     }
-    const stop = new AbortController();
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stop.abort());
-    const { url } = await createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal: stop.signal });
-    screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
-    if (!stop.signal.aborted) await once(stop.signal, 'abort');
-    return done('');
+    return await untilCtrlC(screen, (signal) => createDashboard(cluster, everywhere ? null : cluster.namespace, { port, canAct, signal }));
+  },
+  async ({ clusters, options: { allNamespaces: everywhere = false, port, actions: canAct = false, output }, screen }) => {
+    if (output !== 'json') return await untilCtrlC(screen, (signal) => createOverview(clusters, everywhere, { port, canAct, signal }));
+    const overview = overviewOf(await Promise.all(clusters.map((cluster) => listPoliciesIn(cluster, everywhere))));
+    return { ...done(JSON.stringify(overview, null, 4)), exitCode: overview.clusters.some(({ failing }) => failing !== null) ? 1 : 0 };
   },
 );
+
+async function untilCtrlC(screen: Screen, start: (signal: AbortSignal) => Promise<Dashboard>): Promise<Outcome> {
+  const stop = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stop.abort());
+  const { url } = await start(stop.signal);
+  screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
+  if (!stop.signal.aborted) await once(stop.signal, 'abort');
+  return done('');
+}
 
 function parsePort(text: string): number {
   const port = Number(text);

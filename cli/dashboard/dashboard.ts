@@ -8,7 +8,7 @@ import { renderChanges } from '../show/changes.ts';
 import type { Colour } from '../show/screen.ts';
 import { createActions } from './actions.ts';
 import { watchCluster, type Live, type LiveView } from './live.ts';
-import { pageFiles, serve, type Server, type Write } from './server.ts';
+import { serve, type Server, type Site, type SiteOf, type Write } from './server.ts';
 import { readContents, indexRevisions } from '../cluster/objects.ts';
 
 /** The whole state of the page, sent as one line after each change. `now` is this machine's time in ms: the browser's clock may differ. */
@@ -29,14 +29,26 @@ const HEARTBEAT_MS = 10_000;
 export type Dashboard = Server & { readonly url: string };
 
 /** Starts the dashboard's server, which runs until the signal aborts. A null `namespace` means all namespaces. */
-export async function createDashboard(
-  { kube }: Pick<Cluster, 'kube'>,
-  namespace: string | null,
-  { port, canAct = false, signal }: { readonly port: number; readonly canAct?: boolean; readonly signal: AbortSignal },
-): Promise<Dashboard> {
+export function createDashboard(cluster: Pick<Cluster, 'kube'>, namespace: string | null, options: ServeOptions): Promise<Dashboard> {
+  const site = createSite(cluster, namespace, options);
+  return serveSites(() => site, '/', options);
+}
+
+export type ServeOptions = { readonly port: number; readonly canAct?: boolean; readonly signal: AbortSignal };
+
+/** `path` is the first page. */
+export async function serveSites(siteOf: SiteOf, path: string, { port, signal }: ServeOptions): Promise<Dashboard> {
+  const token = randomBytes(24).toString('base64url');
+  const server = await serve(siteOf, token, port);
+  signal.addEventListener('abort', server.close, { once: true });
+  // The token is in the URL's fragment, which the browser never sends, so no log has it.
+  return { ...server, url: `http://127.0.0.1:${server.port}${path}#token=${token}` };
+}
+
+/** Starts the watches of one cluster, and returns the handlers of its page. */
+export function createSite({ kube }: Pick<Cluster, 'kube'>, namespace: string | null, { canAct = false, signal }: ServeOptions): Site {
   let openPageCount = 0;
   const clusterWatch = watchCluster(kube, namespace, signal, () => openPageCount > 0);
-  const token = randomBytes(24).toString('base64url');
   // Sends updates to one browser tab until the tab disconnects.
   const streamUpdates = async (write: Write, disconnected: AbortSignal) => {
     openPageCount += 1;
@@ -67,16 +79,11 @@ export async function createDashboard(
   });
   const listActions = async (query: URLSearchParams) => await actions.offers(query.get('namespace') ?? '', query.get('policy') ?? '');
   // `answers` are the GET handlers, and `offers` are the POST handlers. A read-only dashboard has no POST handler.
-  const site = {
-    files: pageFiles(),
+  return {
     answers: canAct ? { ...getHandlers, '/actions': listActions } : getHandlers,
     offers: canAct ? { '/act': actions.act } : {},
     stream: streamUpdates,
   };
-  const server = await serve(site, token, port);
-  signal.addEventListener('abort', server.close, { once: true });
-  // The token is in the URL's fragment, which the browser never sends, so no log has it.
-  return { ...server, url: `http://127.0.0.1:${server.port}/#token=${token}` };
 }
 
 type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };

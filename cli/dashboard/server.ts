@@ -9,15 +9,19 @@ import { text } from 'node:stream/consumers';
 import { describeError } from '../terminal/outcome.ts';
 
 export type Site = {
-  /** Static files by path, such as `/page.css`. They have no data of the cluster, so they need no token. */
-  readonly files: ReadonlyMap<string, PageFile>;
   /** The GET handlers, by path. */
   readonly answers: Readonly<Record<string, (query: URLSearchParams) => Promise<object>>>;
   /** The POST handlers, by path. Each handler gets the parsed JSON body. */
   readonly offers: Readonly<Record<string, (body: unknown) => Promise<object>>>;
   /** Writes lines of JSON until the signal aborts. */
-  readonly stream: (write: Write, signal: AbortSignal) => Promise<void>;
+  readonly stream?: (write: Write, signal: AbortSignal) => Promise<void>;
 };
+
+/** The site for the context of the kubeconfig that the page names, which may be empty. */
+export type SiteOf = (context: string) => Site;
+
+/** `files` are the static files by path, such as `/page.css`. They have no data of the cluster, so they need no token. */
+type Content = { readonly siteOf: SiteOf; readonly files: ReadonlyMap<string, PageFile> };
 
 export type PageFile = { readonly type: string; readonly text: string };
 
@@ -40,9 +44,10 @@ const HEADERS = {
 const MAX_BODY_BYTES = 10_000;
 
 /** Listens on 127.0.0.1 only. Other websites in the same browser can still reach it: `isSameOrigin` and `hasToken` keep them out. */
-export async function serve(site: Site, token: string, port: number): Promise<Server> {
+export async function serve(siteOf: SiteOf, token: string, port: number): Promise<Server> {
+  const files = pageFiles();
   const server = createServer((request, response) => {
-    handleRequest(site, token, request, response).catch((error: unknown) => {
+    handleRequest({ siteOf, files }, token, request, response).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
       else sendJson(response, 502, { message: describeError(error) });
     });
@@ -60,17 +65,18 @@ export async function serve(site: Site, token: string, port: number): Promise<Se
   };
 }
 
-async function handleRequest(site: Site, token: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleRequest({ siteOf, files }: Content, token: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const url = URL.parse(request.url ?? '/', 'http://127.0.0.1');
   if (url === null || !isSameOrigin(request)) return sendJson(response, 403, { message: 'only the page itself may ask here' });
   const { pathname } = url;
-  const file = site.files.get(pathname);
+  const file = files.get(pathname);
   if (file !== undefined && request.method === 'GET') {
     response.writeHead(200, { ...HEADERS, 'content-type': `${file.type}; charset=utf-8` }).end(file.text);
     return;
   }
   if (!hasToken(request, token))
     return sendJson(response, 401, { message: 'the address lacks its token: open the one that the terminal shows' });
+  const site = siteOf(decodeURIComponent(String(request.headers['x-context'] ?? '')));
   const postHandler = Object.hasOwn(site.offers, pathname) ? site.offers[pathname] : undefined;
   if (request.method === 'POST' && postHandler !== undefined) {
     if (Number(request.headers['content-length'] ?? MAX_BODY_BYTES) >= MAX_BODY_BYTES)
@@ -79,7 +85,7 @@ async function handleRequest(site: Site, token: string, request: IncomingMessage
   }
   const getHandler = Object.hasOwn(site.answers, pathname) ? site.answers[pathname] : undefined;
   if (request.method === 'GET' && getHandler !== undefined) return sendJson(response, 200, await getHandler(url.searchParams));
-  if (request.method === 'GET' && pathname === '/live') return await stream(site, response);
+  if (request.method === 'GET' && pathname === '/live' && site.stream) return await stream(site.stream, response);
   sendJson(response, 404, { message: 'there is nothing here' });
 }
 
@@ -97,7 +103,7 @@ function hasToken({ headers }: IncomingMessage, token: string): boolean {
   return received !== undefined && expected !== undefined && timingSafeEqual(received, expected);
 }
 
-async function stream(site: Site, response: ServerResponse): Promise<void> {
+async function stream(writeLines: NonNullable<Site['stream']>, response: ServerResponse): Promise<void> {
   const disconnected = new AbortController();
   response.once('close', () => disconnected.abort());
   response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson; charset=utf-8' });
@@ -108,7 +114,7 @@ async function stream(site: Site, response: ServerResponse): Promise<void> {
       disconnected.signal.addEventListener('abort', () => resolve(), { once: true });
     });
   };
-  await site.stream(write, disconnected.signal);
+  await writeLines(write, disconnected.signal);
   response.end();
 }
 

@@ -1,11 +1,27 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import type { ContextPolicies } from '../cluster/objects.ts';
 import { formatDuration, renderTable } from './screen.ts';
 
 type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 
 /** Renders one line for each policy. `UP-TO-DATE` counts the managed pods on the candidate, or on stable between rollouts. */
-export function renderPolicies(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions): string {
+export function renderPolicies(policies: readonly ReloadPolicy[], options: TableOptions): string {
+  const { heads, rows } = tableOf(policies, options);
+  return renderTable(heads, rows);
+}
+
+/** The same for several contexts. A context that cannot be read has a line with the phase Unknown. */
+export function renderContexts(contexts: readonly ContextPolicies[], options: TableOptions): string {
+  const { heads } = tableOf([], options);
+  const rows = contexts.flatMap(({ context, policies, failing }) => {
+    const own = tableOf(policies, options).rows.map((row, i) => [context, policies[i]?.status?.change ?? '', ...row]);
+    return own.length > 0 ? own : [[context, '', ...heads.map((head) => (head === 'PHASE' && failing !== null ? 'Unknown' : ''))]];
+  });
+  return renderTable(['CONTEXT', 'CHANGE', ...heads], rows);
+}
+
+function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions) {
   const heads = [...(everywhere ? ['NAMESPACE'] : []), 'NAME', 'PHASE', 'REASON', 'STABLE', 'CANDIDATE', 'WAVE', 'UP-TO-DATE', 'AGE'];
   const rows = policies.map(({ metadata, spec, status = {} }) => {
     const { phase = '', stableRevision = '', candidateRevision = '', wave, pods, message = '', conditions = [] } = status;
@@ -22,7 +38,7 @@ export function renderPolicies(policies: readonly ReloadPolicy[], { everywhere, 
       ...(wide ? [message] : []),
     ];
   });
-  return renderTable(wide ? [...heads, 'MESSAGE'] : heads, rows);
+  return { heads: wide ? [...heads, 'MESSAGE'] : heads, rows };
 }
 
 /** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */

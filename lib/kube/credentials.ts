@@ -57,11 +57,7 @@ export async function serviceAccount(env: NodeJS.ProcessEnv, folder = ACCOUNT): 
  * `file` defaults to $KUBECONFIG or ~/.kube/config, and `context` to the current context.
  */
 export async function loadKubeconfig(file?: string, context?: string): Promise<Credentials> {
-  // The package is loaded only here. It takes 50 MB, and a pod does not need it.
-  const { KubeConfig } = await import('@kubernetes/client-node/dist/config.js');
-  const config = new KubeConfig();
-  if (file) config.loadFromFile(file);
-  else config.loadFromDefault();
+  const config = await readKubeconfig(file);
   const names = config.getContexts().map(({ name }) => name);
   if (context && !names.includes(context))
     throw new Error(`the kubeconfig has no context '${context}': it has ${names.join(', ') || 'none'}`);
@@ -77,6 +73,15 @@ export async function loadKubeconfig(file?: string, context?: string): Promise<C
     namespace: config.getContextObject(config.getCurrentContext())?.namespace ?? 'default',
     read: () => readCredential(config),
   };
+}
+
+export async function readKubeconfig(file?: string) {
+  // The package is loaded only here. It takes 50 MB, and a pod does not need it.
+  const { KubeConfig } = await import('@kubernetes/client-node/dist/config.js');
+  const config = new KubeConfig();
+  if (file) config.loadFromFile(file);
+  else config.loadFromDefault();
+  return config;
 }
 
 async function readCredential(config: KubeConfig): Promise<Credential> {

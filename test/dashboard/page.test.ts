@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test, type TestContext } from 'node:test';
 import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { createDashboard } from '../../cli/dashboard/dashboard.ts';
+import { createOverview } from '../../cli/dashboard/overview.ts';
 import { type Api, apiWith } from '../../cli/dashboard/testing/api.ts';
 import { aBakingShop, aFailedShop } from '../../cli/dashboard/testing/shops.ts';
 import { aPolicy, aReload, rolling } from '../../cli/testing/objects.ts';
@@ -29,6 +30,26 @@ async function open(t: TestContext, api: Pick<Api, 'kube'>, options: BrowserCont
   await page.getByRole('group', { name: 'Actions' }).waitFor();
   return page;
 }
+
+test('the overview shows the clusters that answer beside one that does not, and a cell leads to its cluster', async (t) => {
+  const ended = new AbortController();
+  t.after(() => ended.abort());
+  const { kube } = aBakingShop(3);
+  const at = (context: string, answer: Promise<object>) => ({
+    context,
+    open: () => ({ kube: { ...kube, list: () => answer as Promise<never> }, namespace: 'shop' }),
+  });
+  const items = [aPolicy({ ...rolling, observedGeneration: 1 }, 'web', { change: '4f1c9a' })];
+  const clusters = [at('arn:eks/staging', Promise.resolve({ items })), at('eu', new Promise(() => {}))];
+  const { url } = await createOverview(clusters, false, { port: 0, signal: ended.signal });
+  const { page, errors } = await openTab(browser, url, {});
+  t.after(() => page.close());
+  await page.getByRole('row', { name: /shop\/web Unknown Progressing 4f1c9a/ }).waitFor();
+  await page.getByRole('link', { name: 'Progressing' }).click();
+  await page.getByText('proxy_read_timeout 5s').waitFor();
+  assert.match(await page.locator('#where').innerText(), /arn:eks\/staging/);
+  assert.deepEqual(errors, []);
+});
 
 test('a diff that failed is asked for again', async (t) => {
   const { kube } = aBakingShop(3);

@@ -6,7 +6,8 @@ const AGAIN_MS = [500, 1000, 2000, 5000];
 export const address = new URLSearchParams(location.hash.slice(1));
 
 export async function ask(path, options = {}) {
-  return await fetch(path, { ...options, headers: { authorization: `Bearer ${address.get('token') ?? ''}`, ...options.headers } });
+  const headers = { authorization: `Bearer ${address.get('token') ?? ''}`, 'x-context': encodeURIComponent(address.get('context') ?? '') };
+  return await fetch(path, { ...options, headers: { ...headers, ...options.headers } });
 }
 
 /** Calls `onLine` with each update, and `onAway` with a message when the connection is lost. Reconnects automatically. */

@@ -45,7 +45,7 @@ function draw() {
   show(
     at('where'),
     namespace === null ? 'all namespaces' : `namespace ${namespace}`,
-    h('span.server', {}, new URL(server).host),
+    h('span.server', {}, address.get('context') ?? new URL(server).host),
     h('span.mode', {}, state.seen.canAct ? 'actions are on' : 'read-only'),
   );
   drawConnection(failing);

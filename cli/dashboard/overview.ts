@@ -1,0 +1,82 @@
+// The dashboard for several clusters: a table of policies by clusters. Each cell leads to the usual page of its cluster.
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import type { ContextCluster } from '../cluster/cluster.ts';
+import { type ContextPolicies, listPoliciesIn } from '../cluster/objects.ts';
+import { createSite, type Dashboard, type ServeOptions, serveSites } from './dashboard.ts';
+import type { Site } from './server.ts';
+
+/** What needs attention comes first. A cluster that does not answer is Unknown. */
+const URGENCY = ['Degraded', 'Unknown', 'Paused', 'Progressing', 'Healthy'] as const;
+
+type Cell = { readonly phase: (typeof URGENCY)[number]; readonly change: string | null; readonly message: string };
+
+export type Overview = {
+  /** `NAMESPACE/NAME` of the policies of all clusters. */
+  readonly policies: readonly string[];
+  /** `failing` says why nothing is known of the cluster. `cells` has its policies, by `NAMESPACE/NAME`. */
+  readonly clusters: readonly {
+    readonly context: string;
+    readonly failing: string | null;
+    readonly cells: Readonly<Record<string, Cell>>;
+  }[];
+};
+
+export function overviewOf(contexts: readonly ContextPolicies[]): Overview {
+  const clusters = contexts.map(({ context, failing, policies }) => ({
+    context,
+    failing,
+    cells: Object.fromEntries(policies.map((policy) => [`${policy.metadata.namespace}/${policy.metadata.name}`, cellOf(policy)])),
+  }));
+  const rank = (cells: readonly Pick<Cell, 'phase'>[]) => Math.min(URGENCY.length, ...cells.map(({ phase }) => URGENCY.indexOf(phase)));
+  const rankOfPolicy = (key: string) => rank(clusters.flatMap(({ cells }) => cells[key] ?? []));
+  const rankOfCluster = ({ failing, cells }: Overview['clusters'][number]) =>
+    rank(failing === null ? Object.values(cells) : [{ phase: 'Unknown' }]);
+  const keys = new Set(clusters.flatMap(({ cells }) => Object.keys(cells)));
+  return {
+    policies: [...keys].toSorted((a, b) => rankOfPolicy(a) - rankOfPolicy(b) || a.localeCompare(b)),
+    clusters: clusters.toSorted((a, b) => rankOfCluster(a) - rankOfCluster(b)),
+  };
+}
+
+function cellOf({ metadata, spec, status = {} }: ReloadPolicy): Cell {
+  const change = spec.change ?? null;
+  // The phase of an older generation is the verdict on another change.
+  if (status.phase === undefined || status.observedGeneration !== metadata.generation)
+    return { phase: 'Progressing', change, message: 'the operator has not seen this version of the policy yet' };
+  return { phase: status.phase, change, message: oneLine(status.message ?? '') };
+}
+
+/** An older answer is not shown, so a cluster that falls silent does not stay Healthy. */
+const MAX_AGE_MS = 8000;
+
+/** Serves the overview. The page asks again and again, and gets the last answer of each cluster at once. So no cluster holds up another. */
+export function createOverview(clusters: readonly ContextCluster[], everywhere: boolean, options: ServeOptions): Promise<Dashboard> {
+  const answers = new Map<string, { readonly at: number; readonly answer: ContextPolicies }>();
+  const asked = new Set<string>();
+  const lastAnswer = (cluster: ContextCluster): ContextPolicies => {
+    const { context } = cluster;
+    if (!asked.has(context)) {
+      asked.add(context);
+      void listPoliciesIn(cluster, everywhere).then((answer) => {
+        asked.delete(context);
+        return answers.set(context, { at: Date.now(), answer });
+      });
+    }
+    const last = answers.get(context);
+    const isUsable = last !== undefined && (last.answer.failing !== null || Date.now() - last.at < MAX_AGE_MS);
+    return isUsable ? last.answer : { context, policies: [], failing: 'waiting for an answer' };
+  };
+  const overview: Site = { answers: { '/overview': async () => overviewOf(clusters.map(lastAnswer)) }, offers: {} };
+  // The pods of a cluster are watched only after somebody has opened its page.
+  const sites = new Map<string, Site>();
+  const siteOf = (context: string) => {
+    const cluster = clusters.find((it) => it.context === context)?.open();
+    if (cluster === undefined) return overview;
+    const site = sites.get(context) ?? createSite(cluster, everywhere ? null : cluster.namespace, options);
+    sites.set(context, site);
+    return site;
+  };
+  return serveSites(siteOf, '/overview.html', options);
+}

@@ -1,0 +1,82 @@
+/** `kubectl reload --contexts`. Two namespaces stand for two clusters. A third context accepts connections, and never answers. */
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import type { Overview } from '../../cli/dashboard/overview.ts';
+import { makeAnew } from '../support/fleet.ts';
+import { kubectl } from '../support/kubectl.ts';
+import { plugin } from '../support/plugin.ts';
+import { type Stage, story } from '../support/story.ts';
+
+story('list, freeze and the dashboard show each context; one that does not answer holds up no other, and is no success', async (stage) => {
+  const kubeconfig = await createContexts(stage);
+  const [list, freeze, dashboard, answering] = await Promise.all([
+    plugin(['list', '--all-contexts'], { kubeconfig }),
+    plugin(['freeze', stage.namespace, '--contexts', 'silent,stranger,staging'], { kubeconfig }),
+    plugin(['dashboard', '--contexts', 'staging,silent', '-o', 'json'], { kubeconfig }),
+    plugin(['list', '--contexts', 'eu,staging'], { kubeconfig }),
+  ]);
+  assert.deepEqual([list.status, freeze.status, dashboard.status, answering.status], [1, 1, 1, 0]);
+  assert.match(list.stdout, /^staging +c1 +web +Healthy .*\nCONTEXT .*\nsilent +- +- +Unknown /ms, 'the silent one comes in a later table');
+  assert.match(list.stderr, /^silent: the API server does not answer/m);
+  assert.equal(freeze.stdout, `staging: ${stage.namespace} is frozen\n`);
+  assert.match(freeze.stderr, /^stranger: .*\nsilent: .*\nthe command did not succeed in 2 of 3 contexts: silent, stranger\n$/);
+  const { clusters } = JSON.parse(dashboard.stdout) as Overview;
+  assert.deepEqual(
+    clusters.map(({ context, cells }) => [context, cells[`${stage.namespace}/web`]?.phase]),
+    [
+      ['silent', undefined],
+      ['staging', 'Healthy'],
+    ],
+  );
+});
+
+/** Each namespace gets a policy without pods, at the change c1. Returns the path of the kubeconfig. `stranger` has a wrong token. */
+async function createContexts({ namespace, t }: Stage): Promise<string> {
+  for (const name of [namespace, `${namespace}-eu`]) {
+    await makeAnew(name);
+    await apply(name, { source: 'c1', policy: 'c1' });
+    await kubectl(['wait', '-n', name, 'rp/web', '--for=condition=Ready', '--timeout=60s']);
+  }
+  const silent = createServer((socket) => socket.resume().on('error', () => {})).listen(0, '127.0.0.1');
+  await once(silent, 'listening');
+  const folder = mkdtempSync(join(tmpdir(), 'contexts-'));
+  t.after(() => (silent.close(), rmSync(folder, { recursive: true })));
+  type Named = readonly { readonly name: string }[];
+  const own = parse(readFileSync(process.env['KUBECONFIG'] ?? '', 'utf8')) as { readonly clusters: Named; readonly users: Named };
+  const real = { cluster: own.clusters[0]?.name, user: own.users[0]?.name, namespace };
+  const contexts = {
+    silent: { ...real, cluster: 'silent' },
+    staging: real,
+    eu: { ...real, namespace: `${namespace}-eu` },
+    stranger: { ...real, user: 'stranger' },
+  };
+  const config = {
+    clusters: [...own.clusters, { name: 'silent', cluster: { server: `https://127.0.0.1:${(silent.address() as AddressInfo).port}` } }],
+    users: [...own.users, { name: 'stranger', user: { token: 'wrong' } }],
+    contexts: Object.entries(contexts).map(([name, context]) => ({ name, context })),
+  };
+  writeFileSync(join(folder, 'kubeconfig'), JSON.stringify(config), { mode: 0o600 });
+  return join(folder, 'kubeconfig');
+}
+
+/** `source` and `policy` are the changes that the ConfigMap and the policy name. */
+async function apply(
+  namespace: string,
+  { source, policy }: { readonly source: string; readonly policy: string },
+  more = {},
+): Promise<void> {
+  const metadata = { name: 'web', annotations: { 'fleetreload.dev/change': source } };
+  const targets = { selector: { matchLabels: { app: 'web' } } };
+  const spec = { change: policy, targets, sources: [{ configMap: { name: 'web' } }], ...more };
+  const items = [
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { greeting: 'hello' } },
+    { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name: 'web' }, spec },
+  ];
+  await kubectl(['apply', '-n', namespace, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+}
