@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parse } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { FILE } from '../../hack/generate/argo-cd.ts';
@@ -13,6 +13,7 @@ import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { type Fleet, makeAnew } from '../support/fleet.ts';
 import { action, enabled, type Parameters, type Seen, seen } from '../support/gitops.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
+import { SYSTEM } from '../support/operator.ts';
 import { stays } from '../support/stays.ts';
 import { storiesOf, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
@@ -194,6 +195,24 @@ story('helm --wait waits until a policy is on stable, and says of one that a per
     rmSync(chart, { recursive: true });
   }
 });
+
+story('the API server stores each object of our chart as it was rendered, so Argo CD finds no difference', async () => {
+  const manifest = await onCluster('helm', 'get', 'manifest', 'fleet-reload', '-n', SYSTEM);
+  const rendered = parseAllDocuments(manifest).flatMap((document) => (document.toJS() as object | null) ?? []);
+  const { items } = JSON.parse(await kubectl(['get', '-f', '-', '-o', 'json'], manifest)) as { readonly items: readonly object[] };
+  assert.ok(rendered.length > 10);
+  assert.deepEqual(
+    rendered.flatMap((object, i) => differences(object, items[i], `${i}`)),
+    [],
+  );
+});
+
+/** The paths at which `stored` lacks a field of `rendered`, or has another value. */
+function differences(rendered: unknown, stored: unknown, path: string): readonly string[] {
+  if (typeof rendered !== 'object' || rendered === null) return rendered === stored ? [] : [path];
+  if (typeof stored !== 'object' || stored === null) return [path];
+  return Object.entries(rendered).flatMap(([key, value]) => differences(value, (stored as Record<string, unknown>)[key], `${path}.${key}`));
+}
 
 story('argocd-cm takes the scripts up by the command of the docs', async ({ namespace }) => {
   await makeAnew(namespace);
